@@ -47,6 +47,7 @@
     <jqwik.version>1.9.3</jqwik.version>
     <jsoup.version>1.24.1</jsoup.version>
     <junit.version>5.14.5</junit.version>
+    <kryo.version>5.6.2</kryo.version>
     <mime4j.version>0.8.15</mime4j.version>
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
     <picocli.version>4.7.7</picocli.version>

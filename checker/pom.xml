@@ -108,6 +108,12 @@
                       <exclude>META-INF/LICENSE</exclude>
                     </excludes>
                   </filter>
+                  <filter>
+                    <artifact>*:kryo5</artifact>
+                    <excludes>
+                      <exclude>META-INF/LICENSE</exclude>
+                    </excludes>
+                  </filter>
                 </filters>
               </configuration>
             </execution>

@@ -2,7 +2,6 @@ package example;
 
 import dev.pagetwin.impl.arch.mte.Mte;
 import java.util.TreeMap;
-import java.util.function.Consumer;
 
 /** Saves a swapped-out page's tags by virtual address at unmap, and restores them on a fault. */
 public class ByAddress extends Mte {
@@ -51,7 +50,4 @@ public class ByAddress extends Mte {
     public void swapInvalidateArea(int type) {
         saved.clear();
     }
-
-    @Override
-    public void leakedTags(Consumer<String> report) {}
 }

@@ -1,9 +1,11 @@
 package dev.pagetwin.impl;
 
 import dev.pagetwin.impl.arch.ArchHooks;
+import dev.pagetwin.impl.arch.DesignHooks;
 import dev.pagetwin.impl.bulk.Bulk;
 import dev.pagetwin.impl.path.KernelPaths;
 import dev.pagetwin.impl.path.Paths;
+import dev.pagetwin.impl.path.TagAccess;
 import dev.pagetwin.impl.rep.RepCheck;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
@@ -67,6 +69,21 @@ public final class Kernel extends KernelPaths {
         return core.geometry;
     }
 
+    /** The object that saves, loads and checks the design's state. */
+    public DesignHooks designState() {
+        return core.designState;
+    }
+
+    /** Replaces {@link #designState}. Call it before the first step. */
+    public void setDesignState(DesignHooks state) {
+        core.designState = state;
+    }
+
+    /** The services of the arch hooks. */
+    public TagAccess tagAccess() {
+        return core.tagAccess;
+    }
+
     /** Sets the hardware event listener; null removes it. */
     public void setListener(@Nullable HardwareListener listener) {
         core.frames.setListener(listener);
@@ -103,7 +120,7 @@ public final class Kernel extends KernelPaths {
      */
     public boolean canSnapshot() {
         Geometry g = core.geometry;
-        return core.arch.canSave()
+        return core.designState.canSave()
                 && (long) g.frames() * g.tagBytes() <= MAX_SAVED
                 && (long) g.mms() * g.vas() <= MAX_SAVED;
     }
@@ -145,10 +162,10 @@ public final class Kernel extends KernelPaths {
     }
 
     private void save() {
-        if (core.arch.canSave() && !canSnapshot()) {
+        if (core.designState.canSave() && !canSnapshot()) {
             throw new UnsupportedOperationException("the kernel is too large for a snapshot");
         }
-        long[] design = core.arch.save();
+        long[] design = core.designState.save();
         core.frames.save(writer);
         core.swap.save(writer);
         core.cache.save(writer);
@@ -168,6 +185,6 @@ public final class Kernel extends KernelPaths {
         core.mms.load(reader);
         core.calls.load(reader);
         core.storage.load(reader);
-        core.tagAccess.restore(core.arch, reader);
+        core.tagAccess.restore(core.designState, reader);
     }
 }

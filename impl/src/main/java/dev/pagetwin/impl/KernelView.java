@@ -321,7 +321,7 @@ public final class KernelView {
 
     /** Describes each leak of tag storage, in a deterministic order. */
     public void leakedTags(Consumer<String> report) {
-        k.arch.leakedTags(report);
+        k.designState.leakedTags(report);
         k.storage.leakedTags(report);
         k.tagAccess.leakedTags(report);
     }

@@ -1,5 +1,7 @@
 package dev.pagetwin.impl;
 
+import org.apiguardian.api.API;
+
 /**
  * {@code struct tag_region}, as described by firmware. The tag storage is not guaranteed to cover all data pages.
  *
@@ -10,6 +12,7 @@ package dev.pagetwin.impl;
  * @param block tag storage pages per block
  * @param ratio data pages per tag storage page
  */
+@API(status = API.Status.MAINTAINED, since = "1.1")
 public record TagRegion(int memStart, int memPages, int tagStart, int tagPages, int block, int ratio) {
     /** The number of data pages per tag storage block. */
     public long span() {

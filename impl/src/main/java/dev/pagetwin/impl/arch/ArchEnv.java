@@ -50,7 +50,8 @@ public interface ArchEnv {
     // ---- allocation and swap state
 
     /**
-     * Whether allocating a buffer for one page's tags succeeds; {@code tagalloc=fails} injects a failure. Allowed only
+     * Whether allocating a buffer for one page's tags succeeds; {@code tagalloc=fails} injects a failure. Call it
+     * wherever a kernel would allocate; a design that needs no memory does not. Allowed only
      * in hooks that can report a failed save, and in {@link ArchHooks#swapCacheDropped}.
      *
      * @throws IllegalStateException in any other hook, which must not sleep or cannot fail
@@ -58,15 +59,15 @@ public interface ArchEnv {
     boolean allocTagBuffer();
 
     /**
-     * {@code mte_allocate_tag_storage}: like {@link #allocTagBuffer}, but returns a tracked buffer. A buffer still
-     * allocated when no slot is in use and no folio is isolated is reported as a leak.
+     * {@code mte_allocate_tag_storage}: like {@link #allocTagBuffer}, but returns a tracked buffer. It has leaked if
+     * the design loses it without {@link #freeTagStorage}.
      *
      * @return a buffer for one page's packed tags, or null if allocation fails
      */
     byte @Nullable [] allocateTagStorage();
 
     /**
-     * {@code mte_free_tag_storage}.
+     * {@code mte_free_tag_storage}. The buffer is poisoned.
      *
      * @throws IllegalStateException on an invalid or double free
      */

@@ -4,7 +4,6 @@ import dev.pagetwin.impl.Ids;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.SlotNo;
 import dev.pagetwin.spec.id.VpnNo;
-import java.util.function.Consumer;
 import org.apiguardian.api.API;
 
 /**
@@ -13,13 +12,13 @@ import org.apiguardian.api.API;
  *
  * <p>A custom design needs a public no-argument constructor. {@link dev.pagetwin.impl.arch.mte.Mte} implements arm64's
  * handling of resident pages. To change only how tags are saved across swap, extend it and implement
- * {@link #prepareToSwap}, {@link #swapRestore}, {@link #swapInvalidatePage}, {@link #swapInvalidateArea},
- * {@link #expectedTags} and {@link #leakedTags}.
+ * {@link #prepareToSwap}, {@link #swapRestore}, {@link #swapInvalidatePage}, {@link #swapInvalidateArea} and
+ * {@link #expectedTags}.
  *
  * <p>Decode PTEs with {@link dev.pagetwin.impl.mm.PteCodec}.
  */
 @API(status = API.Status.MAINTAINED, since = "1.0")
-public interface ArchHooks {
+public interface ArchHooks extends DesignHooks {
     /** Supplies the kernel services. Called once, before any other hook. */
     void attach(ArchEnv env);
 
@@ -283,25 +282,5 @@ public interface ArchHooks {
      */
     default boolean expectedFileTags(int offset, @SlotNo int slot, byte[] tagsOut) {
         return expectedTags(-1, Ids.NO_VPN, slot, tagsOut);
-    }
-
-    /** Describes each leak of tag storage, such as saved tags for a free slot, in a deterministic order. */
-    void leakedTags(Consumer<String> report);
-
-    // ---- snapshots
-
-    /** Whether {@link #save} and {@link #load} are supported. Without them only random testing is possible. */
-    default boolean canSave() {
-        return false;
-    }
-
-    /** Serialises this object's exact state. Equal states must give equal arrays. */
-    default long[] save() {
-        throw new UnsupportedOperationException(getClass().getName() + " cannot save its state: see canSave");
-    }
-
-    /** Restores a state returned by {@link #save}. */
-    default void load(long[] saved) {
-        throw new UnsupportedOperationException(getClass().getName() + " cannot load its state: see canSave");
     }
 }

@@ -1,6 +1,9 @@
 package dev.pagetwin.impl.page;
 
+import org.apiguardian.api.API;
+
 /** Tags at 4 bits per granule: granule 0 in the low half of the first byte, granule 1 in its high half. */
+@API(status = API.Status.MAINTAINED, since = "1.1")
 public final class NibbleTags {
     private NibbleTags() {}
 

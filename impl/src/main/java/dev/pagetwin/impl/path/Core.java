@@ -3,6 +3,7 @@ package dev.pagetwin.impl.path;
 import dev.pagetwin.impl.Geometry;
 import dev.pagetwin.impl.Tuning;
 import dev.pagetwin.impl.arch.ArchHooks;
+import dev.pagetwin.impl.arch.DesignHooks;
 import dev.pagetwin.impl.arch.contpte.ContpteTables;
 import dev.pagetwin.impl.arch.tagstorage.TagStorage;
 import dev.pagetwin.impl.mm.AddressSpaces;
@@ -23,6 +24,9 @@ public final class Core {
     public final Calls calls;
     public final ArchHooks arch;
 
+    /** Saves, loads and checks the design's state: the arch hooks, unless the checker does it for them. */
+    public DesignHooks designState;
+
     /** Dynamic tag storage. */
     public final TagStorage storage;
 
@@ -41,6 +45,7 @@ public final class Core {
         this.geometry = geometry;
         this.tuning = tuning;
         this.arch = arch;
+        designState = arch;
         frames = new Frames(geometry);
         swap = new SwapMap(geometry);
         cache = new PageCache(geometry);

@@ -27,6 +27,7 @@ public class PageAlloc extends KernelPath {
     /** Allocates a folio. Unless {@code zeroTags}, tag initialisation is deferred until it is mapped. */
     public void alloc(@PfnNo int pfn, int order, boolean zero, boolean tagged, boolean zeroTags) {
         for (int i = 0; i < 1 << order; i++) {
+            k.storage.beforeAllocation(Ids.pfn(pfn + i));
             k.frames.allocate(Ids.pfn(pfn + i));
         }
         k.frames.prepCompound(pfn, order);

@@ -4,7 +4,7 @@ import dev.pagetwin.impl.Geometry;
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.Snapshot;
 import dev.pagetwin.impl.arch.ArchEnv;
-import dev.pagetwin.impl.arch.ArchHooks;
+import dev.pagetwin.impl.arch.DesignHooks;
 import dev.pagetwin.impl.arch.PageFlag;
 import dev.pagetwin.impl.arch.tagstorage.TagStorage;
 import dev.pagetwin.impl.mm.AddressSpaces;
@@ -18,6 +18,7 @@ import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -36,7 +37,10 @@ public final class TagAccess implements ArchEnv {
     /** The number of leaked tag buffers: counted in a snapshot, but not reallocated when it was loaded. */
     private int leakedBuffers;
 
+    private boolean hasAllocated;
+
     private final byte[] held = new byte[1];
+    private @Nullable Predicate<Set<byte[]>> anyLost;
     private int buffers = NOT_ALLOCATING;
 
     TagAccess(Geometry geometry, Frames frames, SwapMap swap, AddressSpaces mms, PageCache cache, TagStorage storage) {
@@ -157,6 +161,7 @@ public final class TagAccess implements ArchEnv {
         if (buffers == NOT_ALLOCATING) {
             throw new IllegalStateException("allocates memory in a hook that must not sleep, or cannot fail");
         }
+        hasAllocated = true;
         if (buffers == 0) {
             return false;
         }
@@ -179,16 +184,42 @@ public final class TagAccess implements ArchEnv {
         if (!taken.remove(storage)) {
             throw new IllegalStateException("frees a tag buffer that is not allocated");
         }
+        // Poison, so that a use after free reads wrong tags.
+        for (int i = 0; i < storage.length; i++) {
+            storage[i] = (byte) ~storage[i];
+        }
     }
 
-    /** Reports a leak if tag buffers remain while no slot is in use and no folio is isolated. */
+    /** Reports tag buffers that the design has lost. By default these are all that remain while no tags have an owner. */
     public void leakedTags(Consumer<String> report) {
-        if (taken.size() + leakedBuffers > 0 && !anyNonPresent()) {
+        boolean lost = !taken.isEmpty() && (anyLost == null ? !anyNonPresent() : anyLost.test(taken));
+        if (lost || leakedBuffers > 0 && !anyNonPresent()) {
             report.accept("a tag buffer that was never freed");
         }
     }
 
-    private boolean anyNonPresent() {
+    /** Sets the test of whether the design has lost any of the allocated buffers. */
+    public void findLostBuffersBy(Predicate<Set<byte[]>> test) {
+        anyLost = test;
+    }
+
+    /** Whether the buffer is from {@link #allocateTagStorage}, and not freed yet. */
+    public boolean isAllocated(byte[] buffer) {
+        return taken.contains(buffer);
+    }
+
+    /** Whether the design has ever asked for a tag buffer. */
+    public boolean hasAllocated() {
+        return hasAllocated;
+    }
+
+    /** Whether any frame is allocated. */
+    public boolean anyResident() {
+        return IntStream.range(0, geometry.frames()).anyMatch(pfn -> !frames.free(Ids.pfn(pfn)));
+    }
+
+    /** Whether saved tags can have an owner: a slot is in use, or a folio is isolated. */
+    public boolean anyNonPresent() {
         return IntStream.range(0, geometry.slots()).anyMatch(slot -> !swap.free(Ids.slot(slot)))
                 || IntStream.range(0, geometry.frames()).anyMatch(pfn -> frames.locked(Ids.pfn(pfn)));
     }
@@ -200,7 +231,7 @@ public final class TagAccess implements ArchEnv {
     }
 
     /** Loads the state of the arch hooks, which reallocate their tag buffers. */
-    public void restore(ArchHooks design, Snapshot.Reader in) {
+    public void restore(DesignHooks design, Snapshot.Reader in) {
         in.get(held);
         if (!taken.isEmpty()) {
             taken.clear();

@@ -11,7 +11,6 @@ import dev.pagetwin.spec.id.FolioLock;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.SlotNo;
 import dev.pagetwin.spec.id.SwapDeviceState;
-import dev.pagetwin.spec.id.TagState;
 import java.util.Arrays;
 
 /**
@@ -286,7 +285,6 @@ public final class RepCheck {
                 && !k.frames.writeback(pfn)
                 && !k.frames.lazyFree(pfn)
                 && !k.frames.ksm(pfn)
-                && k.frames.tagState(pfn) == TagState.UNTAGGED
                 && !(k.storage.managed() && k.frames.reserved(pfn));
     }
 

@@ -14,6 +14,7 @@ import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.design.UserDesign;
 import dev.pagetwin.checker.model.search.DesignName;
 import dev.pagetwin.checker.model.search.cluster.SearchCluster;
+import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -28,14 +29,15 @@ import picocli.CommandLine.Spec;
 
 /** The options that select an in-process design: built in, a Java class or compiled C. */
 final class DesignOptions {
-    public static final String[] OPTIONS = {"--design", "--classpath", "--source", "--linux", "--patch"};
+    public static final String[] OPTIONS = {"--design", "--classpath", "--strict", "--source", "--linux", "--patch"};
 
     @Option(
             names = "--design",
             paramLabel = "NAME|CLASS",
             completionCandidates = Names.OfDesigns.class,
-            description = "Test a Java implementation of the architecture's tag hooks: a built-in one (see pagetwin "
-                    + "list designs) or your class. The class runs with your privileges.")
+            description =
+                    "Test a Java implementation of tag hooks, contpte or tag storage: a built-in one (see pagetwin "
+                            + "list designs) or your class. The class runs with your privileges.")
     private @Nullable String name;
 
     @Option(
@@ -66,6 +68,11 @@ final class DesignOptions {
                     + "standard input. Default: the tree's uncommitted changes.")
     private @Nullable Path patch;
 
+    @Option(
+            names = "--strict",
+            description = "Also fail a design that keeps its promises, but chooses otherwise than the reference.")
+    private boolean strict;
+
     @Spec(Spec.Target.MIXEE)
     private @Nullable CommandSpec command;
 
@@ -83,6 +90,13 @@ final class DesignOptions {
         return name != null ? "--design" : patch != null ? "--patch" : "--classpath";
     }
 
+    /** How the design is judged. The reference is always compared strictly. */
+    Compare compare() {
+        boolean reference = !isCompiled()
+                && (name == null || name.equals(Designs.reference().name()));
+        return strict || reference ? Compare.STATE : Compare.REFINEMENT;
+    }
+
     /** Whether the design is compiled from local C files. */
     private boolean isCompiled() {
         return !sources.isEmpty() || linux != null;
@@ -96,7 +110,7 @@ final class DesignOptions {
         }
         List<String> paths =
                 classpath.stream().map(path -> path.toAbsolutePath().toString()).toList();
-        return new DesignName(null, name == null ? Designs.reference().name() : name, paths);
+        return new DesignName(null, name == null ? Designs.reference().name() : name, paths, compare());
     }
 
     /** Loads or compiles the design; the default is the reference. */

@@ -58,7 +58,7 @@ final class ExploreCommand extends Command {
                     "For a kernel: start only from this state, such as backing=shared,folio=pmd or default; see list states. Repeatable.")
     private List<String> states = new ArrayList<>();
 
-    @Option(names = "--verbose", description = "For a kernel: print the complete report.")
+    @Option(names = "--verbose", description = "Print the complete report of a kernel or a design.")
     private boolean verbose;
 
     @Option(names = "--bug", paramLabel = "BUG", description = "Search for this seeded bug and ignore other failures.")
@@ -106,20 +106,21 @@ final class ExploreCommand extends Command {
         if (target.wholeKernel()) {
             return exploreKernel();
         }
-        reject("unless a kernel is booted", "--state", "--verbose", "--resume");
+        reject("unless a kernel is booted", "--state", "--resume");
         DesignOptions choice = target.design();
         SeededBug wanted = bug == null ? null : Names.bug("--bug", bug);
         checkWords(wanted);
         return reports.run(this, Budget.DEFAULT, 0, null, out, context -> {
             ExhaustiveCheck check = new ExhaustiveCheck(
                     wanted == null ? choice.design() : wanted.design(),
+                    choice.compare(),
                     wanted,
                     presets,
                     specOnly,
                     symmetry == Converters.OnOff.ON,
                     depth);
             try (@Nullable SearchCluster cluster = search.connect(engine)) {
-                return check.run(search.explorer(), choice.on(cluster), search.words(cluster), context);
+                return check.run(search.explorer(), choice.on(cluster), search.words(cluster), verbose, context);
             }
         });
     }

@@ -21,7 +21,8 @@ final class OptionGroups {
             new Group("Host, with --linux or --kernel", "--cache --mirror --allow-expired --no-sandbox"),
             new Group("Debugging, with --linux or --kernel", "--trace --gdb --before --debug-info"),
             new Group("C source", "--source"),
-            new Group("Design and model", "--design --classpath --preset --bug --spec-only --symmetry --races"),
+            new Group(
+                    "Design and model", "--design --classpath --strict --preset --bug --spec-only --symmetry --races"),
             new Group(
                     "Search and budget",
                     "--for --steps --exhaustive --depth --seed --counterexamples --threads --checkpoint --resume"),
@@ -45,7 +46,7 @@ final class OptionGroups {
     /** A mixin also brings options that its command only rejects. */
     private static void hideRejected(CommandSpec command) {
         String rejected = switch (command.name()) {
-            case "review" -> "--fail-fast|--strategy|--design|--classpath|--source";
+            case "review" -> "--fail-fast|--strategy|--design|--classpath|--source|--strict";
             case "run", "explore", "replay", "shrink", "list" -> "--fail-fast|--strategy";
             default -> "";
         };

@@ -1,5 +1,4 @@
 package dev.pagetwin.checker.cli;
-import dev.pagetwin.checker.model.twin.Compare;
 
 import dev.pagetwin.checker.cli.options.Command;
 import dev.pagetwin.checker.cli.options.Reports;
@@ -109,8 +108,15 @@ final class ReplayCommand extends Command {
 
     private int runSteps(List<Path> inputs) {
         reject("with model steps", "--trace", "--gdb", "--before", "--debug-info");
-        return reports.run(this, Budget.DEFAULT, 0, null, null,
-                context -> new StepFileRunner(target.design().selected(), Compare.STATE, context).run(inputs));
+        return reports.run(
+                this,
+                Budget.DEFAULT,
+                0,
+                null,
+                null,
+                context -> new StepFileRunner(
+                                target.design().selected(), target.design().compare(), context)
+                        .run(inputs));
     }
 
     @Override

@@ -1,5 +1,4 @@
 package dev.pagetwin.checker.cli;
-import dev.pagetwin.checker.model.twin.Compare;
 
 import dev.pagetwin.checker.cli.options.Command;
 import dev.pagetwin.checker.cli.options.Converters;
@@ -99,8 +98,15 @@ final class RunCommand extends Command {
     private int runSteps() {
         target.validate(this);
         reject("with model steps", "--exhaustive", "--trace", "--threads");
-        return reports.run(this, Budget.DEFAULT, 0, null, out,
-                context -> new StepFileRunner(target.design().selected(), Compare.STATE, context).run(files));
+        return reports.run(
+                this,
+                Budget.DEFAULT,
+                0,
+                null,
+                out,
+                context -> new StepFileRunner(
+                                target.design().selected(), target.design().compare(), context)
+                        .run(files));
     }
 
     @Override

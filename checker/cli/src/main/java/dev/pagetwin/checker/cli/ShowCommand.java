@@ -122,6 +122,7 @@ final class ShowCommand extends Command {
         }
         CexFiles.check(read, ReplayCost.tooLargeToShow(cex));
         String source = program == null ? "" : source(read);
+        reject("in show, since the file says how it was judged", "--strict");
         Design design = DesignTarget.designOf(cex, choice.selected());
         // Without the design, what it did is what the file says, beside the specification.
         RecordedRun recording = design == null ? Failures.recorded(cex) : RecordedRun.of(cex, design);

@@ -52,7 +52,7 @@ final class TargetOptions {
             command.reject("with --kernel", DesignOptions.OPTIONS);
             command.reject("with --kernel", inProcessOnly);
         } else if (design.tree() != null) {
-            command.reject("with --linux", "--design", "--classpath", "--modules");
+            command.reject("with --linux", "--design", "--classpath", "--strict", "--modules");
             command.reject("with --linux", inProcessOnly);
         } else {
             command.reject("without --kernel", "--modules");
@@ -74,13 +74,13 @@ final class TargetOptions {
             command.reject("outside check", "--fail-fast", "--strategy");
         }
         if (command instanceof ShrinkCommand) {
-            command.reject("in shrink", "--no-functional-change");
+            command.reject("in shrink", "--no-functional-change", "--strict");
         }
     }
 
     Target open(Command command, RunContext context, RandomCheck.Settings settings, @Nullable Explorer exhaustive) {
         if (!wholeKernel()) {
-            return new DesignTarget(design.selected(), settings, exhaustive);
+            return new DesignTarget(design.selected(), design.compare(), settings, exhaustive);
         }
         return openKernel(command, context, settings, null);
     }

@@ -172,7 +172,7 @@ class BadInputTest {
     @Test
     void classThatIsNoDesign() {
         bad(
-                "pagetwin: design java.lang.String: does not implement dev.pagetwin.impl.arch.ArchHooks",
+                "pagetwin: design java.lang.String: does not implement dev.pagetwin.impl.arch.ArchHooks, PageTableHooks or TagStorageHooks",
                 "check",
                 "--design",
                 "java.lang.String");

@@ -147,7 +147,7 @@ class CommandsTest {
     void foreignDesignThatIsRightAgrees() {
         Ran ran = Ran.of("check", "--design", OwnDesign.class.getName(), "--steps", 20_000);
         assertThat(ran.code()).isIn(ExitCode.PASS, ExitCode.INCONCLUSIVE);
-        assertThat(ran.out()).contains("tags are saved where the design saves them");
+        assertThat(ran.out()).contains("tags are saved and zeroed where the design");
     }
 
     @ParameterizedTest
@@ -317,8 +317,9 @@ class CommandsTest {
     @Test
     void helpLeavesOutTheTargetOptionsThatACommandRejects() {
         assertThat(Ran.of("run", "--help").out())
-                .contains("--patch=")
-                .doesNotContain("--strategy", "--design=", "--source");
+                .contains("--patch=", "--design=")
+                .doesNotContain("--strategy");
+        assertThat(Ran.of("review", "--help").out()).doesNotContain("--design=", "--source");
         assertThat(Ran.of("list", "--help").out()).doesNotContain("--strategy", "--fail-fast");
         assertThat(Ran.of("check", "--help").out()).contains("--strategy", "--design=");
     }

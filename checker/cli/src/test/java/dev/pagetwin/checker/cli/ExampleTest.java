@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.jqwik.Jqwik;
 import dev.pagetwin.checker.jqwik.LockstepContract;
+import dev.pagetwin.checker.model.input.CexFiles;
 import dev.pagetwin.impl.arch.ArchHooks;
 import example.SlotTags;
 import example.StaticCounter;
@@ -21,10 +22,12 @@ import java.util.stream.Stream;
 import javax.tools.ToolProvider;
 import net.jqwik.api.PropertyDefaults;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.opentest4j.TestAbortedException;
 
 /** Tests the template project {@code checker/example}. */
@@ -74,17 +77,75 @@ class ExampleTest {
         assertThat(Jqwik.run(Correct.class, "everyStateAgrees", temp).failure()).isNull();
     }
 
-    @Test
-    void exhaustiveSearchIsSkippedWithoutSnapshots(@TempDir Path temp) {
-        Jqwik.Result result = Jqwik.run(WithStaticState.class, "everyStateAgrees", temp);
-        assertThat(result.skipped()).isTrue();
-        assertThat(result.failure()).contains("canSave");
+    @ParameterizedTest
+    @ValueSource(strings = {"randomRunsAgree", "everyStateAgrees"})
+    void staticStateIsAnError(String test, @TempDir Path temp) {
+        Jqwik.Result result = Jqwik.run(WithStaticState.class, test, temp);
+        assertThat(result.skipped()).isFalse();
+        assertThat(result.failure()).contains("StaticCounter.instances: found a static field");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"BySlot, tiny-swap-in-free", "FoldOnMap, tiny-contpte-remap", "CountedBlocks, tiny-storage-large"})
+    void theCorrectExamplesPassInEveryState(String design, String preset) {
+        Ran ran = Ran.of("explore", "--design", "example." + design, "--classpath", classes, "--preset", preset);
+        assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.PASS);
+    }
+
+    @ParameterizedTest
+    @Tag("slow")
+    @CsvSource(delimiter = '|', textBlock = """
+        FoldOnMap | return PteCodec.withoutCont(pte) | return PteCodec.withCont(pte) | tiny-contpte-remap | ContpteBlockIsWhole
+        FoldOnMap | env.flush(mm, first, env.contPtes()) | '' | tiny-contpte | BreakBeforeMake
+        FoldOnMap | pte = PteCodec.mkDirty(pte) | pte += 0 | tiny-contpte-age | PtesReadAsWritten
+        CountedBlocks | env.takeBlock(block) | '' | tiny-storage-large | TagBlockCountMatchesUsers
+        CountedBlocks | --users[block] == 0 | false | tiny-storage-swap | NoLeakedTagStorage
+        CountedBlocks | env.invalidateData(block) | '' | tiny-storage-large | CachesAreCleanAtChangeOfUse
+        CountedBlocks | --users[block] == 0 | --users[block] == 0 && pfn != head + 5 | medium-storage-wide | NoLeakedTagStorage
+        BySlot | noneMatch(env()::slotFree) | allMatch(env()::slotHasCache) | tiny-sync | FreeSlotsHaveNoTags
+        """)
+    void aBrokenExampleFailsAndItsFileReplays(
+            String design, String code, String edit, String preset, String promise, @TempDir Path temp)
+            throws IOException {
+        compileEdited(design, code, edit, temp);
+        String name = "--design=example." + design;
+        String classpath = "--classpath=" + temp;
+        for (String command : List.of("check", "explore")) {
+            Path out = temp.resolve(command);
+            Ran found = Ran.of(command, name, classpath, "--preset", preset, "--out", out);
+            assertThat(found.code()).as("%s", found).isEqualTo(ExitCode.FAIL);
+            Path file = CexFiles.below(out).get(0);
+            Ran replayed = Ran.of("replay", name, classpath, file);
+            assertThat(replayed.code()).isEqualTo(ExitCode.FAIL);
+            assertThat(replayed.out()).contains(promise);
+            assertThat(Ran.of("show", name, classpath, file, "--html", temp.resolve("page.html"))
+                            .code())
+                    .isZero();
+            assertThat(temp.resolve("page.html")).content().contains(promise);
+        }
     }
 
     @Test
-    void aFailureFromStaticStateGetsNoFileThatWouldPass(@TempDir Path temp) {
-        assertThat(Jqwik.run(WithStaticState.class, "randomRunsAgree", temp).failure())
-                .contains("no counterexample was written", "static state");
+    void anotherChoiceIsANoteUnlessStrict(@TempDir Path temp) {
+        assertThat(Ran.of("explore", "--design=mte-2020-fixed", "--preset=tiny-split-protect")
+                        .words())
+                .contains("chooses otherwise than the reference", "PASS");
+        assertThat(Ran.of(
+                                "explore",
+                                "--design=mte-2020-fixed",
+                                "--preset=tiny-split-protect",
+                                "--strict",
+                                "--out",
+                                temp)
+                        .code())
+                .isEqualTo(ExitCode.FAIL);
+    }
+
+    @Test
+    void aPresetThatDoesNotApplyIsSkippedWithTheReason() {
+        assertThat(Ran.of("explore", "--design=adi-repaired", "--preset=tiny-adi-pin", "--preset=tiny-storage")
+                        .words())
+                .contains("SKIP tiny-storage: SPARC has no dynamic tag storage", "PASS: all of 578 states in 1 preset");
     }
 
     static class WithStaticState extends LockstepContract {
@@ -148,5 +209,36 @@ class ExampleTest {
         Matcher found = Pattern.compile(Pattern.quote(tag) + "(.*?)</").matcher(pom);
         assertThat(found.find()).isTrue();
         return found.group(1);
+    }
+
+    private static void compileEdited(String design, String code, String edit, Path directory) throws IOException {
+        String source = Files.readString(EXAMPLE.resolve("src/main/java/example/" + design + ".java"));
+        assertThat(source).contains(code);
+        Path edited = Files.writeString(directory.resolve(design + ".java"), source.replace(code, edit));
+        assertThat(ToolProvider.getSystemJavaCompiler()
+                        .run(
+                                null,
+                                null,
+                                null,
+                                "-proc:none",
+                                "-cp",
+                                System.getProperty("java.class.path"),
+                                "-d",
+                                directory.toString(),
+                                edited.toString()))
+                .isZero();
+    }
+
+    @Test
+    @Tag("slow")
+    void tagStorageThatIsReservedLatePassesInAllThatApplies(@TempDir Path temp) throws IOException {
+        String field = "private int[] users;";
+        compileEdited(
+                "CountedBlocks",
+                field,
+                field + "public boolean reservesAtAllocation(int head, int pages) { return false; }",
+                temp);
+        Ran ran = Ran.of("check", "--design=example.CountedBlocks", "--classpath", temp, "--for=1s", "--out", temp);
+        assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.PASS);
     }
 }

@@ -9,10 +9,10 @@ import dev.pagetwin.checker.csource.wasm.SourceException;
 import dev.pagetwin.checker.linux.setup.KernelCache;
 import dev.pagetwin.checker.linux.setup.Mirror;
 import dev.pagetwin.checker.linux.setup.Setup;
+import dev.pagetwin.checker.model.design.DesignPresets;
 import dev.pagetwin.checker.model.search.Hunt;
 import dev.pagetwin.checker.model.search.Limit;
 import dev.pagetwin.checker.model.search.RandomSearch;
-import dev.pagetwin.checker.model.search.pair.PairModelSource;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.FailureClass;
 import dev.pagetwin.spec.preset.Preset;
@@ -59,8 +59,8 @@ class KernelFilesTest {
         List<Path> sources = Stream.of(files).map(tree.resolve("arch")::resolve).toList();
         SourceDesign design = SourceDesign.of(new SourceDesign.Request(sources, tree, null));
         List<Preset> presets = Presets.ALL.stream()
-                .filter(preset -> design.isExercised(preset.bounds()))
-                .map(preset -> PairModelSource.fitting(preset, design))
+                .filter(preset -> design.skipReason(preset.bounds()) == null)
+                .map(preset -> DesignPresets.fitting(preset, design))
                 .toList();
         assertThat(presets).isNotEmpty();
         for (Preset preset : presets) {
@@ -68,7 +68,12 @@ class KernelFilesTest {
             RandomSearch.Found found = search.run(0, Limit.ofSteps(100_000 / presets.size()), Progress.NONE, wanted);
             if (found != null) {
                 return new Hunt(0, Stop.NEVER)
-                        .design(design, preset, found, search.coverage().steps())
+                        .design(
+                                design,
+                                Compare.STATE,
+                                preset,
+                                found,
+                                search.coverage().steps())
                         .divergence()
                         .summary();
             }

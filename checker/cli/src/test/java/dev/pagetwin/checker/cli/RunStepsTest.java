@@ -1,13 +1,13 @@
 package dev.pagetwin.checker.cli;
-import java.nio.file.Path;
-import java.io.IOException;
-import java.nio.file.Files;
-import dev.pagetwin.checker.common.result.ExitCode;
-import dev.pagetwin.checker.model.cex.Counterexamples;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.pagetwin.checker.common.result.ExitCode;
+import dev.pagetwin.checker.model.cex.Counterexamples;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;

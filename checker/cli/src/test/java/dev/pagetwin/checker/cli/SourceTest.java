@@ -58,7 +58,7 @@ class SourceTest {
     @Test
     void itIsExhaustedLikeTheReference() throws Exception {
         Ran ran = Ran.of("explore", "--source", store("", ""), "--preset", "tiny-contpte-swap", "--out", temp);
-        assertThat(ran.out()).containsPattern("tiny-contpte-swap +exhausted +16,805 ");
+        assertThat(ran.out()).containsPattern("all of 16,805 states ");
     }
 
     @Test

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.csource;
 
 import dev.pagetwin.checker.csource.wasm.Clang;
 import dev.pagetwin.checker.csource.wasm.SourceException;
+import dev.pagetwin.checker.model.design.AdiDesign;
 import dev.pagetwin.checker.model.design.Reference;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
@@ -181,8 +182,11 @@ public final class SourceDesign implements Design {
     }
 
     @Override
-    public boolean isExercised(Bounds bounds) {
-        return tags != null || adi != null || bounds.cont() > 1;
+    public @Nullable String skipReason(Bounds bounds) {
+        if (adi != null) {
+            return AdiDesign.POSTED.skipReason(bounds);
+        }
+        return tags != null || bounds.cont() > 1 ? null : "there are no contpte blocks";
     }
 
     @Override
@@ -243,13 +247,13 @@ public final class SourceDesign implements Design {
     }
 
     /** Explains a failing trace: the C lines involved, and the result without the patch. */
-    public List<String> description(Bounds bounds, List<Op> ops) {
+    public List<String> description(Bounds bounds, Compare compare, List<Op> ops) {
         List<String> lines = new ArrayList<>();
         for (SourceCompiler compiler : all) {
-            lines.addAll(SuspectLines.of(compiler, this, bounds, ops));
+            lines.addAll(SuspectLines.of(compiler, this, bounds, compare, ops));
         }
         if (before != null) {
-            Divergence old = Twin.run(bounds, before, Compare.STATE, ops).divergence();
+            Divergence old = Twin.run(bounds, before, compare, ops).divergence();
             lines.add(
                     old == null
                             ? "Without the patch these steps pass."

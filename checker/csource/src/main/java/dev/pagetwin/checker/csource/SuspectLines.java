@@ -21,6 +21,7 @@ final class SuspectLines {
     private final SourceCompiler compiler;
     private final Design design;
     private final Bounds bounds;
+    private final Compare compare;
     private final Class<?> kind;
 
     private final BitSet ran = new BitSet();
@@ -32,8 +33,9 @@ final class SuspectLines {
     private final BitSet all = new BitSet();
     private boolean passing;
 
-    private SuspectLines(SourceCompiler compiler, Design design, Bounds bounds, Op last) {
+    private SuspectLines(SourceCompiler compiler, Design design, Bounds bounds, Compare compare, Op last) {
         this.compiler = compiler;
+        this.compare = compare;
         this.design = design;
         this.bounds = bounds;
         this.kind = last.getClass();
@@ -44,8 +46,8 @@ final class SuspectLines {
      *
      * @param ops a trace that fails at its last step
      */
-    static List<String> of(SourceCompiler compiler, Design design, Bounds bounds, List<Op> ops) {
-        SuspectLines trace = new SuspectLines(compiler, design, bounds, ops.get(ops.size() - 1));
+    static List<String> of(SourceCompiler compiler, Design design, Bounds bounds, Compare compare, List<Op> ops) {
+        SuspectLines trace = new SuspectLines(compiler, design, bounds, compare, ops.get(ops.size() - 1));
         compiler.trace(trace.ran);
         try {
             trace.run(ops);
@@ -57,7 +59,7 @@ final class SuspectLines {
     }
 
     private void run(List<Op> ops) {
-        Twin twin = new Twin(bounds, design, Compare.STATE, Observer.NONE);
+        Twin twin = new Twin(bounds, design, compare, Observer.NONE);
         for (Op op : ops) {
             if (passes(twin, op)) {
                 recordPassing(op);
@@ -90,7 +92,7 @@ final class SuspectLines {
     private void runRandomTests() {
         Random random = new Random(1);
         for (int runRandomTests = 0; runRandomTests < RANDOM_RUNS; runRandomTests++) {
-            Twin twin = new Twin(bounds, design, Compare.STATE, Observer.NONE);
+            Twin twin = new Twin(bounds, design, compare, Observer.NONE);
             for (int i = 0; i < STEPS_PER_RUN; i++) {
                 List<Op> enabled = Ops.enabled(twin.machine());
                 Op op = enabled.get(random.nextInt(enabled.size()));

@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.jqwik;
 
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.model.search.Coverage;
 import dev.pagetwin.checker.model.twin.Observer;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Result;
@@ -29,6 +31,8 @@ final class ChainStatistics implements Observer {
 
     private final Set<String> presets = new LinkedHashSet<>();
     private final Set<String> operations = new LinkedHashSet<>();
+    private final Set<String> notes = new LinkedHashSet<>();
+    private final Coverage design = new Coverage();
     private boolean drawn;
     private boolean started;
     private @Nullable StatisticsCollector steps;
@@ -37,6 +41,34 @@ final class ChainStatistics implements Observer {
     void require(Operations required) {
         presets.add(required.preset().name());
         required.kinds().forEach(kind -> operations.add(kind.name()));
+    }
+
+    void addNotes(List<String> lines) {
+        notes.addAll(lines);
+    }
+
+    @Override
+    public void differed(Op op) {
+        design.differed(op);
+    }
+
+    @Override
+    public void sometimes(String condition, boolean holds) {
+        design.sometimes(condition, holds);
+    }
+
+    List<String> conditionsNeverMet() {
+        return design.conditionsNeverMet();
+    }
+
+    /** What a property that passes must say about the design. */
+    List<String> notes() {
+        List<String> lines = new ArrayList<>(notes);
+        if (!design.differing().isEmpty()) {
+            lines.add("chooses otherwise than the reference in " + Phrases.first(3, design.differing())
+                    + "; see strict()");
+        }
+        return lines;
     }
 
     void chainDrawn() {

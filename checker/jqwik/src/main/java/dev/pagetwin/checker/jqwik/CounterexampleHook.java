@@ -35,6 +35,13 @@ public final class CounterexampleHook implements AroundPropertyHook {
         if (result.status() == PropertyExecutionResult.Status.SUCCESSFUL && statistics.ranNoChain()) {
             return result.mapToFailed("no step ran; call run() on the chain, in the property's thread");
         }
+        if (result.status() == PropertyExecutionResult.Status.SUCCESSFUL) {
+            if (!statistics.conditionsNeverMet().isEmpty()) {
+                return result.mapToFailed(
+                        "no chain met @Sometimes " + String.join(", ", statistics.conditionsNeverMet()));
+            }
+            statistics.notes().forEach(note -> System.out.println("pagetwin: " + note));
+        }
         Throwable thrown = result.throwable().orElse(null);
         DivergenceError error = divergenceIn(thrown);
         if (thrown == null || error == null) {

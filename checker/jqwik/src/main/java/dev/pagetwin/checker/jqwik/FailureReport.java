@@ -12,6 +12,7 @@ import dev.pagetwin.checker.model.html.CexPage;
 import dev.pagetwin.checker.model.html.CexReportData;
 import dev.pagetwin.checker.model.report.CexText;
 import dev.pagetwin.checker.model.report.RecordedRun;
+import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import java.io.File;
 import java.io.IOException;
@@ -65,14 +66,15 @@ final class FailureReport {
     private static String replay(Counterexample cex, Path file, Design design) {
         String command = "to replay: pagetwin replay " + quoted(file.toString());
         if (design instanceof UserDesign own) {
-            return command + " --design " + quoted(own.className())
+            return command + (cex.compare() == Compare.STATE ? " --strict" : "") + " --design "
+                    + quoted(own.className())
                     + classpath(own).stream()
                             .map(path -> " --classpath " + quoted(path.toString()))
                             .collect(Collectors.joining());
         }
         return cex.bug() != null || Designs.ALL.contains(design)
                 ? command
-                : "pagetwin replay cannot load this design: it takes only an ArchHooks class";
+                : "pagetwin replay cannot load this design: it takes only a class of hooks";
     }
 
     /** The design's own directory or jar, and the other classes of the user's build, which it may use. */

@@ -1,14 +1,18 @@
 package dev.pagetwin.checker.jqwik;
 
 import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.model.bug.SeededBugs;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.design.DesignException;
+import dev.pagetwin.checker.model.design.DesignPresets;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.design.UserDesign;
-import dev.pagetwin.checker.model.search.pair.PairModelSource;
+import dev.pagetwin.checker.model.input.CexFiles;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Twin;
-import dev.pagetwin.impl.arch.ArchHooks;
+import dev.pagetwin.impl.arch.DesignHooks;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Ops;
@@ -21,10 +25,12 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.EdgeCases;
 import net.jqwik.api.RandomGenerator;
+import net.jqwik.api.Shrinkable;
 import net.jqwik.api.state.ActionChain;
 import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -38,12 +44,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * void keepsTags(&#64;ForAll("chains") ActionChain&lt;Twin&gt; chain) { chain.run(); }
  *
  * &#64;Provide
- * Arbitrary&lt;ActionChain&lt;Twin&gt;&gt; chains() { return LockstepChains.of(MyTags.class, "tiny"); }
+ * Arbitrary&lt;ActionChain&lt;Twin&gt;&gt; chains() { return LockstepChains.of(MyTags.class); }
  * </pre>
  *
  * <p>jqwik shrinks a divergence and pagetwin minimises the result. The property's failure names a counterexample file
- * and the command that replays it. {@link ActionChain#withInvariant} adds an invariant of your own. jqwik shrinks its
- * failure too, but no file is written, since {@code pagetwin replay} does not know that invariant.
+ * and the command that replays it. That includes the failure of an {@code @Always} method of the design. {@link ActionChain#withInvariant} works
+ * too, but writes no file, since {@code pagetwin replay} cannot run your test.
  *
  * <p>Instances are immutable: each option returns a copy.
  */
@@ -57,34 +63,38 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
 
     private final Design design;
     private final List<Preset> presets;
+    private final List<String> notes;
     private Predicate<Op> allowed = op -> true;
-    private Compare compare = Compare.STATE;
+    private Compare compare;
     private Path reports = FailureReport.DEFAULT_DIRECTORY;
     private int maxSteps = 150;
     private boolean fullCoverage;
+    private boolean knownScenarios;
     private @Nullable List<Operations> operations;
 
-    private LockstepChains(Design design, List<Preset> presets) {
+    private LockstepChains(Design design, List<Preset> presets, List<String> notes) {
+        this.notes = notes;
+        this.compare = Designs.compare(design);
         this.design = design;
         this.presets = presets;
     }
 
     /**
-     * Chains for your architecture hooks, under the reference's core mm code.
+     * Chains for your design, under the reference's core mm code.
      *
      * @param design a public class with a public constructor without arguments
-     * @param presets names from {@code pagetwin list presets}, or families such as {@code tiny}
-     * @throws BadInput if the design cannot be created, or a preset is unknown, or there is none
+     * @param presets names from {@code pagetwin list presets}, or families such as {@code tiny}; none for all that apply
+     * @throws BadInput if the design cannot be created, or a preset is unknown, or none applies
      */
-    public static LockstepChains of(Class<? extends ArchHooks> design, String... presets) {
-        return of(load(design), presetsNamed(List.of(presets)));
+    public static LockstepChains of(Class<? extends DesignHooks> design, String... presets) {
+        return applying(load(design), presets);
     }
 
     /**
      * Chains for a built-in design.
      *
      * @param design a name from {@code pagetwin list designs}; {@code mte} is the reference
-     * @throws BadInput if the design or a preset is unknown, or there is no preset
+     * @throws BadInput if the design or a preset is unknown, or no preset applies
      */
     public static LockstepChains of(String design, String... presets) {
         Design named = Designs.named(design);
@@ -92,11 +102,11 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
             List<String> names = Designs.ALL.stream().map(Design::name).toList();
             throw BadInput.unknown("design", design, "a built-in design", names, "list designs");
         }
-        return of(named, presetsNamed(List.of(presets)));
+        return applying(named, presets);
     }
 
     /**
-     * Chains for any design. Each chain runs in one of the presets, which jqwik chooses.
+     * Chains for any design, which is compared strictly. Each chain runs in one of the presets, which jqwik chooses.
      *
      * @throws BadInput if there is no preset
      */
@@ -104,10 +114,24 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     public static LockstepChains of(Design design, List<Preset> presets) {
         requireSome(presets);
         return new LockstepChains(
-                design,
-                presets.stream()
-                        .map(preset -> PairModelSource.fitting(preset, design))
-                        .toList());
+                        design,
+                        presets.stream()
+                                .map(preset -> DesignPresets.fitting(preset, design))
+                                .toList(),
+                        List.of())
+                .strict();
+    }
+
+    private static LockstepChains applying(Design design, String... names) {
+        List<Preset> asked = names.length == 0 ? Presets.ALL : presetsNamed(List.of(names));
+        List<Preset> variants = DesignPresets.applying(asked, design).stream()
+                .flatMap(preset -> DesignPresets.forRandomRuns(preset, design).stream())
+                .toList();
+        List<String> notes = new ArrayList<>(DesignPresets.notes(asked, design));
+        notes.addAll(design.notes());
+        LockstepChains chains = new LockstepChains(design, variants, notes);
+        chains.knownScenarios = names.length == 0;
+        return chains;
     }
 
     /**
@@ -169,8 +193,12 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
         return copy;
     }
 
-    /** Compares whole states, which is the default, or only the results that a program sees. */
-    public LockstepChains comparing(Compare what) {
+    /** Also fails where the design keeps its promises, but chooses otherwise than the reference. */
+    public LockstepChains strict() {
+        return comparing(Compare.STATE);
+    }
+
+    LockstepChains comparing(Compare what) {
         LockstepChains copy = copy();
         copy.compare = what;
         return copy;
@@ -184,12 +212,13 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     }
 
     private LockstepChains copy() {
-        LockstepChains copy = new LockstepChains(design, presets);
+        LockstepChains copy = new LockstepChains(design, presets, notes);
         copy.allowed = allowed;
         copy.compare = compare;
         copy.reports = reports;
         copy.maxSteps = maxSteps;
         copy.fullCoverage = fullCoverage;
+        copy.knownScenarios = knownScenarios;
         return copy;
     }
 
@@ -198,6 +227,9 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     public RandomGenerator<ActionChain<Twin>> generator(int genSize) {
         RandomGenerator<Operations> anyPreset = Arbitraries.of(operations()).generator(genSize);
         ChainStatistics statistics = ChainStatistics.CURRENT.get();
+        if (statistics != null) {
+            statistics.addNotes(notes);
+        }
         if (fullCoverage && statistics != null) {
             operations().forEach(statistics::require);
         }
@@ -207,16 +239,40 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
             }
             Operations chosen = anyPreset.next(random).value();
             Scenario scenario = new Scenario(design, chosen.preset(), compare, allowed, reports);
-            List<Op> generated = chosen.chain(random, maxSteps);
-            AtomicReference<@Nullable Object> firstFailure = new AtomicReference<>();
-            return new ShrinkableSteps(generated)
-                    .map(ops -> new TwinChain(scenario, ops, ops != generated, firstFailure));
+            return shrinkable(scenario, chosen.chain(random, maxSteps));
         };
     }
 
+    private static Shrinkable<ActionChain<Twin>> shrinkable(Scenario scenario, List<Op> generated) {
+        AtomicReference<@Nullable Object> firstFailure = new AtomicReference<>();
+        return new ShrinkableSteps(generated).map(ops -> new TwinChain(scenario, ops, ops != generated, firstFailure));
+    }
+
+    /** The steps of pagetwin's counterexamples, which {@code pagetwin check} replays too. None if presets were named. */
     @Override
     public EdgeCases<ActionChain<Twin>> edgeCases(int maxEdgeCases) {
-        return EdgeCases.none();
+        List<Supplier<Shrinkable<ActionChain<Twin>>>> cases = new ArrayList<>();
+        for (Counterexample cex : knownScenarios ? Committed.ALL : List.<Counterexample>of()) {
+            List<Op> ops = cex.allSteps().stream().map(Counterexample.Step::op).toList();
+            if (cases.size() < maxEdgeCases
+                    && design.skipReason(cex.bounds()) == null
+                    && ops.size() <= maxSteps
+                    && ops.stream().allMatch(allowed)) {
+                Preset preset = DesignPresets.fitting(Presets.get(cex.preset()).withBounds(cex.bounds()), design);
+                cases.add(() -> shrinkable(new Scenario(design, preset, compare, allowed, reports), ops));
+            }
+        }
+        return EdgeCases.fromSuppliers(cases);
+    }
+
+    /** Read on first use. */
+    private static final class Committed {
+        static final List<Counterexample> ALL = SeededBugs.ALL.stream()
+                .map(bug -> CexFiles.read(Counterexamples.bundled()
+                                .resolve(bug.category())
+                                .resolve(bug.id() + Counterexamples.ENDING))
+                        .counterexample())
+                .toList();
     }
 
     private List<Operations> operations() {
@@ -230,7 +286,7 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
         return all;
     }
 
-    static Design load(Class<? extends ArchHooks> design) {
+    static Design load(Class<? extends DesignHooks> design) {
         try {
             return UserDesign.of(design);
         } catch (DesignException e) {

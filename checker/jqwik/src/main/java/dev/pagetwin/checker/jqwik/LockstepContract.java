@@ -1,18 +1,21 @@
 package dev.pagetwin.checker.jqwik;
 
+import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.checker.model.cex.TargetReplay;
+import dev.pagetwin.checker.model.design.DesignPresets;
 import dev.pagetwin.checker.model.engine.Options;
 import dev.pagetwin.checker.model.search.Hunt;
 import dev.pagetwin.checker.model.search.pair.Exploration;
 import dev.pagetwin.checker.model.search.pair.ExplorationResult;
-import dev.pagetwin.checker.model.search.pair.PairModelSource;
 import dev.pagetwin.checker.model.search.pair.Question;
+import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.Twin;
-import dev.pagetwin.impl.arch.ArchHooks;
+import dev.pagetwin.impl.arch.DesignHooks;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.preset.Preset;
 import java.io.IOException;
@@ -39,12 +42,22 @@ import org.opentest4j.TestAbortedException;
 public abstract class LockstepContract {
     private static final Path DEFAULT_COUNTEREXAMPLES = Path.of("src", "test", "counterexamples");
 
-    /** The design, a class with a public constructor without arguments. */
-    protected abstract Class<? extends ArchHooks> design();
+    /** Swap with fork and swapoff, mremap, shmem with migration, contpte and tag storage. */
+    private static final List<String> DEFAULT_EXHAUSTED = List.of(
+            "tiny-unuse",
+            "tiny-adi-mremap",
+            "tiny-shmem-migrate",
+            "tiny-contpte",
+            "tiny-contpte-remap",
+            "tiny-storage-large",
+            "tiny-storage-swap");
 
-    /** The presets or families of presets to search; see {@code pagetwin list presets}. */
+    /** The design, a class with a public constructor without arguments. */
+    protected abstract Class<? extends DesignHooks> design();
+
+    /** The presets or families of presets to search; see {@code pagetwin list presets}. With none, which is the default, chains run in all that apply, and a few small ones are exhausted. */
     protected List<String> presets() {
-        return List.of("tiny");
+        return List.of();
     }
 
     /**
@@ -71,25 +84,32 @@ public abstract class LockstepContract {
         chain.run();
     }
 
-    /** The design agrees with the specification in every reachable state. Skipped unless it supports snapshots. */
+    /** The design agrees with the specification in every reachable state. Skipped, with the reason, if its states cannot be copied or are endless. */
     @Example
     public void everyStateAgrees() throws IOException {
         Design made = LockstepChains.load(design());
-        for (Preset preset : LockstepChains.presetsNamed(presets())) {
-            explore(made, PairModelSource.fitting(preset, made));
+        List<Preset> asked = LockstepChains.presetsNamed(presets().isEmpty() ? DEFAULT_EXHAUSTED : presets());
+        DesignPresets.notes(asked, made).forEach(note -> System.out.println("pagetwin: " + note));
+        try {
+            made.checkFinite();
+            for (Preset preset : DesignPresets.applying(asked, made)) {
+                explore(made, DesignPresets.forExhaustiveSearch(preset, made));
+            }
+        } catch (Unsupported e) {
+            System.out.println("pagetwin: SKIP the exhaustive search: " + e.getMessage());
+            throw new TestAbortedException(String.valueOf(e.getMessage()), e);
         }
     }
 
     private void explore(Design made, Preset preset) throws IOException {
-        if (!made.boot(preset.bounds()).canSnapshot()) {
-            throw new TestAbortedException(made.name() + " cannot save its state: see ArchHooks.canSave");
-        }
+
         Heartbeat progress = Heartbeat.start("exploring " + preset.name());
         ExplorationResult all = Exploration.of(
-                Question.all(preset, made, false), Options.defaults().withStop(progress));
+                Question.all(preset, made, false).comparing(Compare.REFINEMENT),
+                Options.defaults().withStop(progress));
         List<Op> failing = all.failing();
         if (failing != null) {
-            Counterexample cex = Hunt.shortest(made, null, preset, failing);
+            Counterexample cex = Hunt.shortest(made, Compare.REFINEMENT, null, preset, failing);
             throw FailureReport.write(cex, made, reports(), getClass().getName() + ".everyStateAgrees");
         }
         if (!all.isExhausted()) {
@@ -105,7 +125,7 @@ public abstract class LockstepContract {
         for (Path file : counterexampleFiles(counterexamples())) {
             Counterexample cex = Counterexamples.load(file);
             Divergence divergence =
-                    Twin.run(cex.bounds(), made, cex.compare(), cex.ops()).divergence();
+                    TargetReplay.of(cex, made, Compare.REFINEMENT).divergence();
             if (divergence != null) {
                 throw new AssertionError(file + ": " + made.name() + " " + divergence.tree());
             }

@@ -264,7 +264,8 @@ class LockstepChainsTest {
     void badInputGetsOneLine() {
         LockstepChains chains = LockstepChains.of("mte", "tiny-swap");
         assertThatThrownBy(() -> LockstepChains.of("mte", "tiny-swop")).hasMessageContaining("did you mean tiny-swap?");
-        assertThatThrownBy(() -> LockstepChains.of("mte")).hasMessageStartingWith("presets: found none");
+        assertThatThrownBy(() -> LockstepChains.of("adi", "tiny-storage"))
+                .hasMessageContaining("found no preset that applies");
         assertThatThrownBy(() -> LockstepChains.of("mtx", "tiny")).hasMessageContaining("did you mean mte?");
         assertThatThrownBy(() -> chains.without("forc")).hasMessageContaining("did you mean fork?");
         assertThatThrownBy(() -> chains.only("mmap", "fork")).hasMessageContaining("found 'fork'");

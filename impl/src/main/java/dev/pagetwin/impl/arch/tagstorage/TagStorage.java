@@ -277,12 +277,20 @@ public class TagStorage {
     protected void take(@PfnNo int block, int more) {
         if (users[block] == 0) {
             invalidateData(block);
-            if (listener != null) {
-                listener.blockReserved(block);
-            }
+            blockReserved(block);
         }
         users[block] += more;
     }
+
+    /** Reports that a block now holds tags. */
+    protected void blockReserved(@PfnNo int block) {
+        if (listener != null) {
+            listener.blockReserved(block);
+        }
+    }
+
+    /** Called before any frame is allocated. */
+    public void beforeAllocation(@PfnNo int frame) {}
 
     /** {@code dcache_inval_poc} of a block. */
     protected void invalidateData(@PfnNo int block) {

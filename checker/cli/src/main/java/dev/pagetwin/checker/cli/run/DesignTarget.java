@@ -15,6 +15,7 @@ import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.input.CexFiles;
 import dev.pagetwin.checker.model.search.Hunt;
 import dev.pagetwin.checker.model.shrink.FailureIdentity;
+import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.Twin;
@@ -27,20 +28,22 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * A target that runs in this process, in lockstep with the specification: a Java design, or C compiled to WebAssembly.
  *
  * @param design null for the self-test: check uses the reference, replay and shrink use each file's seeded bug
+ * @param compare how check and replay judge the design
  * @param exhaustive the search with which shrink proves a length minimal, or null
  */
 public record DesignTarget(
         @Nullable Design design,
+        Compare compare,
         RandomCheck.Settings settings,
         @Nullable Explorer exhaustive) implements Target {
     @Override
     public RunResult check(RunContext context) {
-        return new RandomCheck(design, settings, context).run();
+        return new RandomCheck(design, compare, settings, context).run();
     }
 
     @Override
     public RunResult replay(List<Path> files, RunContext context) {
-        Replays replays = Replays.of(files, design, context);
+        Replays replays = Replays.of(files, design, compare, context);
         replays.unreadable().forEach(context.errors());
         List<TestResult> tests = new ArrayList<>(replays.tests());
         List<String> summary = List.of();

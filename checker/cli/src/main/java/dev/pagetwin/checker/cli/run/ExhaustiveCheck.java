@@ -4,9 +4,12 @@ import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.checker.model.design.DesignPresets;
+import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.html.RunPages;
 import dev.pagetwin.checker.model.html.Throughput;
 import dev.pagetwin.checker.model.report.ExploreReport;
@@ -33,13 +36,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public record ExhaustiveCheck(
         Design design,
+        Compare compare,
         @Nullable SeededBug wanted,
         List<String> presets,
         boolean specOnly,
         boolean symmetry,
         int depth) {
     /** Searches up to the first failure. {@code engine} describes the threads or the cluster for the report. */
-    public RunResult run(Explorer explorer, @Nullable Remote remote, String engine, RunContext context) {
+    public RunResult run(
+            Explorer explorer, @Nullable Remote remote, String engine, boolean verbose, RunContext context) {
         Throughput throughput = new Throughput();
         List<Question> questions = questions();
         List<ExplorationResult> rows = new ArrayList<>();
@@ -62,8 +67,8 @@ public record ExhaustiveCheck(
                 .toList();
         ExploreReport report = new ExploreReport(
                 subject() + ", " + engine,
-                SourceNotes.withCoverage(design, notes(questions), failed),
-                wanted == null,
+                SourceNotes.withCoverage(design, notes(questions, rows), failed),
+                wanted == null && design == Designs.reference(),
                 rows,
                 cex,
                 cex == null ? null : cex.id() + Counterexamples.ENDING,
@@ -80,28 +85,38 @@ public record ExhaustiveCheck(
         }
         return new RunResult(
                 tests,
-                report.lines(),
+                verbose || wanted != null || design == Designs.reference() ? report.lines() : report.briefLines(),
                 report.conclusion(),
                 report.json(),
                 last -> RunPages.of(report, Failures.link(cex), throughput).html(last));
     }
 
-    private List<Question> questions() {
+    private List<Preset> asked() {
         List<String> names = presets;
         if (names.isEmpty()) {
             names = List.of(wanted == null ? "tiny" : wanted.preset());
         }
+        return PresetSelection.of(names);
+    }
+
+    private List<Question> questions() {
         List<Question> questions = new ArrayList<>();
-        for (Preset preset : PresetSelection.of(names)) {
-            Preset fitting = PairModelSource.fitting(preset, design);
-            Question all =
-                    Question.all(fitting, specOnly ? null : design, symmetric()).within(depth);
+        for (Preset preset : DesignPresets.applying(asked(), design)) {
+            Preset fitting = wanted == null
+                    ? DesignPresets.forExhaustiveSearch(preset, design)
+                    : DesignPresets.fitting(preset, design);
+            Question all = Question.all(fitting, specOnly ? null : design, symmetric())
+                    .comparing(compare)
+                    .within(depth);
             // What only results show is preceded by a state that differs, and nothing is looked at beyond that.
             boolean stops = wanted == null || wanted.compare() == Compare.RESULTS;
             questions.add(wanted == null || stops ? all : all.onlyMatching(wanted::shownBy));
         }
         if (!specOnly) {
             Explorer.checkSaves(design, questions.get(0).preset());
+        }
+        if (depth == Question.ANY) {
+            design.checkFinite();
         }
         return questions;
     }
@@ -123,9 +138,20 @@ public record ExhaustiveCheck(
         return (specOnly ? "the specification alone" : what) + ", symmetry " + (symmetric() ? "on" : "off");
     }
 
-    private List<String> notes(List<Question> questions) {
+    private List<String> notes(List<Question> questions, List<ExplorationResult> rows) {
+        List<String> notes = new ArrayList<>(symmetryNotes(questions));
+        notes.addAll(DesignPresets.notes(asked(), design));
+        long differing = rows.stream().mapToLong(ExplorationResult::differing).sum();
+        if (differing > 0) {
+            notes.add("chooses otherwise than the reference in " + Phrases.count(differing, "transition")
+                    + "; see --strict");
+        }
+        return notes;
+    }
+
+    private List<String> symmetryNotes(List<Question> questions) {
         if (symmetry && !symmetric()) {
-            return List.of("symmetry is off: the design keeps more than the saved tags of each swap slot");
+            return List.of("symmetry is off: the design may keep more than the saved tags of each swap slot");
         }
         String without = questions.stream()
                 .filter(question -> symmetric() && !question.symmetry())
@@ -142,6 +168,7 @@ public record ExhaustiveCheck(
         if (failing == null || design == null) {
             return null;
         }
-        return Hunt.shortest(design, wanted, last.question().preset(), failing);
+        return Hunt.shortest(
+                design, last.question().compare(), wanted, last.question().preset(), failing);
     }
 }

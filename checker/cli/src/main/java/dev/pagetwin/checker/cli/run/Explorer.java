@@ -29,18 +29,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Runs exhaustive searches. */
 public record Explorer(Options options) {
-    /** A design whose state cannot be saved cannot be explored. */
+    /** Rejects a design that does not boot, or whose state cannot be copied. */
     static void checkSaves(Design design, Preset preset) {
-        boolean saves;
         try {
-            saves = design.boot(preset.bounds()).canSnapshot();
+            design.boot(preset.bounds()).snapshot();
         } catch (RuntimeException | LinkageError e) {
             Unsupported.rethrow(e);
-            throw new BadInput("design " + design.name() + ": does not boot in " + preset.name() + ", " + e);
-        }
-        if (!saves) {
-            throw new BadInput("design " + design.name() + ": cannot save its state, expected canSave, save and load; "
-                    + "pagetwin check can search at random");
+            throw new BadInput(
+                    "design " + design.name() + ": does not boot or save its state in " + preset.name() + ", " + e);
         }
     }
 
@@ -105,7 +101,7 @@ public record Explorer(Options options) {
     @Nullable
     Counterexample shortest(CexFile file, Design design, RunContext context) {
         Counterexample cex = file.counterexample();
-        if (cex.compare() != Compare.STATE) {
+        if (cex.compare() == Compare.RESULTS) {
             throw new BadInput(file.name() + ": found compare " + Output.lower(cex.compare())
                     + ", expected state: --exhaustive compares states");
         }

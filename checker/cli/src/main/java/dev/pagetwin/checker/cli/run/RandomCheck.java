@@ -10,9 +10,11 @@ import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.csource.SourceDesign;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.checker.model.design.DesignPresets;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.html.RunPages;
 import dev.pagetwin.checker.model.html.Throughput;
@@ -29,7 +31,6 @@ import dev.pagetwin.checker.model.search.PresetRow;
 import dev.pagetwin.checker.model.search.RandomSearch;
 import dev.pagetwin.checker.model.search.ThreadedSearch;
 import dev.pagetwin.checker.model.search.cluster.ShardedSearch;
-import dev.pagetwin.checker.model.search.pair.PairModelSource;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Thrown;
@@ -50,6 +51,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public final class RandomCheck {
     private final @Nullable Design given;
     private final Design design;
+    private final Compare compare;
     private final Settings settings;
     private final RunContext context;
     private final Throughput throughput = new Throughput();
@@ -80,19 +82,18 @@ public final class RandomCheck {
 
     private record Searched(List<PresetRow> rows, Coverage coverage, RandomSearch.@Nullable Found found) {}
 
-    RandomCheck(@Nullable Design given, Settings settings, RunContext context) {
+    RandomCheck(@Nullable Design given, Compare compare, Settings settings, RunContext context) {
         this.given = given;
+        this.compare = compare;
         this.design = given == null ? Designs.reference() : given;
         this.settings = settings;
         this.context = context;
     }
 
     RunResult run() {
-        List<Preset> asked = PresetSelection.of(settings.presets()).stream()
-                .filter(preset -> !settings.presets().isEmpty() || design.isExercised(preset.bounds()))
-                .toList();
-        List<Preset> chosen = asked.stream()
-                .map(preset -> PairModelSource.fitting(preset, design))
+        List<Preset> asked = PresetSelection.of(settings.presets());
+        List<Preset> chosen = DesignPresets.applying(asked, design).stream()
+                .map(preset -> DesignPresets.fitting(preset, design))
                 .toList();
         checkBoots(design, chosen);
         Replayed replayed = replay();
@@ -105,7 +106,7 @@ public final class RandomCheck {
                 context.seed(),
                 limit(),
                 replayed,
-                SourceNotes.withCoverage(design, notes(asked, chosen), diverged != null),
+                SourceNotes.withCoverage(design, notes(asked, searched), diverged != null),
                 searched.rows(),
                 searched.coverage(),
                 diverged,
@@ -130,8 +131,8 @@ public final class RandomCheck {
 
     private Replayed replay() {
         Path directory = settings.counterexamples();
-        Replays replays =
-                Replays.of(CexFiles.below(directory == null ? Counterexamples.directory() : directory), given, context);
+        Replays replays = Replays.of(
+                CexFiles.below(directory == null ? Counterexamples.directory() : directory), given, compare, context);
         if (!replays.unreadable().isEmpty()) {
             throw new BadInput(replays.unreadable());
         }
@@ -161,10 +162,10 @@ public final class RandomCheck {
 
     private Searched onThreads(List<Preset> presets, @Nullable Long steps) {
         Integer threads = context.threads();
-        ThreadedSearch search =
-                new ThreadedSearch(presets, design, context.seed(), threads == null ? 1 : threads, context.stop());
-        search.overrunUntil(
-                () -> CheckReport.neverReached(search.rows(), search.coverage()).isEmpty());
+        ThreadedSearch search = new ThreadedSearch(
+                presets, design, compare, context.seed(), threads == null ? 1 : threads, context.stop());
+        search.overrunUntil(() -> CheckReport.neverReached(search.rows(), search.coverage(), given != null)
+                .isEmpty());
         if (!context.baseline().equals(Baseline.NONE)) {
             search.stopOnlyAt(this::isNew);
         }
@@ -190,7 +191,8 @@ public final class RandomCheck {
     }
 
     private Diverged shrink(RandomSearch.Found found, long steps) {
-        Counterexample cex = new Hunt(context.seed(), context.stop()).design(design, found.preset(), found, steps);
+        Counterexample cex =
+                new Hunt(context.seed(), context.stop()).design(design, compare, found.preset(), found, steps);
         String signature = Failures.signature(found.divergence());
         tests.add(
                 0,
@@ -229,15 +231,17 @@ public final class RandomCheck {
         }
     }
 
-    private List<String> notes(List<Preset> asked, List<Preset> chosen) {
+    private List<String> notes(List<Preset> asked, Searched searched) {
         List<String> notes = new ArrayList<>();
 
         if (extraSteps > 0) {
             notes.add(String.format(
                     Locale.ROOT, "ran %,d steps past the time limit because coverage was incomplete", extraSteps));
         }
-        if (!asked.equals(chosen)) {
-            notes.add("tags are saved where the design saves them, whatever a preset says");
+        notes.addAll(DesignPresets.notes(asked, design));
+        List<String> differing = searched.coverage().differing();
+        if (!differing.isEmpty() && searched.found() == null) {
+            notes.add("chooses otherwise than the reference in " + Phrases.first(3, differing) + "; see --strict");
         }
         return notes;
     }

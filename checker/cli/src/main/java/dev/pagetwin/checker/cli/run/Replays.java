@@ -16,6 +16,7 @@ import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.input.CexFiles;
 import dev.pagetwin.checker.model.report.Locations;
 import dev.pagetwin.checker.model.report.Replayed;
+import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.Thrown;
@@ -33,18 +34,20 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /** Replays files on the user's design or, without one, each on its seeded bug and on the reference. */
 final class Replays {
     private final @Nullable Design target;
+    private final Compare compare;
     private final Replay replay = new Replay(Twin::run);
     private final List<TestResult> tests = new ArrayList<>();
     private final List<String> unreadable = new ArrayList<>();
     private final Set<String> reproduced = new HashSet<>();
 
-    private Replays(@Nullable Design target) {
+    private Replays(@Nullable Design target, Compare compare) {
         this.target = target;
+        this.compare = compare;
     }
 
     /** Replays every file, even if some cannot be read. */
-    static Replays of(List<Path> files, @Nullable Design target, RunContext context) {
-        Replays replays = new Replays(target);
+    static Replays of(List<Path> files, @Nullable Design target, Compare compare, RunContext context) {
+        Replays replays = new Replays(target, compare);
         for (Path file : files) {
             if (context.stop().requested()) {
                 break;
@@ -94,10 +97,10 @@ final class Replays {
         return TestResult.of(file.name(), Verdict.REPRODUCED, cex.divergence().words());
     }
 
-    private static TestResult onDesign(CexFile file, Design design) {
+    private TestResult onDesign(CexFile file, Design design) {
         TargetReplay result;
         try {
-            result = TargetReplay.of(file.counterexample(), design);
+            result = TargetReplay.of(file.counterexample(), design, compare);
         } catch (RuntimeException | LinkageError e) {
             Unsupported.rethrow(e);
             // An exception in a step is a divergence, so this one comes from booting the design.

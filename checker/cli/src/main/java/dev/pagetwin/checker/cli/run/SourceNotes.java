@@ -14,12 +14,15 @@ final class SourceNotes {
     /** The C code involved in a failure, and the result without the patch. */
     static List<String> description(Design compiled, Counterexample cex) {
         List<Op> ops = cex.steps().stream().map(Counterexample.Step::op).toList();
-        return compiled instanceof SourceDesign files ? files.description(cex.bounds(), ops) : List.of();
+        return compiled instanceof SourceDesign files ? files.description(cex.bounds(), cex.compare(), ops) : List.of();
     }
 
-    /** The notes, followed by the functions of --source never called, unless a failure cut the run short. */
+    /** The notes, followed by the design's and the functions of --source never called, unless a failure cut the run short. */
     static List<String> withCoverage(Design compiled, List<String> notes, boolean failed) {
         List<String> all = new ArrayList<>(notes);
+        if (!failed) {
+            all.addAll(compiled.notes());
+        }
         if (!failed && compiled instanceof SourceDesign files) {
             all.addAll(files.coverageNotes());
         }

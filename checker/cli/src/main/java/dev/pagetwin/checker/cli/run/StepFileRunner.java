@@ -1,36 +1,36 @@
 package dev.pagetwin.checker.cli.run;
-import java.util.stream.Collectors;
-import dev.pagetwin.spec.op.OpKind;
-import dev.pagetwin.spec.op.Ops;
-import java.nio.file.Path;
-import dev.pagetwin.checker.model.cex.Counterexample;
-import dev.pagetwin.spec.preset.Preset;
-import dev.pagetwin.checker.common.stop.Unsupported;
-import dev.pagetwin.spec.Bounds;
-import dev.pagetwin.checker.model.twin.Design;
-import dev.pagetwin.checker.model.twin.Compare;
-import dev.pagetwin.checker.model.input.CexFiles;
-import dev.pagetwin.checker.model.search.RandomSearch;
-import java.util.ArrayList;
-import java.nio.file.Files;
-import java.util.List;
-import dev.pagetwin.checker.model.cex.CexException;
+
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
-import org.checkerframework.checker.nullness.qual.Nullable;
-import dev.pagetwin.checker.common.result.RunContext;
-import dev.pagetwin.checker.model.twin.Divergence;
-import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.checker.common.result.Verdict;
-import dev.pagetwin.checker.model.design.Designs;
-import dev.pagetwin.checker.model.report.RecordedRun;
-import dev.pagetwin.checker.common.result.BadInput;
-import dev.pagetwin.checker.model.search.Hunt;
-import java.util.Set;
-
+import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.model.cex.CexException;
+import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.StepFile;
+import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.input.CexFiles;
+import dev.pagetwin.checker.model.report.RecordedRun;
+import dev.pagetwin.checker.model.search.Hunt;
+import dev.pagetwin.checker.model.search.RandomSearch;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.Observer;
 import dev.pagetwin.checker.model.twin.Run;
+import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.op.OpKind;
+import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.preset.Preset;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Runs hand-written files of model steps on a design. */
 public final class StepFileRunner {
@@ -77,7 +77,7 @@ public final class StepFileRunner {
             if (accepts(file)) {
                 tests.add(runFile(file));
             } else {
-                Replays replays = Replays.of(List.of(file), selected, context);
+                Replays replays = Replays.of(List.of(file), selected, compare, context);
                 replays.unreadable().forEach(context.errors());
                 tests.addAll(replays.tests());
             }
@@ -89,7 +89,8 @@ public final class StepFileRunner {
 
     private TestResult runFile(Path path) {
         try {
-            return runSteps(path, StepFile.parse(path.toString(), CexFiles.input(path).bytes()));
+            return runSteps(
+                    path, StepFile.parse(path.toString(), CexFiles.input(path).bytes()));
         } catch (CexException | BadInput e) {
             String.valueOf(e.getMessage()).lines().forEach(context.errors());
             return TestResult.of(path.toString(), Verdict.INCONCLUSIVE, "the steps cannot be run");
@@ -117,13 +118,18 @@ public final class StepFileRunner {
             // With operations that the file does not use, shrinking could end at another bug.
             Set<OpKind> kinds = run.ops().stream().map(op -> Ops.kindOf(op)).collect(Collectors.toSet());
             Counterexample cex = new Hunt(context.seed(), context.stop())
-                    .chain(design, compare, new RandomSearch.Found(preset, run.ops(), divergence), op -> kinds.contains(Ops.kindOf(op)))
+                    .chain(
+                            design,
+                            compare,
+                            new RandomSearch.Found(preset, run.ops(), divergence),
+                            op -> kinds.contains(Ops.kindOf(op)))
                     .withSource("hand-written steps");
             return Failures.found(cex, RecordedRun.of(cex, design), SourceNotes.description(design, cex), context);
         }
+        String unfinished = twin.machine().mms().any(mm -> mm.call() != null) ? "; a call is still in progress" : "";
         String wrongResult = file.wrongResult(run);
         TestResult result = wrongResult == null
-                ? TestResult.of(name, Verdict.PASS, "every step agrees with the specification")
+                ? TestResult.of(name, Verdict.PASS, "every step agrees with the specification" + unfinished)
                 : TestResult.of(name, Verdict.FAIL, wrongResult);
         return result.withDetail(StepFile.transcript(bounds, run).indent(4));
     }

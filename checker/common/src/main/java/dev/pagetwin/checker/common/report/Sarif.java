@@ -4,6 +4,7 @@ import com.google.gson.annotations.SerializedName;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.spec.invariant.Invariants;
 import dev.pagetwin.spec.monitor.Monitors;
+import dev.pagetwin.spec.refinement.DesignPromise;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
@@ -13,6 +14,7 @@ import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Writes failures as SARIF 2.1.0. A counterexample's steps become the code flow. */
@@ -98,6 +100,7 @@ public final class Sarif {
         rules.put(STALE, "A committed counterexample reproduces as recorded.");
         Invariants.ALL.forEach(invariant -> rules.put(invariant.name(), invariant.sentence()));
         Monitors.ALL.forEach(monitor -> rules.put(monitor.name(), monitor.sentence()));
+        Stream.of(DesignPromise.values()).forEach(promise -> rules.put(promise.property(), promise.sentence()));
         return rules;
     }
 

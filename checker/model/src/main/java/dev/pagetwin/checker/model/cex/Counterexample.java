@@ -72,13 +72,13 @@ public record Counterexample(
         /** The actual or potential user-visible effect of the failing step itself; null if none. */
         public static @Nullable End of(Counterexample cex, Design design) {
             End at = of(cex, design, List.of());
-            Harm risk = at == null ? ImpactRun.risk(cex.bounds(), design, cex.ops()) : null;
+            Harm risk = at == null ? ImpactRun.risk(cex.bounds(), design, cex.compare(), cex.ops()) : null;
             return risk == null ? at : new End(List.of(), risk);
         }
 
         /** Runs {@code ops} after the counterexample, up to the first user-visible effect; null if there is none. */
         public static @Nullable End of(Counterexample cex, Design design, List<Op> ops) {
-            ImpactRun after = ImpactRun.of(cex.bounds(), design, cex.ops());
+            ImpactRun after = ImpactRun.of(cex.bounds(), design, cex.compare(), cex.ops());
             List<Step> taken = new ArrayList<>();
             for (Op op : ops) {
                 Result result = after == null || after.harm() != null ? null : after.step(op);

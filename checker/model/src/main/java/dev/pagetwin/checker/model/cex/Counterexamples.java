@@ -30,6 +30,11 @@ public final class Counterexamples {
                 : Bundled.DIRECTORY;
     }
 
+    /** The committed counterexamples in the jar, whatever the working directory holds. */
+    public static Path bundled() {
+        return Bundled.DIRECTORY;
+    }
+
     /** The counterexamples bundled with the classes. */
     private static final class Bundled {
         static final Path DIRECTORY = directory();

@@ -1,18 +1,18 @@
 package dev.pagetwin.checker.model.cex;
-import dev.pagetwin.spec.op.TagRange;
-import java.util.List;
-import dev.pagetwin.spec.state.Pfn;
-import java.util.Map;
-import dev.pagetwin.spec.Bounds;
-import dev.pagetwin.spec.state.SlotId;
-import dev.pagetwin.spec.state.Va;
-import dev.pagetwin.spec.op.OpKind;
-import dev.pagetwin.spec.state.SwapDeviceId;
-import java.util.HashMap;
-import java.util.Set;
 
+import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
+import dev.pagetwin.spec.op.OpKind;
+import dev.pagetwin.spec.op.TagRange;
 import dev.pagetwin.spec.state.Id;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.SlotId;
+import dev.pagetwin.spec.state.SwapDeviceId;
+import dev.pagetwin.spec.state.Va;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
 
 /** Sizes a model so that it holds everything that hand-written steps name or allocate. */
 final class InferredBounds {

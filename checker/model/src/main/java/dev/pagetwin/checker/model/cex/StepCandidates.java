@@ -1,20 +1,20 @@
 package dev.pagetwin.checker.model.cex;
-import java.util.ArrayList;
-import java.util.List;
-import dev.pagetwin.spec.op.Ops;
-import dev.pagetwin.spec.Bounds;
-import java.util.Collections;
-import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.id.Rejection;
-import dev.pagetwin.spec.op.OpKind;
-import org.checkerframework.checker.nullness.qual.Nullable;
-import java.util.function.Predicate;
-import java.util.Set;
 
+import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.id.Prot;
+import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.OpKind;
+import dev.pagetwin.spec.op.Ops;
 import dev.pagetwin.spec.state.Id;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Completes the arguments of a hand-written step, and lists the steps that a state allows. */
 final class StepCandidates {

@@ -1,21 +1,22 @@
 package dev.pagetwin.checker.model.cex;
-import dev.pagetwin.checker.model.twin.Divergence;
-import java.nio.charset.StandardCharsets;
-import java.util.Locale;
-import java.util.ArrayList;
-import java.util.List;
-import dev.pagetwin.checker.model.twin.Twin;
-import dev.pagetwin.spec.op.Ops;
-import dev.pagetwin.spec.Bounds;
-import dev.pagetwin.checker.model.twin.Design;
-import dev.pagetwin.checker.common.result.BadInput;
-import dev.pagetwin.spec.id.Rejection;
-import dev.pagetwin.spec.op.Op;
-import org.checkerframework.checker.nullness.qual.Nullable;
 
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.Run;
+import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Result;
+import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.Ops;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** A hand-written file of model steps. {@code checker/docs/steps.md} describes the format. */
 public final class StepFile {
@@ -105,7 +106,7 @@ public final class StepFile {
         if (!missing.isEmpty()) {
             return "the design does not support " + String.join(" ", missing);
         }
-        return design.isExercised(bounds(design)) ? null : "the design's code is not used within the file's bounds";
+        return design.skipReason(bounds(design));
     }
 
     /**
@@ -120,7 +121,7 @@ public final class StepFile {
             Result expected = step.expected();
             Op op = candidates.get(ops.size()).choose(twin.machine(), expected);
             Rejection reason = op.guard(twin.machine());
-            if (reason != null && !new Result.Rejected(reason).equals(expected)) {
+            if (reason != null && !Objects.equals(new Result.Rejected(reason), expected)) {
                 throw impossible(step, op, reason, twin.machine());
             }
             Divergence divergence = twin.step(op);
@@ -136,7 +137,8 @@ public final class StepFile {
     private BadInput impossible(WrittenStep step, Op op, Rejection reason, Machine machine) {
         String place = name + ":" + step.line() + ": ";
         return new BadInput(List.of(
-                place + OpText.of(op) + " is not possible: " + reason.description() + " (rejected " + reason.text() + ")",
+                place + OpText.of(op) + " is not possible: " + reason.description() + " (rejected " + reason.text()
+                        + ")",
                 place + "possible here: " + String.join(", ", StepCandidates.possible(machine))));
     }
 
@@ -160,7 +162,12 @@ public final class StepFile {
         text.append("profile ").append(Printer.profile(bounds.profile())).append('\n');
         for (int i = 0; i < run.ops().size(); i++) {
             String op = OpText.of(run.ops().get(i));
-            text.append(String.format(Locale.ROOT, "%-3d %-50s = %s\n", i + 1, op, run.results().get(i).text()));
+            text.append(String.format(
+                    Locale.ROOT,
+                    "%-3d %-50s = %s\n",
+                    i + 1,
+                    op,
+                    run.results().get(i).text()));
         }
         return text.toString();
     }

@@ -1,16 +1,16 @@
 package dev.pagetwin.checker.model.cex;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.TreeMap;
-import dev.pagetwin.spec.Bounds;
-import dev.pagetwin.spec.preset.Preset;
-import java.util.Map;
-import dev.pagetwin.spec.preset.Presets;
-import org.checkerframework.checker.nullness.qual.Nullable;
-import java.util.HashMap;
-import java.util.Set;
 
+import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
+import dev.pagetwin.spec.preset.Preset;
+import dev.pagetwin.spec.preset.Presets;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The {@code preset}, {@code bounds} and {@code profile} lines of a {@link StepFile}. */
 final class StepSettings {
@@ -53,7 +53,8 @@ final class StepSettings {
         } else {
             defaults.putAll(pairs(Printer.bounds(base.bounds())));
         }
-        defaults.putAll(pairs(Printer.profile(base == null ? Profile.DEFAULT : base.bounds().profile())));
+        defaults.putAll(pairs(
+                Printer.profile(base == null ? Profile.DEFAULT : base.bounds().profile())));
         Profile parsed = Parser.profile(completed(Parser.PROFILE, profile, defaults));
         Bounds bounds = Parser.bounds(completed(Parser.SIZES, sizes, defaults), parsed);
         Word claim = profile.get("claim");

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.cex;
 
+import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
@@ -18,16 +19,17 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public record TargetReplay(
         @Nullable Divergence divergence, @Nullable String skipped) {
     /** Runs the steps on the design, whichever design or seeded bug the file was recorded with. */
-    public static TargetReplay of(Counterexample cex, Design design) {
+    public static TargetReplay of(Counterexample cex, Design design, Compare compare) {
         Bounds bounds = cex.bounds().withProfile(design.profile(cex.bounds().profile()));
-        if (!design.isExercised(bounds)) {
-            return new TargetReplay(null, "the design's code is not used within the file's bounds");
+        String skipReason = design.skipReason(bounds);
+        if (skipReason != null) {
+            return new TargetReplay(null, skipReason);
         }
         List<Counterexample.Step> steps = cex.allSteps();
         Run run = Twin.run(
                 bounds,
                 design,
-                Compare.STATE,
+                compare,
                 steps.stream().map(Counterexample.Step::op).toList());
         if (run.divergence() != null) {
             return new TargetReplay(run.divergence(), null);
@@ -35,6 +37,10 @@ public record TargetReplay(
         // If the specification refuses a step that the file took, agreement says nothing about the recorded scenario.
         if (Counterexample.steps(run).subList(0, cex.steps().size()).equals(cex.steps())) {
             return new TargetReplay(null, null);
+        }
+        if (Counterexample.steps(Twin.run(bounds, Designs.reference(), Compare.STATE, cex.ops()))
+                .equals(cex.steps())) {
+            return new TargetReplay(null, "the design's choices give the steps other results");
         }
         return new TargetReplay(
                 null,

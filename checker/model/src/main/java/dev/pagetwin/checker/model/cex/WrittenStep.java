@@ -1,12 +1,12 @@
 package dev.pagetwin.checker.model.cex;
-import java.util.List;
-import java.util.Map;
-import dev.pagetwin.spec.op.OpKind;
-import org.checkerframework.checker.nullness.qual.Nullable;
-import java.util.HashMap;
-import java.util.Set;
 
 import dev.pagetwin.spec.Result;
+import dev.pagetwin.spec.op.OpKind;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * One line of a {@link StepFile}. The arguments that the line omits are chosen when the step runs.
@@ -15,7 +15,11 @@ import dev.pagetwin.spec.Result;
  * @param arguments the given values, by the argument's name
  * @param expected the given result, or null
  */
-record WrittenStep(int line, OpKind kind, Map<String, Word> arguments, @Nullable Result expected) {
+record WrittenStep(
+        int line,
+        OpKind kind,
+        Map<String, Word> arguments,
+        @Nullable Result expected) {
     /** The arguments that have no obvious value. */
     private static final Set<String> REQUIRED = Set.of("tag", "data", "advice");
 

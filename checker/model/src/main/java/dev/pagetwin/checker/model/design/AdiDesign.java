@@ -55,7 +55,15 @@ public record AdiDesign(String name, Supplier<ArchHooks> hooks, Paths paths) imp
 
     @Override
     public Profile profile(Profile profile) {
-        return new Profile(SaveAt.UNMAP, profile.slotCache(), profile.device(), true);
+        return new Profile(SaveAt.UNMAP, profile.slotCache(), profile.device(), true, profile.claim());
+    }
+
+    @Override
+    public @Nullable String skipReason(Bounds bounds) {
+        if (!bounds.regions().isEmpty()) {
+            return "SPARC has no dynamic tag storage";
+        }
+        return bounds.cont() > 1 ? "SPARC has no contpte" : null;
     }
 
     /** ADI indexes saved tags by virtual address. */

@@ -7,6 +7,7 @@ import java.net.URL;
 import java.net.URLClassLoader;
 import java.util.HashSet;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
 import org.objectweb.asm.ClassReader;
 import org.objectweb.asm.ClassVisitor;
@@ -25,6 +26,9 @@ final class DesignLoader extends URLClassLoader {
     private static final Pattern LOCKS = Pattern.compile(
             "java/util/concurrent/(locks/\\w+\\.lock(Interruptibly)?|Semaphore\\.acquire(Uninterruptibly)?)\\(\\)V");
 
+    /** The classes defined so far. */
+    final Set<Class<?>> loaded = ConcurrentHashMap.newKeySet();
+
     DesignLoader(URL[] classpath) {
         super(classpath, DesignLoader.class.getClassLoader());
     }
@@ -35,8 +39,8 @@ final class DesignLoader extends URLClassLoader {
             return super.loadClass(name, resolve);
         }
         synchronized (getClassLoadingLock(name)) {
-            Class<?> loaded = findLoadedClass(name);
-            return loaded == null ? findClass(name) : loaded;
+            Class<?> known = findLoadedClass(name);
+            return known == null ? findClass(name) : known;
         }
     }
 
@@ -48,7 +52,9 @@ final class DesignLoader extends URLClassLoader {
         }
         try (InputStream in = file.openStream()) {
             byte[] code = counting(in.readAllBytes());
-            return defineClass(name, code, 0, code.length);
+            Class<?> type = defineClass(name, code, 0, code.length);
+            loaded.add(type);
+            return type;
         } catch (IOException e) {
             throw new ClassNotFoundException(name, e);
         }

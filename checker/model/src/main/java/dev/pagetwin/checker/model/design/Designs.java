@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.design;
 
+import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -12,6 +13,8 @@ public final class Designs {
             StoreDesign.SLAB,
             StoreDesign.COMPRESSED,
             StoreDesign.SPILLED,
+            StoreDesign.WITH_DATA,
+            StoreDesign.INLINE,
             ContpteDesign.MERGED,
             ContpteDesign.V2,
             ContpteDesign.PER_PAGE,
@@ -33,6 +36,8 @@ public final class Designs {
             "The reference, with saved tags in a dedicated slab cache.",
             "The reference, with compressed saved tags.",
             "The reference, with the saved tags of all but one page spilled to a file.",
+            "Tags are written to swap with the data, so a save cannot fail.",
+            "A page with one tag throughout is saved inline, without an allocation.",
             "The reference, with contpte, transparent to core mm.",
             "Version 2 of the contpte patch series.",
             "contpte without PTE batching in core mm: correct but slow.",
@@ -63,5 +68,10 @@ public final class Designs {
     /** The design with this name, or null. */
     public static @Nullable Design named(String name) {
         return ALL.stream().filter(d -> d.name().equals(name)).findFirst().orElse(null);
+    }
+
+    /** How a design is judged by default: the reference must equal the specification, and any other must refine it. */
+    public static Compare compare(Design design) {
+        return design == reference() ? Compare.STATE : Compare.REFINEMENT;
     }
 }

@@ -4,9 +4,11 @@ import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.arch.ArchHooks;
 import dev.pagetwin.impl.arch.mte.MteCompressed;
+import dev.pagetwin.impl.arch.mte.MteInline;
 import dev.pagetwin.impl.arch.mte.MteSaveAtUnmap;
 import dev.pagetwin.impl.arch.mte.MteSlab;
 import dev.pagetwin.impl.arch.mte.MteSpilled;
+import dev.pagetwin.impl.arch.mte.MteWithData;
 import dev.pagetwin.impl.arch.mte.store.CompressedTagStore;
 import dev.pagetwin.impl.arch.mte.store.SlabTagStore;
 import dev.pagetwin.impl.path.Paths;
@@ -36,6 +38,12 @@ public record StoreDesign(String name, boolean atUnmap, Function<Profile, ArchHo
 
     /** Keeps one page's saved tags in memory and spills the rest to a file. */
     public static final Design SPILLED = new StoreDesign("mte-spilled", false, profile -> new MteSpilled());
+
+    /** Writes tags to swap with the data. */
+    public static final Design WITH_DATA = new StoreDesign("mte-with-data", false, profile -> new MteWithData());
+
+    /** Keeps a page with one tag throughout without an allocation. */
+    public static final Design INLINE = new StoreDesign("mte-inline", false, profile -> new MteInline());
 
     @Override
     public Profile profile(Profile profile) {

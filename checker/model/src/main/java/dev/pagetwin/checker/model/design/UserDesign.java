@@ -1,8 +1,20 @@
 package dev.pagetwin.checker.model.design;
 
+import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.model.design.inspect.Inspector;
 import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.HangDetector;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.arch.ArchHooks;
+import dev.pagetwin.impl.arch.DesignHooks;
+import dev.pagetwin.impl.arch.PageTableEnv;
+import dev.pagetwin.impl.arch.PageTableHooks;
+import dev.pagetwin.impl.arch.TagStorageEnv;
+import dev.pagetwin.impl.arch.TagStorageHooks;
+import dev.pagetwin.impl.arch.contpte.HookedPageTables;
+import dev.pagetwin.impl.arch.tagstorage.HookedTagStorage;
+import dev.pagetwin.impl.arch.tagstorage.TagStorage;
+import dev.pagetwin.impl.mm.PageTables;
 import dev.pagetwin.impl.path.Paths;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
@@ -18,19 +30,24 @@ import java.nio.file.Path;
 import java.security.CodeSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** A user-supplied {@link ArchHooks} class, run with the reference's core mm code. */
+/** A user-supplied {@link DesignHooks} class, run with the reference's core mm code. */
 public final class UserDesign implements Design {
-    private final Constructor<? extends ArchHooks> constructor;
+    private final Constructor<? extends DesignHooks> constructor;
     private final List<Path> classpath;
-    private final SaveAt save;
-    private final boolean scrub;
+    private final Inspector inspector;
 
-    private UserDesign(Constructor<? extends ArchHooks> constructor, ArchHooks hooks, List<Path> classpath) {
+    /** An instance that never runs. It says which hooks the design has, and how they are configured. */
+    private final DesignHooks sample;
+
+    private UserDesign(Constructor<? extends DesignHooks> constructor, List<Path> classpath, DesignLoader loader)
+            throws DesignException {
         this.classpath = List.copyOf(classpath);
         this.constructor = constructor;
-        this.save = hooks.savesAtUnmap() ? SaveAt.UNMAP : SaveAt.WRITEBACK;
-        this.scrub = hooks.scrubs();
+        this.sample = make(constructor);
+        this.inspector = new Inspector(() -> makeAgain(constructor), loader.loaded);
     }
 
     /**
@@ -42,7 +59,7 @@ public final class UserDesign implements Design {
      */
     public static UserDesign load(String name, List<Path> classpath) throws DesignException {
         // The loader stays open: the design may load more of its classes at any step.
-        ClassLoader loader = new DesignLoader(urls(classpath));
+        DesignLoader loader = new DesignLoader(urls(classpath));
         Class<?> type;
         try {
             type = Class.forName(name, true, loader);
@@ -52,13 +69,15 @@ public final class UserDesign implements Design {
         } catch (LinkageError e) {
             throw new DesignException("design " + name + ": cannot be loaded: " + e);
         }
-        if (!ArchHooks.class.isAssignableFrom(type)) {
-            throw new DesignException("design " + name + ": does not implement " + ArchHooks.class.getName());
+        if (Stream.of(ArchHooks.class, PageTableHooks.class, TagStorageHooks.class)
+                .noneMatch(kind -> kind.isAssignableFrom(type))) {
+            throw new DesignException("design " + name + ": does not implement " + ArchHooks.class.getName()
+                    + ", PageTableHooks or TagStorageHooks");
         }
         try {
-            Constructor<? extends ArchHooks> made =
-                    type.asSubclass(ArchHooks.class).getConstructor();
-            return new UserDesign(made, make(made), classpath);
+            Constructor<? extends DesignHooks> made =
+                    type.asSubclass(DesignHooks.class).getConstructor();
+            return new UserDesign(made, classpath, loader);
         } catch (NoSuchMethodException e) {
             throw new DesignException("design " + name + ": has no public constructor without arguments");
         }
@@ -100,9 +119,10 @@ public final class UserDesign implements Design {
         return urls.toArray(URL[]::new);
     }
 
-    private static ArchHooks make(Constructor<? extends ArchHooks> constructor) throws DesignException {
+    private static DesignHooks make(Constructor<? extends DesignHooks> constructor) throws DesignException {
         String name = constructor.getDeclaringClass().getName();
         try {
+            HangDetector.begin(0);
             return constructor.newInstance();
         } catch (InvocationTargetException e) {
             throw new DesignException("design " + name + ": its constructor threw " + e.getCause());
@@ -119,7 +139,11 @@ public final class UserDesign implements Design {
     /** Adjusts the swap configuration to when this design saves and zeroes tags. */
     @Override
     public Profile profile(Profile profile) {
-        return new Profile(save, profile.slotCache(), profile.device(), scrub, profile.claim());
+        if (!(sample instanceof ArchHooks hooks)) {
+            return profile;
+        }
+        SaveAt save = hooks.savesAtUnmap() ? SaveAt.UNMAP : SaveAt.WRITEBACK;
+        return new Profile(save, profile.slotCache(), profile.device(), hooks.scrubs(), profile.claim());
     }
 
     /** The design's internal state is unknown. */
@@ -130,13 +154,74 @@ public final class UserDesign implements Design {
 
     @Override
     public boolean isStore() {
-        return true;
+        return !(sample instanceof PageTableHooks || sample instanceof TagStorageHooks);
+    }
+
+    @Override
+    public @Nullable String skipReason(Bounds bounds) {
+        boolean dynamicStorage = !bounds.regions().isEmpty() && bounds.profile().claim() != Profile.Claim.ALWAYS;
+        if (sample instanceof ArchHooks
+                || sample instanceof PageTableHooks && bounds.cont() > 1
+                || sample instanceof TagStorageHooks && dynamicStorage) {
+            return null;
+        }
+        return sample instanceof PageTableHooks ? "there are no contpte blocks" : "tag storage is not dynamic";
+    }
+
+    @Override
+    public List<String> sometimes() {
+        return inspector.sometimes();
+    }
+
+    @Override
+    public List<String> notes() {
+        return inspector.notes();
+    }
+
+    @Override
+    public void checkFinite() {
+        String field = inspector.endlessField();
+        if (field != null) {
+            throw new Unsupported(className() + "." + field
+                    + ": found a new value after every swap-out, expected finitely many states; "
+                    + "explore with --depth, or leave the field out in save and load");
+        }
     }
 
     @Override
     public Kernel boot(Bounds bounds) {
+        DesignHooks design = makeAgain(constructor);
+        List<Object> services = new ArrayList<>();
+        Paths paths = Paths.REFERENCE;
+        if (design instanceof PageTableHooks hooks && bounds.cont() > 1) {
+            paths = paths.with(PageTables.class, k -> {
+                HookedPageTables tables = new HookedPageTables(k.geometry, k.frames, k.arch, hooks);
+                PageTableEnv env = tables.newEnv();
+                services.add(env);
+                hooks.attach(env);
+                return tables;
+            });
+        }
+        if (design instanceof TagStorageHooks hooks) {
+            paths = paths.with(TagStorage.class, k -> {
+                HookedTagStorage storage = new HookedTagStorage(k.geometry, k.tuning.claim(), k.frames, hooks);
+                TagStorageEnv env = storage.newEnv();
+                services.add(env);
+                hooks.attach(env);
+                return storage;
+            });
+        }
+        Kernel kernel = Reference.boot(
+                bounds, design instanceof ArchHooks hooks ? hooks : Reference.hooks(bounds.profile()), paths);
+        services.add(kernel.tagAccess());
+        services.add(kernel.geometry());
+        inspector.attach(kernel, design, services);
+        return kernel;
+    }
+
+    private static DesignHooks makeAgain(Constructor<? extends DesignHooks> constructor) {
         try {
-            return Reference.boot(bounds, make(constructor), Paths.REFERENCE);
+            return make(constructor);
         } catch (DesignException e) {
             throw new IllegalStateException(e.getMessage(), e);
         }

@@ -86,6 +86,7 @@ public final class CexText {
         fields.put(
                 "compared",
                 switch (cex.compare()) {
+                    case REFINEMENT -> "promises: results and properties";
                     case STATE -> "everything: results, states, properties, representation";
                     case RESULTS -> "return values only";
                 });

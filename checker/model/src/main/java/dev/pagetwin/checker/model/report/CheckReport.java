@@ -14,11 +14,13 @@ import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Ops;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
+import dev.pagetwin.spec.refinement.Refinement;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -41,6 +43,9 @@ public record CheckReport(
         List<String> untested) {
     /** The maximum number of names in a message. */
     private static final int NAMED = 8;
+
+    /** The operations of each preset. A search that runs late asks for them after every turn. */
+    private static final Map<String, List<String>> ENABLED = new ConcurrentHashMap<>();
 
     /** A shrunk failure and its file name. */
     public record Diverged(String preset, String file, Counterexample counterexample) {}
@@ -117,18 +122,45 @@ public record CheckReport(
      * Enabled operations that never ran and, if all presets were checked, properties whose precondition never held.
      */
     public List<String> neverReached() {
-        return neverReached(presets, coverage);
+        return Stream.concat(
+                        neverReached(presets, coverage, replayed.onTarget()).stream(),
+                        coverage.conditionsNeverMet().stream().map(name -> "@Sometimes " + name))
+                .toList();
     }
 
-    /** The same for a search that is still running. */
-    public static List<String> neverReached(List<PresetRow> presets, Coverage coverage) {
+    /**
+     * The same for a search that is still running.
+     *
+     * @param ofDesign whether to leave out what a design's choices can make unreachable
+     */
+    public static List<String> neverReached(List<PresetRow> presets, Coverage coverage, boolean ofDesign) {
         boolean every = presets.size() == Presets.ALL.size();
         Set<String> leftIn = every ? Set.of() : leftIn(presets);
         Stream<String> operations = Ops.KINDS.stream().map(OpKind::name).filter(name -> {
             Coverage.Counts counts = coverage.operations().getOrDefault(name, new Coverage.Counts());
             return (every || leftIn.contains(name)) && counts.taken() + counts.failed() == 0;
         });
+        if (ofDesign) {
+            // Only the tiny presets are known to reach every operation that they enable.
+            List<PresetRow> tiny = presets.stream()
+                    .filter(row -> row.preset().startsWith("tiny-"))
+                    .toList();
+            Set<String> required = leftIn(tiny.isEmpty() ? presets : tiny);
+            return operations
+                    .filter(name -> required.contains(name) && !Refinement.mayNeverRun(name))
+                    .toList();
+        }
         return every ? Stream.concat(operations, neverMet(coverage)).toList() : operations.toList();
+    }
+
+    /** The operations that never ran, and that the design's choices or its presets may have made impossible. */
+    List<String> neverPossible() {
+        return replayed.onTarget()
+                ? neverReached(presets, coverage, false).stream()
+                        .filter(name -> coverage.operations().containsKey(name)
+                                && !neverReached().contains(name))
+                        .toList()
+                : List.of();
     }
 
     /** The properties whose precondition was never met, in catalogue order. */
@@ -144,15 +176,18 @@ public record CheckReport(
     /** The operations that the presets enable. */
     private static Set<String> leftIn(List<PresetRow> presets) {
         Set<String> kinds = new HashSet<>();
-        for (PresetRow row : presets) {
-            Preset preset = Presets.named(row.preset());
-            if (preset != null) {
-                preset.alphabet().stream()
-                        .flatMap(List::stream)
-                        .forEach(op -> kinds.add(Ops.kindOf(op).name()));
-            }
-        }
+        presets.forEach(row -> kinds.addAll(ENABLED.computeIfAbsent(row.preset(), CheckReport::enabledIn)));
         return kinds;
+    }
+
+    private static List<String> enabledIn(String name) {
+        Preset preset = Presets.named(name);
+        return preset == null
+                ? List.of()
+                : preset.alphabet().stream()
+                        .filter(ops -> !ops.isEmpty())
+                        .map(ops -> Ops.kindOf(ops.get(0)).name())
+                        .toList();
     }
 
     /** The names of all invariants and monitors. */

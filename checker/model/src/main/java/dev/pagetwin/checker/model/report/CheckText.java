@@ -71,7 +71,15 @@ public final class CheckText {
     }
 
     private void next() {
+        if (!report.neverPossible().isEmpty()) {
+            say(
+                    "never ran",
+                    String.join(", ", report.neverPossible()) + "; the design or its presets may rule these out");
+        }
         say("not covered", "larger models, and kernel code other than the target");
+        if (report.replayed().onTarget()) {
+            return;
+        }
         lines.add("");
         say("your kernel", "pagetwin setup, then pagetwin check --kernel 6.12");
         say("your file", "pagetwin replay FILE.cex [--kernel 6.12]");

@@ -3,6 +3,7 @@ package dev.pagetwin.checker.model.report;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.search.pair.ExplorationResult;
 import java.util.ArrayList;
@@ -29,7 +30,8 @@ public record ExploreReport(
 
     /** The verdict before any baseline is applied. */
     public Verdict verdict() {
-        if (rows.stream().anyMatch(row -> row.failing() != null)) {
+        if (rows.stream().anyMatch(row -> row.failing() != null)
+                || !unreachableConditions().isEmpty()) {
             return Verdict.FAIL;
         }
         boolean all = rows.stream()
@@ -41,6 +43,28 @@ public record ExploreReport(
     /** Operations that the preset enables but that are unreachable. */
     private List<String> claimed(ExplorationResult row) {
         return strict && row.isExhausted() && row.failing() == null ? row.operationsNeverTaken() : List.of();
+    }
+
+    /** The design's own conditions that hold in no state. Only a complete search can show that. */
+    private List<String> unreachableConditions() {
+        boolean complete = left.isEmpty() && rows.stream().allMatch(ExplorationResult::isExhausted);
+        return complete ? inAll(ExplorationResult::conditionsNeverMet) : List.of();
+    }
+
+    private String unreachable() {
+        return "no state of " + Phrases.count(rows.size(), "preset") + " meets @Sometimes "
+                + String.join(", ", unreachableConditions());
+    }
+
+    /** The text report without its tables. */
+    public List<String> briefLines() {
+        List<String> lines = new ArrayList<>(List.of(subject));
+        lines.addAll(notes);
+        List<String> neverRan = neverReached(ExplorationResult::taken);
+        if (found == null && !neverRan.isEmpty()) {
+            lines.add("never ran: " + String.join(", ", neverRan));
+        }
+        return lines.stream().flatMap(line -> Wrap.words("", line).stream()).toList();
     }
 
     /** The last line. */
@@ -55,7 +79,7 @@ public record ExploreReport(
             case PASS, REPRODUCED ->
                 "all of " + Phrases.count(states, "state") + " in " + Phrases.count(rows.size(), "preset")
                         + ", no divergence";
-            case FAIL -> diverges();
+            case FAIL -> unreachableConditions().isEmpty() ? diverges() : unreachable();
             case INCONCLUSIVE, SKIP -> String.join("; ", limits());
         };
     }
@@ -140,6 +164,9 @@ public record ExploreReport(
         List<TestResult> tests = new ArrayList<>();
         untested.forEach(reason -> tests.add(TestResult.of("patch coverage", Verdict.INCONCLUSIVE, reason)));
         rows.stream().filter(row -> row.failing() == null || found == null).forEach(row -> tests.add(test(row)));
+        if (!unreachableConditions().isEmpty()) {
+            tests.add(TestResult.of("sometimes", Verdict.FAIL, unreachable()));
+        }
         if (!left.isEmpty()) {
             tests.add(TestResult.of(
                     "search", Verdict.INCONCLUSIVE, "interrupted before " + Phrases.count(left.size(), "preset")));

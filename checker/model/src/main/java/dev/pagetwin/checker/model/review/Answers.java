@@ -4,10 +4,10 @@ import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.design.DesignPresets;
 import dev.pagetwin.checker.model.search.Hunt;
 import dev.pagetwin.checker.model.search.Limit;
 import dev.pagetwin.checker.model.search.pair.ExplorationResult;
-import dev.pagetwin.checker.model.search.pair.PairModelSource;
 import dev.pagetwin.checker.model.search.pair.Question;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
@@ -96,7 +96,7 @@ public final class Answers {
     }
 
     private static Question question(Design design, String name) {
-        return Question.all(PairModelSource.fitting(Presets.get(name), design), design, design.savesTagsBySlot());
+        return Question.all(DesignPresets.fitting(Presets.get(name), design), design, design.savesTagsBySlot());
     }
 
     private Answer answer(Question question, @Nullable SeededBug hole) {
@@ -110,7 +110,7 @@ public final class Answers {
         }
         ExplorationResult explored = explorer.apply(question);
         List<Op> failing = explored.failing();
-        Counterexample cex = failing == null ? null : Hunt.shortest(design, hole, preset, failing);
+        Counterexample cex = failing == null ? null : Hunt.shortest(design, Compare.STATE, hole, preset, failing);
         boolean complete = explored.isExhausted() && explored.unwanted() == 0;
         return new Answer(design, preset, explored.outcome().distinct(), complete, cex);
     }

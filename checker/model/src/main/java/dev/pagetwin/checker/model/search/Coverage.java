@@ -14,8 +14,10 @@ import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Ops;
 import java.io.Serializable;
 import java.util.EnumMap;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /**
  * Coverage of a search: completed, failed and rejected steps per operation, and how often each property's precondition
@@ -28,6 +30,8 @@ public final class Coverage implements Observer, Serializable {
     private final TreeMap<String, Long> preconditions = new TreeMap<>();
     private final EnumMap<BlockChange, Long> blocks = new EnumMap<>(BlockChange.class);
     private final RaceCoverage races = new RaceCoverage();
+    private final TreeSet<String> differing = new TreeSet<>();
+    private final TreeMap<String, Boolean> conditions = new TreeMap<>();
     private long steps;
 
     /** How often an operation completed, failed or was rejected. */
@@ -95,6 +99,29 @@ public final class Coverage implements Observer, Serializable {
         blocks.merge(change, times, Long::sum);
     }
 
+    @Override
+    public void differed(Op op) {
+        differing.add(Ops.kindOf(op).name());
+    }
+
+    @Override
+    public void sometimes(String condition, boolean holds) {
+        conditions.merge(condition, holds, Boolean::logicalOr);
+    }
+
+    /** The operations in which the design chose otherwise than the reference, sorted. */
+    public List<String> differing() {
+        return List.copyOf(differing);
+    }
+
+    /** The design's own conditions that never held, sorted. */
+    public List<String> conditionsNeverMet() {
+        return conditions.entrySet().stream()
+                .filter(entry -> !entry.getValue())
+                .map(Map.Entry::getKey)
+                .toList();
+    }
+
     /** Adds to an operation's completed, failed and rejected counts. */
     public void counted(String operation, long taken, long failed, Map<Rejection, Long> rejected) {
         Counts counts = counts(operation);
@@ -114,6 +141,8 @@ public final class Coverage implements Observer, Serializable {
         other.preconditions.forEach(this::judged);
         other.blocks.forEach(this::changed);
         races.add(other.races);
+        differing.addAll(other.differing);
+        other.conditions.forEach(this::sometimes);
     }
 
     /** Race coverage: the operations that ran while another was in progress. */

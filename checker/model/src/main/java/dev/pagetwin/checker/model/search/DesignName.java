@@ -5,6 +5,7 @@ import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.design.DesignException;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.design.UserDesign;
+import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import java.io.Serializable;
 import java.nio.file.Path;
@@ -17,9 +18,16 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param bug the id of the seeded bug that supplies the design, or null
  * @param name the design's name or class name
  * @param classpath the class path of a user-supplied design
+ * @param compare how the design is judged
  */
-public record DesignName(@Nullable String bug, String name, List<String> classpath) implements Serializable {
+public record DesignName(@Nullable String bug, String name, List<String> classpath, Compare compare)
+        implements Serializable {
     private static final long serialVersionUID = 1L;
+
+    /** A design that is compared strictly. */
+    public DesignName(@Nullable String bug, String name, List<String> classpath) {
+        this(bug, name, classpath, Compare.STATE);
+    }
 
     /** Resolves the reference. */
     public Design design() {

@@ -43,7 +43,7 @@ final class HarmSearch {
 
     private @Nullable End end(Preset preset, Limit limit) {
         End at = End.of(cex, design, List.of());
-        if (at != null || ImpactRun.of(cex.bounds(), design, cex.ops()) == null) {
+        if (at != null || ImpactRun.of(cex.bounds(), design, cex.compare(), cex.ops()) == null) {
             return End.of(cex, design);
         }
         List<Generator> generators = List.of(new Generator(near(preset)), new Generator(preset));
@@ -72,7 +72,7 @@ final class HarmSearch {
 
     /** Whether a random continuation has a user-visible effect. Appends its steps to {@code ops}. */
     private boolean harms(Generator.RandomRun randomRun, List<Op> ops) {
-        ImpactRun after = ImpactRun.of(cex.bounds(), design, cex.ops());
+        ImpactRun after = ImpactRun.of(cex.bounds(), design, cex.compare(), cex.ops());
         while (after != null && after.harm() == null && ops.size() < randomRun.length()) {
             Op op = after.next(randomRun::next);
             if (op == null || after.step(op) == null) {

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.model.search;
 
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.cex.Counterexample;
@@ -79,23 +80,25 @@ public final class Hunt {
      * Builds a simplified counterexample from a shortest trace of the exhaustive search. {@code bug} is null unless the
      * bug is seeded.
      */
-    public static Counterexample shortest(Design design, @Nullable SeededBug bug, Preset preset, List<Op> ops) {
+    public static Counterexample shortest(
+            Design design, Compare compare, @Nullable SeededBug bug, Preset preset, List<Op> ops) {
         String id = id(design, preset, "-explored");
         boolean shows = bug != null && bug.compare() == Compare.STATE;
-        Counterexample raw = proven(id, design, preset, ops, bug == null || !shows ? List.of() : bug.mustBreak());
+        Counterexample raw =
+                proven(id, design, compare, preset, ops, bug == null || !shows ? List.of() : bug.mustBreak());
         return bug == null ? raw : about(bug, raw);
     }
 
     private static Counterexample proven(
-            String id, Design design, Preset preset, List<Op> ops, List<String> mustBreak) {
-        Run run = plain(preset.bounds(), design, ops, mustBreak);
+            String id, Design design, Compare compare, Preset preset, List<Op> ops, List<String> mustBreak) {
+        Run run = plain(preset.bounds(), design, compare, ops, mustBreak);
         Minimal minimal = new Minimal(ops.size(), null, Minimal.Claim.SHORTEST);
         Counterexample raw = Counterexample.found(
                 id,
                 name(design.name(), LONGEST),
                 name(preset.name(), LONGEST),
                 preset.bounds(),
-                Compare.STATE,
+                compare,
                 run,
                 minimal,
                 "exhaustive search");
@@ -106,34 +109,36 @@ public final class Hunt {
     /**
      * The simplest run of the same length that has the same failure class and violates the given properties.
      *
-     * @throws IllegalStateException if the run does not fail at its last operation
+     * @throws Unsupported if the run does not fail at its last operation
      */
-    public static Run plain(Bounds bounds, Design design, List<Op> ops, List<String> mustBreak) {
-        Run found = Twin.run(bounds, design, Compare.STATE, ops);
+    public static Run plain(Bounds bounds, Design design, Compare compare, List<Op> ops, List<String> mustBreak) {
+        Run found = Twin.run(bounds, design, compare, ops);
         Divergence divergence = found.divergence();
         if (divergence == null || found.ops().size() != ops.size()) {
-            throw new IllegalStateException("the failing run does not reproduce");
+            throw new Unsupported(
+                    List.of("design " + design.name() + ": a failure of the exhaustive search does not reproduce; "
+                            + "save and load miss some state, or the design depends on the order of a hash table"));
         }
         FailureIdentity keep = new FailureIdentity(divergence.failure(), mustBreak);
-        MinimisedRun plain = minimised(bounds, design, Compare.STATE, ops, keep, Stop.NEVER);
+        MinimisedRun plain = minimised(bounds, design, compare, ops, keep, Stop.NEVER);
         // A shorter run must use operations outside the preset, so keep the original in that case.
         return plain.ops().size() == ops.size() ? plain.run() : found;
     }
 
     /**
-     * Shrinks a run in which a design diverges from the specification, comparing full states, then extends it until
+     * Shrinks a run in which a design diverges from the specification, then extends it until
      * user space sees an effect.
      *
      * @param steps the steps that the search took; the extension gets a similar budget
      */
-    public Counterexample design(Design design, Preset preset, RandomSearch.Found found, long steps) {
+    public Counterexample design(Design design, Compare compare, Preset preset, RandomSearch.Found found, long steps) {
         FailureIdentity keep = FailureIdentity.of(found.divergence());
-        MinimisedRun minimised = minimised(preset.bounds(), design, Compare.STATE, found.ops(), keep, stop);
+        MinimisedRun minimised = minimised(preset.bounds(), design, compare, found.ops(), keep, stop);
         Counterexample raw = counterexample(
                 id(design, preset, "-seed" + seed),
                 name(design.name(), LONGEST),
                 preset,
-                Compare.STATE,
+                compare,
                 minimised,
                 "seed " + seed);
         return described(raw, design, preset, Math.max(MIN, steps));

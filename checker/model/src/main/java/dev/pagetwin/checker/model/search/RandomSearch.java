@@ -19,8 +19,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public final class RandomSearch {
 
-    private final Preset preset;
-    private final Generator generator;
+    private final List<Preset> variants;
+    private final List<Generator> generators;
     private final Design design;
     private final Compare compare;
     private Coverage coverage = new Coverage();
@@ -31,8 +31,13 @@ public final class RandomSearch {
 
     /** Creates a search that starts at run 0. */
     public RandomSearch(Preset preset, Design design, Compare compare) {
-        this.preset = preset;
-        this.generator = new Generator(preset);
+        this(List.of(preset), design, compare);
+    }
+
+    /** Creates a search whose runs use the variants of one preset in turn. They differ only in tag values and granules. */
+    public RandomSearch(List<Preset> variants, Design design, Compare compare) {
+        this.variants = variants;
+        this.generators = variants.stream().map(Generator::new).toList();
         this.design = design;
         this.compare = compare;
     }
@@ -52,7 +57,7 @@ public final class RandomSearch {
         while (first || !limit.reached(coverage.steps() - begun)) {
             first = false;
             Found found = oneRun(seed(seed, runs++), limit.steps() - (coverage.steps() - begun));
-            progress.at(preset.name(), coverage.steps() - begun, limit.steps());
+            progress.at(variants.get(0).name(), coverage.steps() - begun, limit.steps());
             if (found != null && wanted.test(found)) {
                 return found;
             }
@@ -106,8 +111,10 @@ public final class RandomSearch {
     }
 
     private @Nullable Found oneRun(long seed, long most) {
+        int variant = Math.floorMod(seed, variants.size());
+        Preset preset = variants.get(variant);
         Twin twin = new Twin(preset.bounds(), design, compare, coverage);
-        Generator.RandomRun randomRun = generator.randomRun(seed);
+        Generator.RandomRun randomRun = generators.get(variant).randomRun(seed);
         List<Op> ops = new ArrayList<>();
 
         try {

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.model.search;
 
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.model.design.DesignPresets;
 import dev.pagetwin.checker.model.engine.WorkerPool;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
@@ -63,17 +64,17 @@ public final class ThreadedSearch {
         private boolean hasRun;
         private boolean late;
 
-        Turn(Preset preset, int index, Design design) {
+        Turn(Preset preset, int index, Design design, Compare compare) {
             this.index = index;
-            this.search = new RandomSearch(preset, design, Compare.STATE);
+            this.search = new RandomSearch(DesignPresets.forRandomRuns(preset, design), design, compare);
             this.share = design.isStore() && !preset.swapsOut() ? 1 : IDLE_ONE_IN;
         }
     }
 
-    /** @param presets the presets, adapted to the design */
-    public ThreadedSearch(List<Preset> presets, Design design, long seed, int threads, Stop stop) {
+    /** Prepares a search of the presets, which must apply to the design. */
+    public ThreadedSearch(List<Preset> presets, Design design, Compare compare, long seed, int threads, Stop stop) {
         for (int i = 0; i < presets.size(); i++) {
-            turns.add(new Turn(presets.get(i), i, design));
+            turns.add(new Turn(presets.get(i), i, design, compare));
             rows.add(new PresetRow(presets.get(i).name(), 0, 0, 0));
         }
         this.seed = seed;

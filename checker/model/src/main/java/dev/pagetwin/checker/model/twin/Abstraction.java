@@ -43,11 +43,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The abstraction function: maps the implementation's state to a specification {@link Machine}. It is the only place
- * that may tolerate a difference between the two. The complete list of tolerances:
+ * where the strict comparison tolerates a difference; {@code Refinement} adds a design's freedom. The complete list:
  *
  * <ul>
  *   <li>The tags of a page without PG_mte_tagged read as zero: no PTE exposes them.
@@ -172,6 +173,15 @@ final class Abstraction {
 
     /** The implementation's state, with the specification's ghost state. */
     Machine machine(Machine spec) {
+        return machine(spec, id -> page(id, spec));
+    }
+
+    /** The same with the tags that each page really has, however early or late. */
+    Machine machineWithActualTags(Machine spec) {
+        return machine(spec, id -> content(id.index()));
+    }
+
+    private Machine machine(Machine spec, Function<Pfn, Page> pages) {
         return new Machine(
                 spec.bounds(),
                 IdMap.of(spec.bounds().mmIds(), id -> view.alive(id.index()) ? mm(id, spec) : null),
@@ -179,7 +189,7 @@ final class Abstraction {
                         IdMap.of(spec.bounds().offsetIds(), id -> entry(id.index())),
                         spec.file().ghost()),
                 IdMap.of(spec.bounds().pfns(), id -> isHead(id.index()) ? folio(id.index()) : null),
-                IdMap.of(spec.bounds().pfns(), id -> page(id, spec)),
+                IdMap.of(spec.bounds().pfns(), pages::apply),
                 IdMap.of(spec.bounds().slotIds(), id -> slot(id, spec)),
                 IdMap.of(spec.bounds().deviceIds(), id -> view.deviceState(id.index())));
     }

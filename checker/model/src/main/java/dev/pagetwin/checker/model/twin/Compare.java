@@ -1,12 +1,13 @@
 package dev.pagetwin.checker.model.twin;
 
-import org.apiguardian.api.API;
+import dev.pagetwin.spec.refinement.Refinement;
 
 /** What is compared after each step. */
-@API(status = API.Status.MAINTAINED, since = "1.0")
 public enum Compare {
     /** Results, states, invariants, hardware event monitors and the implementation's internal consistency. */
     STATE,
-    /** Only the return values of operations. */
+    /** The promises alone. The specification adopts what {@link Refinement} leaves to a design. */
+    REFINEMENT,
+    /** Only the results of steps, the kernel's own included. For seeded bugs. */
     RESULTS
 }

@@ -3,6 +3,8 @@ package dev.pagetwin.checker.model.twin;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** A memory tag management scheme under test: a factory for model kernels that implement it. */
 public interface Design {
@@ -21,9 +23,22 @@ public interface Design {
         return true;
     }
 
-    /** Whether the design's code is exercised within these bounds. */
-    default boolean isExercised(Bounds bounds) {
-        return true;
+    /** Why these bounds do not apply to the design; null if they do. */
+    default @Nullable String skipReason(Bounds bounds) {
+        return null;
+    }
+
+    /** The names of the conditions that the design's author expects to be reached. */
+    default List<String> sometimes() {
+        return List.of();
+    }
+
+    /** Throws {@code Unsupported} if the design is known to have infinitely many states. */
+    default void checkFinite() {}
+
+    /** What a PASS of this design must add about what was judged. */
+    default List<String> notes() {
+        return List.of();
     }
 
     /** Whether the design only stores the tags of swapped-out pages, and uses the reference's core mm code. */

@@ -36,7 +36,7 @@ public final class HangDetector {
     }
 
     /** Resets the limit for a new step in a kernel with this many swap slots. */
-    static void begin(int slots) {
+    public static void begin(int slots) {
         ofThread().left = MAX + (long) OF_SLOT * slots;
     }
 

@@ -38,8 +38,8 @@ public final class ImpactRun {
     }
 
     /** Runs a diverging sequence to its end or its first user-visible effect; null if inconclusive. */
-    public static @Nullable ImpactRun of(Bounds bounds, Design design, List<Op> ops) {
-        Twin twin = new Twin(bounds, design, Compare.STATE, Observer.NONE);
+    public static @Nullable ImpactRun of(Bounds bounds, Design design, Compare compare, List<Op> ops) {
+        Twin twin = new Twin(bounds, design, compare == Compare.RESULTS ? Compare.STATE : compare, Observer.NONE);
         ImpactRun after = null;
         for (Op op : ops) {
             if (after != null) {
@@ -100,8 +100,8 @@ public final class ImpactRun {
     }
 
     /** The potential user-visible effect of a run that diverges at its last step with no loss yet; null if none. */
-    public static @Nullable Harm risk(Bounds bounds, Design design, List<Op> ops) {
-        Twin twin = new Twin(bounds, design, Compare.STATE, Observer.NONE);
+    public static @Nullable Harm risk(Bounds bounds, Design design, Compare compare, List<Op> ops) {
+        Twin twin = new Twin(bounds, design, compare == Compare.RESULTS ? Compare.STATE : compare, Observer.NONE);
         List<Machine> seen = new ArrayList<>();
         Divergence divergence = null;
         for (Op op : ops) {

@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.model.twin;
-import java.util.stream.IntStream;
 
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 
 /** Compares tag strings that are too long to compare by eye. */
 final class LongTags {
@@ -36,7 +36,8 @@ final class LongTags {
 
     private static int[] differingGranules(Difference difference) {
         return IntStream.range(0, Math.min(granules(difference.spec()), granules(difference.impl())))
-                .filter(granule -> difference.spec().charAt(granule) != difference.impl().charAt(granule))
+                .filter(granule ->
+                        difference.spec().charAt(granule) != difference.impl().charAt(granule))
                 .toArray();
     }
 

@@ -18,4 +18,10 @@ public interface Observer {
 
     /** Reports how often a contpte block changed in this way, such as by folding or unfolding. */
     default void changed(BlockChange change, long times) {}
+
+    /** A design kept its promises in this step, but by another choice than the reference's. */
+    default void differed(Op op) {}
+
+    /** Reports whether one of {@link Design#sometimes} holds after a step. */
+    default void sometimes(String condition, boolean holds) {}
 }

@@ -14,6 +14,8 @@ import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.monitor.Agent;
 import dev.pagetwin.spec.monitor.HardwareEvent;
 import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.refinement.DesignPromise;
+import dev.pagetwin.spec.refinement.Refinement;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Va;
@@ -33,12 +35,14 @@ public final class StepChecker {
     private final Abstraction abstraction;
     private final Oracle oracle = new Oracle();
     private final ReferenceCounts counted;
+    private final OwnProperties own;
     private final List<HardwareEvent> events = new ArrayList<>();
 
     /** Registers as the kernel's hardware event listener. */
     public StepChecker(Kernel kernel, Bounds bounds) {
         Binding.check();
         this.kernel = kernel;
+        this.own = kernel.designState() instanceof OwnProperties properties ? properties : OwnProperties.NONE;
         this.abstraction = new Abstraction(kernel.view(), bounds);
         this.counted = new ReferenceCounts(bounds);
         kernel.setListener(listener(events, bounds));
@@ -208,6 +212,97 @@ public final class StepChecker {
         return impl;
     }
 
+    // ---- refinement
+
+    /**
+     * A step that was judged by refinement.
+     *
+     * @param outcome the specification's result and state, with the design's choices unless it failed
+     * @param differs whether the design chose otherwise than the reference
+     * @param divergence the failure, or null
+     */
+    public record Refined(
+            Outcome outcome, boolean differs, @Nullable Divergence divergence) {}
+
+    /** Runs a step on the implementation, and lets the specification follow it as far as {@link Refinement} allows. */
+    public Refined refine(Op op, Machine before, long step) {
+        Outcome specified = op.apply(before);
+        try {
+            Result answer = alone(op);
+            boolean sameResult = answer.equals(specified.result());
+            Outcome allowed = sameResult ? specified : Refinement.outcome(op, before, answer);
+            Machine spec = allowed.machine();
+            Observed design = matchesExactly(spec)
+                    ? new Observed(spec, counted.accounting())
+                    : new Observed(
+                            Refinement.withoutFreeTags(abstraction.machineWithActualTags(spec)),
+                            abstraction.accounting(spec));
+            List<String> broken = brokenPromises(before, allowed, answer, design);
+            if (!broken.isEmpty()) {
+                return new Refined(allowed, true, explain(allowed, answer, design, broken, step));
+            }
+            kernel.checkRep();
+            return new Refined(
+                    new Outcome(answer, adopted(design.machine())),
+                    !sameResult || !design.machine().equals(spec),
+                    null);
+        } catch (RuntimeException | AssertionError | LinkageError | StackOverflowError e) {
+            Divergence thrown = threw(e, step);
+            DesignPromise promise = e instanceof RepError ? DesignPromise.CORE_MM : DesignPromise.RETURNS;
+            return new Refined(
+                    specified,
+                    true,
+                    new Divergence(thrown.failure(), thrown.step(), thrown.differences(), List.of(promise.property())));
+        }
+    }
+
+    /** The violated invariants and monitors. They say more than a {@link DesignPromise}, so that is named only without them. */
+    private List<String> brokenPromises(Machine before, Outcome allowed, Result answer, Observed design) {
+        List<String> broken = broken(before, design);
+        broken.removeIf(property -> Refinement.permits(property, design.machine(), events));
+        if (!broken.isEmpty()) {
+            return broken;
+        }
+        if (!answer.equals(allowed.result())) {
+            return List.of(Refinement.brokenBy(answer).property());
+        }
+        if (design.machine() == allowed.machine()) {
+            return List.of();
+        }
+        DesignPromise promise = Refinement.brokenBy(allowed.machine(), design.machine());
+        return promise == null ? List.of() : List.of(promise.property());
+    }
+
+    private Divergence explain(Outcome allowed, Result answer, Observed design, List<String> broken, long step) {
+        List<Difference> differences = new ArrayList<>();
+        if (!answer.equals(allowed.result())) {
+            differences.add(new Difference("result", allowed.result().text(), answer.text()));
+        }
+        differences.addAll(differences("", allowed.machine(), design));
+        return differences.isEmpty()
+                ? new Divergence(FailureClass.INVARIANT, (int) step, List.of(), List.copyOf(broken))
+                : diverges(differences, broken, step);
+    }
+
+    /** Whether the implementation is exactly in this state, and every invariant holds. If not, {@link #refine} decides. */
+    public boolean needsNoRefinement(Machine spec) {
+        try {
+            if (!matchesExactly(spec)) {
+                return false;
+            }
+            kernel.checkRep();
+            return oracle.judge(spec, counted.accounting()).isEmpty()
+                    && own.broken(spec).isEmpty();
+        } catch (RuntimeException | AssertionError | LinkageError | StackOverflowError e) {
+            return false;
+        }
+    }
+
+    /** The properties that the design's author has added. */
+    public OwnProperties ownProperties() {
+        return own;
+    }
+
     // ---- fast paths, for states known to match before the step
 
     /**
@@ -237,7 +332,7 @@ public final class StepChecker {
             if (agrees) {
                 kernel.checkRep();
             }
-            return agrees;
+            return agrees && own.broken(spec).isEmpty();
         } catch (RuntimeException | AssertionError | LinkageError | StackOverflowError e) {
             return false;
         }
@@ -315,6 +410,7 @@ public final class StepChecker {
     private List<String> broken(Machine before, Observed after) {
         List<String> broken = oracle.judge(after.machine(), after.accounting());
         broken.addAll(oracle.judge(before, events));
+        broken.addAll(own.broken(after.machine()));
         return broken;
     }
 

@@ -89,14 +89,33 @@ public final class Twin {
             throw new IllegalStateException("the run is over");
         }
         steps++;
+        Divergence divergence = compare == Compare.REFINEMENT ? refine(op) : compareStrictly(op);
+        diverged = divergence != null;
+        if (!diverged) {
+            other.ownProperties().reached(machine).forEach(observer::sometimes);
+        }
+        return divergence;
+    }
+
+    private @Nullable Divergence refine(Op op) {
+        StepChecker.Refined refined = other.refine(op, machine, steps);
+        result = refined.outcome().result();
+        observer.stepped(machine, op, result);
+        machine = refined.outcome().machine();
+        if (refined.differs() && refined.divergence() == null) {
+            observer.differed(op);
+        }
+        return refined.divergence();
+    }
+
+    private @Nullable Divergence compareStrictly(Op op) {
         Machine before = machine;
         Outcome outcome = op.apply(before);
         machine = outcome.machine();
         result = outcome.result();
         observer.stepped(before, op, result);
         Divergence divergence = other.step(op, before, outcome, steps, compare);
-        diverged = divergence != null;
-        if (!diverged && compare == Compare.STATE) {
+        if (divergence == null && compare == Compare.STATE) {
             machine = other.adopted(machine);
         }
         return divergence;

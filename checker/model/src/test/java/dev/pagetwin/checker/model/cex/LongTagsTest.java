@@ -1,23 +1,25 @@
 package dev.pagetwin.checker.model.cex;
-import java.util.List;
-import dev.pagetwin.checker.model.twin.Difference;
-import dev.pagetwin.checker.model.twin.Divergence;
-import dev.pagetwin.checker.model.twin.FailureClass;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.pagetwin.checker.model.twin.Difference;
+import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.twin.FailureClass;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class LongTagsTest {
     private static Divergence divergence(String spec, String impl) {
-        return new Divergence(FailureClass.INVARIANT, 3, List.of(new Difference("page p0 / tags", spec, impl)), List.of());
+        return new Divergence(
+                FailureClass.INVARIANT, 3, List.of(new Difference("page p0 / tags", spec, impl)), List.of());
     }
 
     @Test
     void namesTheFirstDifferingGranule() {
         Divergence raw = divergence("0".repeat(200) + "a7" + "0".repeat(54), "0".repeat(256));
-        assertEquals("at step 3: page p0 should read tag a in granule 200, reads 0 (2 of 256 granules differ)", raw.words());
+        assertEquals(
+                "at step 3: page p0 should read tag a in granule 200, reads 0 (2 of 256 granules differ)", raw.words());
         assertTrue(raw.summary().endsWith("spec a in granule 200, impl 0 (2 of 256 granules differ)"));
         Divergence stored = Texts.clean(raw);
         assertEquals(raw.tree(), stored.tree());
@@ -34,6 +36,8 @@ class LongTagsTest {
 
     @Test
     void keepsShortValues() {
-        assertEquals("at step 3: page p0 should read tag 0010, reads 0000", Texts.clean(divergence("0010", "0000")).words());
+        assertEquals(
+                "at step 3: page p0 should read tag 0010, reads 0000",
+                Texts.clean(divergence("0010", "0000")).words());
     }
 }

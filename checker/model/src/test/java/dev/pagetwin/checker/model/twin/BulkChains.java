@@ -46,8 +46,10 @@ abstract class BulkChains {
     private static final int MAX_CALLS = 10;
 
     private static final Arbitrary<Integer> MMS = Arbitraries.frequency(Tuple.of(5, PARENT), Tuple.of(1, CHILD));
-    private static final Arbitrary<Integer> ADDRESSES = Arbitraries.of(0, EDGE - 3, EDGE - 1, EDGE, EDGE, EDGE + 1, 2 * EDGE, MAPPED_PAGES);
-    private static final Arbitrary<Integer> FIRST_FRAMES = Arbitraries.of(0, MAPPED_PAGES, 2 * MAPPED_PAGES, Long.SIZE - 2);
+    private static final Arbitrary<Integer> ADDRESSES =
+            Arbitraries.of(0, EDGE - 3, EDGE - 1, EDGE, EDGE, EDGE + 1, 2 * EDGE, MAPPED_PAGES);
+    private static final Arbitrary<Integer> FIRST_FRAMES =
+            Arbitraries.of(0, MAPPED_PAGES, 2 * MAPPED_PAGES, Long.SIZE - 2);
     private static final Arbitrary<Boolean> FLAGS = Arbitraries.of(false, true);
     private static final Arbitrary<PageSpan> SPANS = Combinators.combine(MMS, ADDRESSES, ADDRESSES)
             .as((mm, from, to) -> new PageSpan(mm, Math.min(from, to), Math.max(1, Math.abs(to - from))));
@@ -75,7 +77,14 @@ abstract class BulkChains {
     }
 
     /** The start state, built by single steps. The parent has MTE from page {@code firstTagged}. */
-    record BulkStart(String designName, SwapLayout swap, Profile profile, int firstTagged, PageSpan populated, boolean zeroPage, int swappedPages) {
+    record BulkStart(
+            String designName,
+            SwapLayout swap,
+            Profile profile,
+            int firstTagged,
+            PageSpan populated,
+            boolean zeroPage,
+            int swappedPages) {
         BulkTwin boot(Class<?> bulkClass) {
             Design design = Designs.named(designName);
             Bounds bounds = new Bounds(CHILD + 1, VAS, FRAMES, swap.slots, 3, 16, 16, design.profile(profile));
@@ -119,7 +128,8 @@ abstract class BulkChains {
                 Tuple.of(3, Profile.DEFAULT),
                 Tuple.of(3, new Profile(Profile.SaveAt.WRITEBACK, false, Profile.Device.SYNC)),
                 Tuple.of(1, new Profile(Profile.SaveAt.UNMAP, false, Profile.Device.ASYNC)));
-        Arbitrary<Integer> firstTagged = Arbitraries.frequency(Tuple.of(3, MAPPED_PAGES), Tuple.of(1, EDGE + 2), Tuple.of(1, 0));
+        Arbitrary<Integer> firstTagged =
+                Arbitraries.frequency(Tuple.of(3, MAPPED_PAGES), Tuple.of(1, EDGE + 2), Tuple.of(1, 0));
         Arbitrary<PageSpan> populated = Arbitraries.frequency(
                 Tuple.of(3, new PageSpan(PARENT, 0, MAPPED_PAGES)),
                 Tuple.of(1, new PageSpan(PARENT, 0, EDGE)),
@@ -128,7 +138,14 @@ abstract class BulkChains {
         Arbitrary<Boolean> zeroPage = Arbitraries.frequency(Tuple.of(3, false), Tuple.of(1, true));
         // EDGE pages exactly fill the first small device, or the first slot word of the large one.
         Arbitrary<Integer> swappedPages = Arbitraries.of(0, 0, EDGE, MAPPED_PAGES, MAPPED_PAGES);
-        return Combinators.combine(designs, Arbitraries.of(SwapLayout.class), profiles, firstTagged, populated, zeroPage, swappedPages)
+        return Combinators.combine(
+                        designs,
+                        Arbitraries.of(SwapLayout.class),
+                        profiles,
+                        firstTagged,
+                        populated,
+                        zeroPage,
+                        swappedPages)
                 .as(BulkStart::new)
                 .dontShrink();
     }
@@ -139,7 +156,8 @@ abstract class BulkChains {
         Arbitrary<Integer> slots = Arbitraries.of(0, Long.SIZE - 8, Long.SIZE - 3, Long.SIZE - 1, Long.SIZE);
         Arbitrary<Prot> prots = Arbitraries.of(Prot.RW, Prot.RW, Prot.RO, Prot.NONE);
         Arbitrary<Integer> growths = Arbitraries.of(0, -1, 1);
-        Arbitrary<Integer> destinations = Arbitraries.of(Ids.NO_VPN, 0, EDGE - 1, EDGE, 2 * EDGE - 1, VAS - MAPPED_PAGES);
+        Arbitrary<Integer> destinations =
+                Arbitraries.of(Ids.NO_VPN, 0, EDGE - 1, EDGE, 2 * EDGE - 1, VAS - MAPPED_PAGES);
         Arbitrary<Transformer<BulkTwin>> actions = Arbitraries.frequencyOf(
                 Tuple.of(2, MMS.map(BulkChains::fork)),
                 Tuple.of(1, Arbitraries.of(PARENT, CHILD).map(BulkChains::exit)),
@@ -183,18 +201,25 @@ abstract class BulkChains {
     }
 
     private static Transformer<BulkTwin> mprotect(PageSpan span, Prot prot, boolean mte) {
-        return call("mprotect", span + " prot=" + prot + " mte=" + mte, calls -> calls.mprotect(span.mm, span.va, span.len, prot, mte));
+        return call(
+                "mprotect",
+                span + " prot=" + prot + " mte=" + mte,
+                calls -> calls.mprotect(span.mm, span.va, span.len, prot, mte));
     }
 
     private static Transformer<BulkTwin> mremap(PageSpan span, int growth, int to) {
         int size = Math.max(1, span.len + growth);
-        return call("mremap", span + " size=" + size + " to=" + to, calls -> calls.mremap(span.mm, span.va, span.len, size, to));
+        return call(
+                "mremap",
+                span + " size=" + size + " to=" + to,
+                calls -> calls.mremap(span.mm, span.va, span.len, size, to));
     }
 
     private static Transformer<BulkTwin> populate(PageSpan span, int preferredFrame) {
         int frame = Math.min(preferredFrame, FRAMES - span.len);
         int value = span.len % 16;
-        return call("populate", span + " page=" + frame, calls -> calls.populate(span.mm, span.va, span.len, frame, value));
+        return call(
+                "populate", span + " page=" + frame, calls -> calls.populate(span.mm, span.va, span.len, frame, value));
     }
 
     private static Transformer<BulkTwin> setTags(PageSpan span) {
@@ -203,7 +228,11 @@ abstract class BulkChains {
 
     /** The slot number wraps around on a machine with fewer slots. */
     private Transformer<BulkTwin> swapOut(PageSpan span, int slot) {
-        return call("swapOut", span + " slot=" + slot, calls -> calls.swapOut(span.mm, span.va, span.len, slot % booted.bounds().slots()));
+        return call(
+                "swapOut",
+                span + " slot=" + slot,
+                calls -> calls.swapOut(
+                        span.mm, span.va, span.len, slot % booted.bounds().slots()));
     }
 
     private static Transformer<BulkTwin> swapIn(PageSpan span, int frame) {
@@ -212,7 +241,10 @@ abstract class BulkChains {
 
     /** The device number wraps around on a machine with one device. */
     private Transformer<BulkTwin> swapoff(int device, int frame) {
-        return call("swapoff", "device=" + device + " page=" + frame, calls -> calls.swapoff(device % booted.bounds().devices(), frame));
+        return call(
+                "swapoff",
+                "device=" + device + " page=" + frame,
+                calls -> calls.swapoff(device % booted.bounds().devices(), frame));
     }
 
     private static TagPattern pattern(int firstTag) {

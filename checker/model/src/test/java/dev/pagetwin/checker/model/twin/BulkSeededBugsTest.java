@@ -25,62 +25,105 @@ import net.jqwik.api.state.ActionChain;
 
 /** Seeds bugs at the edges of runs and tables. The chains of {@link BulkLockstepTest} must find and shrink each. */
 @Tag("slow")
-@PropertyDefaults(tries = 500, shrinking = ShrinkingMode.FULL, edgeCases = EdgeCasesMode.NONE, afterFailure = AfterFailureMode.RANDOM_SEED)
+@PropertyDefaults(
+        tries = 500,
+        shrinking = ShrinkingMode.FULL,
+        edgeCases = EdgeCasesMode.NONE,
+        afterFailure = AfterFailureMode.RANDOM_SEED)
 class BulkSeededBugsTest extends BulkChains {
     /** The copy of {@link Bulk} with the current property's bug. */
     private Class<?> seededBulk;
 
     @Property(seed = "1")
-    @BulkBug(in = "MapRuns", correct = "room(to, room(from, most))", wrong = "room(from, most)", shrinksTo = {"swapoff device=1 page=36", "fork mm=12 child=24"})
+    @BulkBug(
+            in = "MapRuns",
+            correct = "room(to, room(from, most))",
+            wrong = "room(from, most)",
+            shrinksTo = {"swapoff device=1 page=36", "fork mm=12 child=24"})
     void findsForkPastChildsBlock(@ForAll("starts") BulkStart start, @ForAll("chains") ActionChain<BulkTwin> chain) {
         run(seededBulk, start, chain);
     }
 
     @Property(seed = "1")
-    @BulkBug(in = "MapRuns", correct = "widenPfnBounds(mm, page, i)", wrong = "widenPfnBounds(mm, page, i - 1)", shrinksTo = "populate mm=12 va=0 len=9 page=62")
-    void findsPopulateOmittingLastFrame(@ForAll("starts") BulkStart start, @ForAll("chains") ActionChain<BulkTwin> chain) {
+    @BulkBug(
+            in = "MapRuns",
+            correct = "widenPfnBounds(mm, page, i)",
+            wrong = "widenPfnBounds(mm, page, i - 1)",
+            shrinksTo = "populate mm=12 va=0 len=9 page=62")
+    void findsPopulateOmittingLastFrame(
+            @ForAll("starts") BulkStart start, @ForAll("chains") ActionChain<BulkTwin> chain) {
         run(seededBulk, start, chain);
     }
 
     @Property(seed = "1")
-    @BulkBug(in = "ChangeRuns", correct = "k.mms.vmaRunLength(mm, va, room(at, most))", wrong = "room(at, most)", shrinksTo = "mprotect mm=12 va=0 len=16 prot=NONE mte=false")
+    @BulkBug(
+            in = "ChangeRuns",
+            correct = "k.mms.vmaRunLength(mm, va, room(at, most))",
+            wrong = "room(at, most)",
+            shrinksTo = "mprotect mm=12 va=0 len=16 prot=NONE mte=false")
     void findsMprotectPastVma(@ForAll("starts") BulkStart start, @ForAll("chains") ActionChain<BulkTwin> chain) {
         run(seededBulk, start, chain);
     }
 
     @Property(seed = "1")
-    @BulkBug(in = "ChangeRuns", correct = "room(to, room(from, most))", wrong = "room(from, most)", shrinksTo = "mremap mm=12 va=0 len=7 size=6 to=7")
-    void findsMovePastDestinationBlock(@ForAll("starts") BulkStart start, @ForAll("chains") ActionChain<BulkTwin> chain) {
+    @BulkBug(
+            in = "ChangeRuns",
+            correct = "room(to, room(from, most))",
+            wrong = "room(from, most)",
+            shrinksTo = "mremap mm=12 va=0 len=7 size=6 to=7")
+    void findsMovePastDestinationBlock(
+            @ForAll("starts") BulkStart start, @ForAll("chains") ActionChain<BulkTwin> chain) {
         run(seededBulk, start, chain);
     }
 
     @Property(seed = "1")
-    @BulkBug(in = "ZapRuns", correct = "room(at, most)", wrong = "most", shrinksTo = "mremap mm=12 va=0 len=7 size=6 to=7")
+    @BulkBug(
+            in = "ZapRuns",
+            correct = "room(at, most)",
+            wrong = "most",
+            shrinksTo = "mremap mm=12 va=0 len=7 size=6 to=7")
     void findsZapPastBlock(@ForAll("starts") BulkStart start, @ForAll("chains") ActionChain<BulkTwin> chain) {
         run(seededBulk, start, chain);
     }
 
     @Property(seed = "1")
-    @BulkBug(in = "SwapOutRuns", correct = "Math.min(most, slots)", wrong = "Math.min(most, k.geometry.slots() - slot)", shrinksTo = "swapOut mm=12 va=5 len=11 slot=64")
+    @BulkBug(
+            in = "SwapOutRuns",
+            correct = "Math.min(most, slots)",
+            wrong = "Math.min(most, k.geometry.slots() - slot)",
+            shrinksTo = "swapOut mm=12 va=5 len=11 slot=64")
     void findsSwapOutPastDevice(@ForAll("starts") BulkStart start, @ForAll("chains") ActionChain<BulkTwin> chain) {
         run(seededBulk, start, chain);
     }
 
     @Property(seed = "1")
-    @BulkBug(in = "SwapInRuns", correct = "k.mms.vmaRunLength(mm, va, room(at, most))", wrong = "room(at, most)", shrinksTo = "swapoff device=1 page=36")
+    @BulkBug(
+            in = "SwapInRuns",
+            correct = "k.mms.vmaRunLength(mm, va, room(at, most))",
+            wrong = "room(at, most)",
+            shrinksTo = "swapoff device=1 page=36")
     void findsSwapInPastVma(@ForAll("starts") BulkStart start, @ForAll("chains") ActionChain<BulkTwin> chain) {
         run(seededBulk, start, chain);
     }
 
     @Property(seed = "1")
-    @BulkBug(in = "PteRuns", correct = "Math.min(PageTables.BLOCK -", wrong = "Math.min(PageTables.BLOCK + 1 -", shrinksTo = {"swapoff device=1 page=36", "fork mm=12 child=24"})
+    @BulkBug(
+            in = "PteRuns",
+            correct = "Math.min(PageTables.BLOCK -",
+            wrong = "Math.min(PageTables.BLOCK + 1 -",
+            shrinksTo = {"swapoff device=1 page=36", "fork mm=12 child=24"})
     void findsBlockOnePteTooLong(@ForAll("starts") BulkStart start, @ForAll("chains") ActionChain<BulkTwin> chain) {
         run(seededBulk, start, chain);
     }
 
     @Property(seed = "1")
-    @BulkBug(in = "Bulk", correct = "granule = 0; granule < granules;", wrong = "granule = 0; granule < granules - 1;", shrinksTo = "setTags mm=12 va=5 len=2")
-    void findsSetTagsOmittingLastGranule(@ForAll("starts") BulkStart start, @ForAll("chains") ActionChain<BulkTwin> chain) {
+    @BulkBug(
+            in = "Bulk",
+            correct = "granule = 0; granule < granules;",
+            wrong = "granule = 0; granule < granules - 1;",
+            shrinksTo = "setTags mm=12 va=5 len=2")
+    void findsSetTagsOmittingLastGranule(
+            @ForAll("starts") BulkStart start, @ForAll("chains") ActionChain<BulkTwin> chain) {
         run(seededBulk, start, chain);
     }
 
@@ -102,12 +145,16 @@ class BulkSeededBugsTest extends BulkChains {
         public PropertyExecutionResult aroundProperty(PropertyLifecycleContext context, PropertyExecutor property)
                 throws IOException, ClassNotFoundException {
             BulkBug bug = context.findAnnotation(BulkBug.class).orElseThrow();
-            Path directory = Files.createDirectories(Path.of("target", "seeded-bulk", context.targetMethod().getName()));
+            Path directory = Files.createDirectories(
+                    Path.of("target", "seeded-bulk", context.targetMethod().getName()));
             try (SeededBulkLoader loader = SeededBulkLoader.compile(directory, bug.in(), bug.correct(), bug.wrong())) {
                 ((BulkSeededBugsTest) context.testInstance()).seededBulk = loader.loadClass(Bulk.class.getName());
                 PropertyExecutionResult result = property.execute();
-                assertThat(result.falsifiedParameters()).as("failing sample of %s", result).isPresent();
-                ActionChain<?> shrunk = (ActionChain<?>) result.falsifiedParameters().orElseThrow().get(1);
+                assertThat(result.falsifiedParameters())
+                        .as("failing sample of %s", result)
+                        .isPresent();
+                ActionChain<?> shrunk = (ActionChain<?>)
+                        result.falsifiedParameters().orElseThrow().get(1);
                 assertThat(shrunk.transformations()).isEqualTo(List.of(bug.shrinksTo()));
                 return result.mapToSuccessful();
             }

@@ -161,7 +161,8 @@ final class BulkSpecification implements BulkCalls {
     public Result swapOut(int mm, int va, int len, int firstSlot) {
         MmId id = MmId.of(mm);
         for (Va at : bounds.vaIds().subList(va, va + len)) {
-            if (pte(id, at) instanceof Pte.Present present && machine.folio(present.page()).order() == 0) {
+            if (pte(id, at) instanceof Pte.Present present
+                    && machine.folio(present.page()).order() == 0) {
                 Pfn page = present.page();
                 boolean cached = machine.slotOf(page) != null;
                 if (succeeds(cached ? new Reclaim.Isolate(page) : new Reclaim.AddToSwap(page, freeSlot(firstSlot)))) {
@@ -218,7 +219,8 @@ final class BulkSpecification implements BulkCalls {
         }
         for (MmId mm : machine.mms().keys()) {
             for (Va va : bounds.vaIds()) {
-                if (pte(mm, va) instanceof Pte.Swap entry && bounds.swapDeviceOf(entry.slot()).equals(id)) {
+                if (pte(mm, va) instanceof Pte.Swap entry
+                        && bounds.swapDeviceOf(entry.slot()).equals(id)) {
                     unuse(mm, va, entry.slot(), freeFrame(firstPage));
                 }
             }
@@ -249,7 +251,11 @@ final class BulkSpecification implements BulkCalls {
     }
 
     private Pfn freeFrame(int first) {
-        return bounds.pfns().stream().skip(first).filter(machine::free).findFirst().orElse(null);
+        return bounds.pfns().stream()
+                .skip(first)
+                .filter(machine::free)
+                .findFirst()
+                .orElse(null);
     }
 
     private SlotId freeSlot(int first) {

@@ -41,7 +41,8 @@ final class BulkTwin {
             Method target = bulkClass.getMethod(method.getName(), method.getParameterTypes());
             return Abstraction.result((long) target.invoke(bulk, args));
         };
-        impl = (BulkCalls) Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] {BulkCalls.class}, handler);
+        impl = (BulkCalls)
+                Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] {BulkCalls.class}, handler);
     }
 
     /** Removes the checker's hardware listener, which makes {@link Bulk} fall back to single steps. */
@@ -86,7 +87,9 @@ final class BulkTwin {
         Machine machine = spec.machine();
         if (!checker.isConsistent(machine)) {
             kernel.checkRep();
-            assertThat(TreeDiff.between(machine, checker.implMachine(machine))).as("differences").isEmpty();
+            assertThat(TreeDiff.between(machine, checker.implMachine(machine)))
+                    .as("differences")
+                    .isEmpty();
             throw new AssertionError("wrong reference counts or leaked tags: " + checker.implAccounting(machine));
         }
         assertThat(checker.oracle().judge(machine)).as("broken invariants").isEmpty();

@@ -13,7 +13,8 @@ import javax.tools.ToolProvider;
 
 /** Loads a second copy of the package of {@link Bulk}, with one source file edited and recompiled. */
 final class SeededBulkLoader extends URLClassLoader {
-    private static final Path SOURCES = Path.of(System.getProperty("pagetwin.root"), "impl/src/main/java/dev/pagetwin/impl/bulk");
+    private static final Path SOURCES =
+            Path.of(System.getProperty("pagetwin.root"), "impl/src/main/java/dev/pagetwin/impl/bulk");
 
     private SeededBulkLoader(URL editedClasses, URL originalClasses) {
         super(new URL[] {editedClasses, originalClasses}, Bulk.class.getClassLoader());
@@ -24,9 +25,15 @@ final class SeededBulkLoader extends URLClassLoader {
         String source = Files.readString(SOURCES.resolve(className + ".java"));
         assertThat(source).containsOnlyOnce(correct);
         Path edited = Files.writeString(directory.resolve(className + ".java"), source.replace(correct, wrong));
-        String[] arguments = {"-proc:none", "-cp", System.getProperty("java.class.path"), "-d", directory.toString(), edited.toString()};
-        assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, arguments)).as("javac's exit code").isZero();
-        return new SeededBulkLoader(directory.toUri().toURL(), Bulk.class.getProtectionDomain().getCodeSource().getLocation());
+        String[] arguments = {
+            "-proc:none", "-cp", System.getProperty("java.class.path"), "-d", directory.toString(), edited.toString()
+        };
+        assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, arguments))
+                .as("javac's exit code")
+                .isZero();
+        return new SeededBulkLoader(
+                directory.toUri().toURL(),
+                Bulk.class.getProtectionDomain().getCodeSource().getLocation());
     }
 
     @Override

@@ -1,10 +1,10 @@
 package dev.pagetwin.checker.model.search.cluster;
 
 import dev.pagetwin.checker.common.cluster.Cluster;
+import dev.pagetwin.checker.model.design.DesignPresets;
 import dev.pagetwin.checker.model.search.Coverage;
 import dev.pagetwin.checker.model.search.DesignName;
 import dev.pagetwin.checker.model.search.RandomSearch;
-import dev.pagetwin.checker.model.search.pair.PairModelSource;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.spec.preset.Preset;
@@ -40,9 +40,9 @@ record ShardRuns(DesignName design, List<String> presets, long seed, int[] indic
         private static final long serialVersionUID = 1L;
     }
 
-    static RandomSearch search(String preset, Design design) {
+    static RandomSearch search(String preset, Design design, Compare compare) {
         Preset named = Presets.get(preset);
-        return new RandomSearch(PairModelSource.fitting(named, design), design, Compare.STATE);
+        return new RandomSearch(DesignPresets.forRandomRuns(named, design), design, compare);
     }
 
     @Override
@@ -55,7 +55,7 @@ record ShardRuns(DesignName design, List<String> presets, long seed, int[] indic
         while (done < indices.length && !disagrees) {
             int index = indices[done];
             long begun = System.nanoTime();
-            RandomSearch search = searches.computeIfAbsent(index, p -> search(presets.get(p), known));
+            RandomSearch search = searches.computeIfAbsent(index, p -> search(presets.get(p), known, design.compare()));
             search.skipTo(runs[done]);
             disagrees = search.next(seed, most[done]) != null;
             nanos.merge(index, System.nanoTime() - begun, Long::sum);

@@ -127,7 +127,7 @@ public final class ShardedSearch {
     private RandomSearch.Found reproduce(Run run, long turn, Predicate<RandomSearch.Found> telling) {
         Preset preset = presets.get(run.index());
         Design known = design.design();
-        RandomSearch again = ShardRuns.search(preset.name(), known);
+        RandomSearch again = ShardRuns.search(preset.name(), known, design.compare());
         again.skipTo(run.number());
         RandomSearch.Found found = again.next(seed, run.most());
         if (found == null) {
@@ -137,7 +137,7 @@ public final class ShardedSearch {
             return found;
         }
         long before = System.nanoTime();
-        RandomSearch after = ShardRuns.search(preset.name(), known);
+        RandomSearch after = ShardRuns.search(preset.name(), known, design.compare());
         after.skipTo(run.number() + 1);
         RandomSearch.Found better = after.run(seed, Limit.ofSteps(turn), Progress.NONE, telling);
         reached[run.index()].add(after.coverage());

@@ -46,6 +46,12 @@ final class CoverageCounters {
     /** Divergences that {@link Question#wanted} filtered out. */
     static final int UNWANTED = OTHERS + 2;
 
+    /** Steps in which the design chose otherwise than the reference. */
+    static final int DIFFERING = OTHERS + 3;
+
+    /** The first of the counters for {@link Question#sometimes}, which follow {@link #NAMES}. */
+    static final int SOMETIMES = OTHERS + 4;
+
     private final Oracle oracle = new Oracle();
     private final long[] before = new long[Invariants.ALL.size()];
     private final int[] seen = new int[CALLS.size()];
@@ -60,7 +66,7 @@ final class CoverageCounters {
                 names.add("rejected " + kind.name() + " " + reason.text());
             }
         }
-        names.addAll(List.of("stuck", "cut", "unwanted"));
+        names.addAll(List.of("stuck", "cut", "unwanted", "differing"));
         return List.copyOf(names);
     }
 

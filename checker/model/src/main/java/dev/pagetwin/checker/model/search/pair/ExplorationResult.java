@@ -49,6 +49,19 @@ public record ExplorationResult(
         return counter(CoverageCounters.UNWANTED);
     }
 
+    /** The number of steps in which the design chose otherwise than the reference. */
+    public long differing() {
+        return counter(CoverageCounters.DIFFERING);
+    }
+
+    /** The design's own conditions that hold in no state. */
+    public List<String> conditionsNeverMet() {
+        List<String> names = question.sometimes();
+        return names.stream()
+                .filter(name -> counter(CoverageCounters.SOMETIMES + names.indexOf(name)) == 0)
+                .toList();
+    }
+
     private long counter(int number) {
         return outcome.counters().get(number);
     }

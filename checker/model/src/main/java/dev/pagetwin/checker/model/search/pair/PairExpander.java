@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.search.pair;
 
+import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.model.engine.Fingerprint;
 import dev.pagetwin.checker.model.engine.Sink;
 import dev.pagetwin.checker.model.twin.Compare;
@@ -14,7 +15,10 @@ import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.monitor.Monitors;
+import dev.pagetwin.spec.op.Op;
 import java.util.Arrays;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Expands combined states of the specification and an implementation. A state encodes its depth (if limited), the
@@ -29,6 +33,7 @@ final class PairExpander extends MachineExpander {
     private final Snapshot boot;
     private final int[] possible;
     private final int recordWords;
+    private final boolean refines;
     private long[] words = new long[64];
     private Snapshot snapshot;
 
@@ -47,6 +52,7 @@ final class PairExpander extends MachineExpander {
         this.possible = new int[moves.size()];
         this.recordWords = 1 + (bounds.granules() + 15) / 16;
         this.snapshot = boot;
+        this.refines = question.compare() == Compare.REFINEMENT;
     }
 
     @Override
@@ -64,11 +70,27 @@ final class PairExpander extends MachineExpander {
         kernel.restore(snapshot);
     }
 
+    /** With refinement, the step that reached a state has judged it. The invariants then run only for their coverage. */
+    @Override
+    public @Nullable String violation() {
+        String violation = super.violation();
+        return refines ? null : violation;
+    }
+
     @Override
     public void expand(Sink sink) {
         coverageCounts.count(machine, sink);
+        int counter = CoverageCounters.SOMETIMES;
+        for (boolean holds : judge.ownProperties().reached(machine).values()) {
+            if (holds) {
+                sink.count(counter);
+            }
+            counter++;
+        }
         if (!kernel.isAt(snapshot)) {
-            throw new IllegalStateException("the design does not restore its own snapshot");
+            throw new Unsupported(
+                    List.of(
+                            "the design's state differs after it was saved and loaded; check its save and load, or give it these methods"));
         }
         if (depth == question.depth()) {
             sink.count(CoverageCounters.CUT);
@@ -159,11 +181,22 @@ final class PairExpander extends MachineExpander {
         }
     }
 
-    /** Diagnoses a diverging step, and reports it if it matches the filter. */
+    /** Repeats a step that the fast checks did not accept. Reports a failure if it matches the filter. */
     private void disagree(int action, Sink sink) {
         kernel.restore(snapshot);
-        Outcome spec = moves.op(action).apply(machine);
-        Divergence divergence = judge.step(moves.op(action), machine, spec, depth + 1, Compare.STATE);
+        Op op = moves.op(action);
+        Divergence divergence;
+        if (refines) {
+            StepChecker.Refined refined = judge.refine(op, machine, depth + 1);
+            divergence = refined.divergence();
+            if (divergence == null) {
+                emitRefined(action, refined, sink);
+                kernel.restore(snapshot);
+                return;
+            }
+        } else {
+            divergence = judge.step(op, machine, op.apply(machine), depth + 1, Compare.STATE);
+        }
         if (divergence == null) {
             throw new IllegalStateException("cannot reproduce the divergence of " + moves.op(action));
         }
@@ -184,19 +217,41 @@ final class PairExpander extends MachineExpander {
         print.of(words, head, length - head);
         boolean known = judged.has(print);
         // A mismatch at boot is reported by the first step.
-        if (depth >= 0 && !(known ? judge.isCounted() : judge.isConsistent(after))) {
+        if (depth >= 0 && !(known ? judge.isCounted() : isCorrect(after))) {
             return false;
         }
         if (!known) {
-            if (canon != null) {
-                Bits code = canon.code(bits.array(), head, bits.words() - head, hiddenState(state));
-                key.of(code.array(), 0, code.words());
-            }
-            Fingerprint its = canon == null ? print : key;
+            Fingerprint its = key(state);
             judged.add(print, its.hi(), its.lo());
         }
         sink.next(action, judged.hi(), judged.lo(), words, 0, length);
         return true;
+    }
+
+    private boolean isCorrect(Machine after) {
+        return refines ? judge.needsNoRefinement(after) : judge.isConsistent(after);
+    }
+
+    /** Emits the state after a step that only refinement accepts. It is not cached, as the cache stands for the fast checks. */
+    private void emitRefined(int action, StepChecker.Refined refined, Sink sink) {
+        if (refined.differs()) {
+            sink.count(CoverageCounters.DIFFERING);
+        }
+        Snapshot state = kernel.snapshot(snapshot);
+        int length = encode(refined.outcome().machine(), state);
+        print.of(words, head, length - head);
+        Fingerprint stateKey = key(state);
+        sink.next(action, stateKey.hi(), stateKey.lo(), words, 0, length);
+    }
+
+    /** The key of the state that was just encoded and fingerprinted. */
+    private Fingerprint key(Snapshot state) {
+        if (canon == null) {
+            return print;
+        }
+        Bits code = canon.code(bits.array(), head, bits.words() - head, hiddenState(state));
+        key.of(code.array(), 0, code.words());
+        return key;
     }
 
     /** Encodes the state; returns its length in words, or -1 if an implementation counter overflows the encoding. */

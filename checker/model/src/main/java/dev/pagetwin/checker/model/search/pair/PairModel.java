@@ -5,6 +5,7 @@ import dev.pagetwin.checker.model.engine.Model;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.spec.op.Op;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * Adapts a {@link Question} to the search engine. A state is the specification's state plus the implementation's, if
@@ -47,7 +48,8 @@ public final class PairModel implements Model {
 
     @Override
     public List<String> counters() {
-        return CoverageCounters.NAMES;
+        return Stream.concat(CoverageCounters.NAMES.stream(), question.sometimes().stream())
+                .toList();
     }
 
     @Override

@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.model.search.pair;
 
+import dev.pagetwin.checker.model.design.DesignPresets;
 import dev.pagetwin.checker.model.engine.Model;
 import dev.pagetwin.checker.model.engine.ModelSource;
 import dev.pagetwin.checker.model.search.DesignName;
-import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -36,15 +36,12 @@ public record PairModelSource(
     public Question question() {
         Preset named = Presets.get(preset);
         DesignName wanted = design;
+        Preset fitting = fits.bug() == null
+                ? DesignPresets.forExhaustiveSearch(named, fits.design())
+                : DesignPresets.fitting(named, fits.design());
         Question all = new Question(
-                fitting(named, fits.design()), wanted == null ? null : wanted.design(), symmetry, depth, any -> true);
+                fitting, wanted == null ? null : wanted.design(), fits.compare(), symmetry, depth, any -> true);
         String bug = only;
         return bug == null ? all : all.onlyMatching(DesignName.named(bug)::shownBy);
-    }
-
-    /** Adapts the preset to save tags at the same point as the design. The reference design supports either point. */
-    public static Preset fitting(Preset preset, Design design) {
-        return preset.withBounds(
-                preset.bounds().withProfile(design.profile(preset.bounds().profile())));
     }
 }

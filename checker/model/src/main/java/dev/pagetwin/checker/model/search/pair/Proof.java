@@ -28,7 +28,7 @@ public final class Proof {
      * @throws IllegalArgumentException if the counterexample does not compare states
      */
     public Proof(Counterexample cex, Design design) {
-        if (cex.compare() != Compare.STATE) {
+        if (cex.compare() == Compare.RESULTS) {
             throw new IllegalArgumentException("only a counterexample that compares states can be proven shortest");
         }
         this.cex = cex;
@@ -44,6 +44,7 @@ public final class Proof {
     public Question question(boolean symmetry) {
         int fewer = Math.max(1, cex.steps().size() - 1);
         return Question.all(preset(), design, symmetry)
+                .comparing(cex.compare())
                 .onlyMatching(keep::keeps)
                 .within(fewer);
     }
@@ -74,6 +75,6 @@ public final class Proof {
             return cex.withMinimal(new Minimal(steps, from, Minimal.Claim.SHORTEST));
         }
         Minimal minimal = new Minimal(shorter.size(), from == null ? steps : from, Minimal.Claim.SHORTEST);
-        return cex.withRun(Hunt.plain(cex.bounds(), design, shorter, keep.broken()), minimal);
+        return cex.withRun(Hunt.plain(cex.bounds(), design, cex.compare(), shorter, keep.broken()), minimal);
     }
 }

@@ -1,8 +1,10 @@
 package dev.pagetwin.checker.model.search.pair;
 
+import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.spec.preset.Preset;
+import java.util.List;
 import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -11,13 +13,19 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param preset the bounds and the enabled operations
  * @param design the implementation to compare with the specification, or null for the specification alone
+ * @param compare {@link Compare#STATE} or {@link Compare#REFINEMENT}
  * @param symmetry whether to merge states that differ only in the numbering of ids; sound only if the design does not
  *     depend on that numbering
  * @param depth the maximum number of steps, or {@link #ANY}
  * @param wanted selects the divergences that end the search; other divergences only prune their branch
  */
 public record Question(
-        Preset preset, @Nullable Design design, boolean symmetry, int depth, Predicate<Divergence> wanted) {
+        Preset preset,
+        @Nullable Design design,
+        Compare compare,
+        boolean symmetry,
+        int depth,
+        Predicate<Divergence> wanted) {
     /** No depth limit. */
     public static final int ANY = Integer.MAX_VALUE;
 
@@ -28,16 +36,26 @@ public record Question(
     public static Question all(Preset preset, @Nullable Design design, boolean symmetry) {
         boolean folds = design != null && preset.bounds().cont() > 0;
         boolean stores = !preset.bounds().regions().isEmpty();
-        return new Question(preset, design, symmetry && !folds && !stores, ANY, divergence -> true);
+        return new Question(preset, design, Compare.STATE, symmetry && !folds && !stores, ANY, divergence -> true);
     }
 
     /** A copy that reports only matching divergences. */
     public Question onlyMatching(Predicate<Divergence> value) {
-        return new Question(preset, design, symmetry, depth, value);
+        return new Question(preset, design, compare, symmetry, depth, value);
     }
 
     /** A copy with a depth limit. */
     public Question within(int steps) {
-        return new Question(preset, design, symmetry, steps, wanted);
+        return new Question(preset, design, compare, symmetry, steps, wanted);
+    }
+
+    /** A copy that judges the design in this way. */
+    public Question comparing(Compare how) {
+        return new Question(preset, design, how, symmetry, depth, wanted);
+    }
+
+    /** The design's own conditions that the search must reach. */
+    public List<String> sometimes() {
+        return design == null ? List.of() : design.sometimes();
     }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.cluster.Cluster;
 import dev.pagetwin.checker.common.result.Progress;
+import dev.pagetwin.checker.model.design.DesignPresets;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.design.Mte2020Design;
 import dev.pagetwin.checker.model.search.Coverage;
@@ -11,7 +12,6 @@ import dev.pagetwin.checker.model.search.DesignName;
 import dev.pagetwin.checker.model.search.Limit;
 import dev.pagetwin.checker.model.search.PresetRow;
 import dev.pagetwin.checker.model.search.RandomSearch;
-import dev.pagetwin.checker.model.search.pair.PairModelSource;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
@@ -106,8 +106,7 @@ class ShardsTest {
     @ValueSource(ints = {1, 3, 8})
     void theFirstDisagreementEndsACampaign(int shards) throws IOException {
         DesignName posted = new DesignName(null, Mte2020Design.POSTED.name(), List.of());
-        Preset preset =
-                PairModelSource.fitting(Objects.requireNonNull(Presets.named("tiny-swap")), Mte2020Design.POSTED);
+        Preset preset = DesignPresets.fitting(Objects.requireNonNull(Presets.named("tiny-swap")), Mte2020Design.POSTED);
         RandomSearch search = new RandomSearch(preset, Mte2020Design.POSTED, Compare.STATE);
         RandomSearch.Found here = search.run(1, Limit.ofSteps(20_000), Progress.NONE);
         ShardedSearch campaign = new ShardedSearch(new Copies(shards), posted, List.of(preset), 1);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.search.Hunt;
+import dev.pagetwin.checker.model.twin.Compare;
 import java.io.IOException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -16,8 +17,8 @@ class BugsExploredLargeTest {
     @ParameterizedTest
     @MethodSource("dev.pagetwin.checker.model.search.pair.BugsExploredTest#tiny")
     void aPlainRunIsAsShortAndShowsTheBug(SeededBug bug) throws IOException {
-        Counterexample plain =
-                Hunt.shortest(bug.design(), bug, BugsExploredTest.preset(bug), BugsExploredTest.found(bug));
+        Counterexample plain = Hunt.shortest(
+                bug.design(), Compare.STATE, bug, BugsExploredTest.preset(bug), BugsExploredTest.found(bug));
         assertThat(plain.steps()).hasSize(bug.shortest());
         assertThat(plain.minimal().text()).isEqualTo(bug.shortest() + " steps, shortest possible");
         assertThat(bug.shownBy(plain.divergence())).isTrue();

@@ -70,7 +70,7 @@ class BugsExploredTest {
         List<Op> failing = Objects.requireNonNull(Exploration.of(
                         Question.all(preset(bug), bug.design(), true).onlyMatching(bug::shownBy), Options.defaults())
                 .failing());
-        Counterexample shortest = Hunt.shortest(bug.design(), bug, preset(bug), failing);
+        Counterexample shortest = Hunt.shortest(bug.design(), Compare.STATE, bug, preset(bug), failing);
         assertThat(shortest.minimal().text()).isEqualTo(bug.shortest() + " steps, shortest possible");
         assertThat(bug.shownBy(shortest.divergence())).isTrue();
         Proof proof = new Proof(shortest, bug.design());

@@ -1,0 +1,130 @@
+package dev.pagetwin.checker.model.design;
+
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.op.OpKind;
+import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.preset.Preset;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/**
+ * Adapts presets to a design. Most presets have one granule and the tags 0 and 1. That is enough for the reference, which only
+ * copies tags. Another design may encode them, so it also gets every bit of a tag and several granules.
+ */
+public final class DesignPresets {
+    private static final int TAG_VALUES = 16;
+    private static final int GRANULES = 4;
+
+    private DesignPresets() {}
+
+    /** The preset with tags saved and zeroed where the design does it. The reference can do it anywhere. */
+    public static Preset fitting(Preset preset, Design design) {
+        return preset.withBounds(
+                preset.bounds().withProfile(design.profile(preset.bounds().profile())));
+    }
+
+    /**
+     * The presets that apply to the design.
+     *
+     * @throws BadInput if none does
+     */
+    public static List<Preset> applying(List<Preset> presets, Design design) {
+        List<Preset> applying = presets.stream()
+                .filter(preset -> design.skipReason(preset.bounds()) == null)
+                .toList();
+        if (applying.isEmpty()) {
+            throw new BadInput("design " + design.name() + ": found no preset that applies, expected one; "
+                    + String.join("; ", skipped(presets, design)));
+        }
+        return applying;
+    }
+
+    /** One line for each reason to skip presets, and one if the design overrides a setting of some. */
+    public static List<String> notes(List<Preset> presets, Design design) {
+        List<String> notes = skipped(presets, design);
+        long changed = applying(presets, design).stream()
+                .filter(preset -> !fitting(preset, design).equals(preset))
+                .count();
+        if (changed > 0) {
+            notes.add("in " + Phrases.count(changed, "preset")
+                    + ", tags are saved and zeroed where the design does it, not where the preset says");
+        }
+        return notes;
+    }
+
+    private static List<String> skipped(List<Preset> presets, Design design) {
+        Map<String, List<String>> byReason = new TreeMap<>();
+        for (Preset preset : presets) {
+            String reason = design.skipReason(preset.bounds());
+            if (reason != null) {
+                byReason.computeIfAbsent(reason, key -> new ArrayList<>()).add(preset.name());
+            }
+        }
+        List<String> lines = new ArrayList<>();
+        byReason.forEach((reason, names) -> lines.add("SKIP " + Phrases.first(2, names) + ": " + reason));
+        return lines;
+    }
+
+    /**
+     * The variants that random runs use in turn. Few values make equal pages likely, one granule makes every page uniform, and
+     * several granules test their order.
+     */
+    public static List<Preset> forRandomRuns(Preset preset, Design design) {
+        Preset fitting = fitting(preset, design);
+        if (design == Designs.reference()
+                || !preset.family().equals("tiny")
+                || preset.bounds().tags() == 1) {
+            return List.of(fitting);
+        }
+        return Stream.of(withAllTags(fitting, GRANULES), fitting, withAllTags(fitting, 1))
+                .distinct()
+                .toList();
+    }
+
+    /** The variant to exhaust. It has no more states than the preset: programs store 0 or 15 to the last granule, in place of 0 or 1 to the only one. */
+    public static Preset forExhaustiveSearch(Preset preset, Design design) {
+        Preset fitting = fitting(preset, design);
+        if (design == Designs.reference()
+                || preset.bounds().tags() != 2
+                || preset.bounds().granules() != 1) {
+            return fitting;
+        }
+        Set<String> frozen = new HashSet<>(preset.frozen());
+        for (OpKind kind : Ops.KINDS) {
+            for (int tag = 1; tag < TAG_VALUES - 1; tag++) {
+                frozen.add(kind.name() + " tag=" + tag);
+            }
+            for (int granule = 0; granule < GRANULES - 1; granule++) {
+                frozen.add(kind.name() + " granule=" + granule);
+            }
+        }
+        return new Preset(
+                preset.name(), preset.theme(), withAllTags(fitting, GRANULES).bounds(), preset.paths(), frozen);
+    }
+
+    private static Preset withAllTags(Preset preset, int minGranules) {
+        Bounds b = preset.bounds();
+        return preset.withBounds(new Bounds(
+                b.mms(),
+                b.vas(),
+                b.pages(),
+                b.slots(),
+                Math.max(b.granules(), minGranules),
+                TAG_VALUES,
+                b.data(),
+                b.profile(),
+                b.offsets(),
+                b.order(),
+                b.devices(),
+                b.cont(),
+                b.regions()));
+    }
+}

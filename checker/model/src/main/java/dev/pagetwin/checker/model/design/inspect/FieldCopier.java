@@ -1,0 +1,117 @@
+package dev.pagetwin.checker.model.design.inspect;
+
+import com.esotericsoftware.kryo.kryo5.ReferenceResolver;
+import com.esotericsoftware.kryo.kryo5.io.Input;
+import com.esotericsoftware.kryo.kryo5.io.Output;
+import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.impl.arch.DesignHooks;
+import dev.pagetwin.impl.path.TagAccess;
+import java.lang.reflect.Field;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Saves some fields of one design as words, and loads them in place. Not thread-safe. */
+final class FieldCopier {
+    private final DesignHooks design;
+    private final List<Field> fields;
+    private final ExactKryo kryo;
+    private final Output out = new Output(256, -1);
+
+    /** The objects that keep their identity and are not copied. Every instance of a design lists its own in the same order. */
+    private final List<Object> shared = new ArrayList<>();
+
+    /**
+     * Creates the copier of a design that has just booted.
+     *
+     * @param services what the kernel has attached to the design
+     * @param classes the user's classes, whose constants the design may compare by identity
+     */
+    @SuppressWarnings("nullness:method.invocation") // the fields are set first
+    FieldCopier(
+            DesignHooks design, List<Field> fields, TagAccess buffers, List<Object> services, List<Class<?>> classes) {
+        this.design = design;
+        this.fields = fields;
+        this.kryo = new ExactKryo(design, buffers);
+        List<Object> initial = new ArrayList<>();
+        fields.forEach(field -> ObjectGraph.walk(design, field, (place, object) -> initial.add(object)));
+        share(design);
+        services.forEach(this::share);
+        Set<Class<?>> types = new LinkedHashSet<>(classes);
+        initial.forEach(object -> types.add(object.getClass()));
+        for (Class<?> type : types) {
+            kryo.register(type);
+            StaticState.fields(type).forEach(field -> share(ObjectGraph.read(field, type)));
+        }
+        initial.stream().filter(this::isStatelessLambda).forEach(this::share);
+    }
+
+    private void share(@Nullable Object object) {
+        if (object != null && !isSharedOrValue(object)) {
+            shared.add(object);
+            kryo.register(object.getClass());
+        }
+    }
+
+    private boolean isSharedOrValue(@Nullable Object object) {
+        return object == null
+                || !kryo.getReferenceResolver().useReferences(object.getClass())
+                || shared.stream().anyMatch(other -> other == object);
+    }
+
+    /** What the JDK's lambdas capture cannot be read, so only its comparators count. */
+    private boolean isStatelessLambda(Object object) {
+        Class<?> type = object.getClass();
+        if (ObjectGraph.isJdk(type)) {
+            return object instanceof Comparator;
+        }
+        return type.isHidden()
+                && ObjectGraph.fields(type).stream()
+                        .allMatch(field -> isSharedOrValue(ObjectGraph.read(field, object)));
+    }
+
+    /** @throws Unsupported if a field holds something that cannot be copied exactly */
+    @SuppressWarnings("nullness:argument") // Kryo writes null too
+    long[] save() {
+        kryo.reset();
+        out.reset();
+        shared.forEach(kryo.getReferenceResolver()::addWrittenObject);
+        for (Field field : fields) {
+            try {
+                kryo.writeClassAndObject(out, ObjectGraph.read(field, design));
+            } catch (RuntimeException e) {
+                throw uncopyable(field, e);
+            }
+        }
+        long[] words = new long[(out.position() + Long.BYTES - 1) / Long.BYTES];
+        out.writeLong(0);
+        ByteBuffer.wrap(out.getBuffer()).asLongBuffer().get(words);
+        return words;
+    }
+
+    void load(long[] words) {
+        kryo.reset();
+        ReferenceResolver references = kryo.getReferenceResolver();
+        shared.forEach(object -> references.setReadObject(references.nextReadId(object.getClass()), object));
+        ByteBuffer bytes = ByteBuffer.allocate(words.length * Long.BYTES);
+        bytes.asLongBuffer().put(words);
+        Input in = new Input(bytes.array());
+        for (Field field : fields) {
+            try {
+                field.set(design, kryo.readClassAndObject(in));
+            } catch (IllegalAccessException | RuntimeException e) {
+                throw uncopyable(field, e);
+            }
+        }
+    }
+
+    private static Unsupported uncopyable(Field field, Exception e) {
+        return new Unsupported(field.getDeclaringClass().getName() + "." + field.getName() + ": found "
+                + String.valueOf(e.getMessage()).lines().findFirst().orElse("")
+                + ", expected state that can be copied; implement canSave, save and load, or test at random");
+    }
+}

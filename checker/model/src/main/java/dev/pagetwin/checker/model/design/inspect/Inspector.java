@@ -1,0 +1,230 @@
+package dev.pagetwin.checker.model.design.inspect;
+
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.model.twin.OwnProperties;
+import dev.pagetwin.impl.Kernel;
+import dev.pagetwin.impl.arch.Always;
+import dev.pagetwin.impl.arch.ArchHooks;
+import dev.pagetwin.impl.arch.DesignHooks;
+import dev.pagetwin.impl.arch.Sometimes;
+import dev.pagetwin.spec.Machine;
+import java.lang.reflect.Field;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
+import org.checkerframework.checker.nullness.qual.Nullable;
+import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
+
+/** What the checker finds out about a design's class, and does for each of its instances. Thread-safe. */
+public final class Inspector {
+    /** After this many equal rounds, a bounded state has repeated. */
+    private static final int ROUNDS = 1_100;
+
+    private final Supplier<DesignHooks> designs;
+    private final StaticState statics;
+    private final List<Class<?>> classes;
+    private final PropertyMethods always;
+    private final PropertyMethods sometimes;
+    private final @Nullable LeakRule leaks;
+
+    /** The fields that the design's own {@code save} does not cover. */
+    private final List<Field> copiedFields;
+
+    /**
+     * Inspects a design, which takes up to a few seconds.
+     *
+     * @param designs creates an instance
+     * @param loadedClasses a live view of the user's classes that are loaded
+     * @throws Unsupported if the design has static state
+     * @throws BadInput if one of its properties is malformed
+     */
+    public Inspector(Supplier<DesignHooks> designs, Collection<Class<?>> loadedClasses) {
+        this.designs = designs;
+        this.statics = new StaticState(loadedClasses);
+        statics.check();
+        DesignHooks sample = designs.get();
+        this.always = new PropertyMethods(sample.getClass(), Always.class);
+        this.sometimes = new PropertyMethods(sample.getClass(), Sometimes.class);
+        this.copiedFields = copiedFields(sample);
+        this.leaks = sample instanceof ArchHooks ? LeakRule.learn(() -> (ArchHooks) designs.get()) : null;
+        statics.check();
+        this.classes = loadedClasses.stream()
+                .sorted(Comparator.comparing(Class::getName))
+                .toList();
+    }
+
+    /** An inherited {@code save} knows nothing of the fields that a subclass adds. */
+    private static List<Field> copiedFields(DesignHooks design) {
+        try {
+            Class<?> saving =
+                    design.canSave() ? design.getClass().getMethod("save").getDeclaringClass() : Object.class;
+            return ObjectGraph.fields(design.getClass()).stream()
+                    .filter(field -> !field.getDeclaringClass().isAssignableFrom(saving))
+                    .toList();
+        } catch (NoSuchMethodException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    /** The names of the design's {@link Sometimes} methods. */
+    public List<String> sometimes() {
+        return sometimes.names();
+    }
+
+    /** What a PASS must say about leaks and the design's own properties. */
+    public List<String> notes() {
+        List<String> notes = new ArrayList<>(
+                leaks == null
+                        ? List.of("the design saves no tags, so no leaks were looked for in its fields")
+                        : leaks.notes());
+        List<String> own = Stream.concat(always.names().stream(), sometimes.names().stream())
+                .toList();
+        if (!own.isEmpty()) {
+            notes.add("the design's own properties: " + String.join(", ", own));
+        }
+        return notes;
+    }
+
+    /** The name of a copied field that never repeats while one page is swapped again and again, such as a counter; else null. */
+    public @Nullable String endlessField() {
+        if (!(designs.get() instanceof ArchHooks design)) {
+            return null;
+        }
+        Map<Field, Set<Long>> values = new LinkedHashMap<>();
+        try {
+            SwapWorkload workload = new SwapWorkload(
+                    design, new SwapWorkload.Variant(false, true, SwapWorkload.TagKind.RANDOM, 4), 1, 0);
+            for (int round = 0; round < ROUNDS; round++) {
+                workload.reseed(0);
+                workload.round(0, 0, 1);
+                for (Field field : copiedFields) {
+                    values.computeIfAbsent(field, key -> new HashSet<>())
+                            .add(ObjectGraph.hash(ObjectGraph.read(field, design), design));
+                }
+            }
+        } catch (RuntimeException | AssertionError | LinkageError | StackOverflowError e) {
+            // The search finds this too, and has the steps.
+            return null;
+        }
+        return values.entrySet().stream()
+                .filter(field -> field.getValue().size() == ROUNDS)
+                .map(field -> field.getKey().getName())
+                .findFirst()
+                .orElse(null);
+    }
+
+    /**
+     * Takes over the saving and checking of a design in a kernel that has just booted.
+     *
+     * @param services what the kernel has attached to the design
+     */
+    public void attach(Kernel kernel, DesignHooks design, List<Object> services) {
+        Inspected inspected = new Inspected(kernel, design, services);
+        kernel.setDesignState(inspected);
+        kernel.tagAccess().findLostBuffersBy(inspected::hasLostAny);
+    }
+
+    /** One instance of the design. A design without tag hooks runs with the reference's, which have state too. */
+    private final class Inspected implements DesignHooks, OwnProperties {
+        private final Kernel kernel;
+        private final DesignHooks design;
+        private final List<Object> services;
+        private final List<DesignHooks> parts;
+        private @MonotonicNonNull FieldCopier copier;
+
+        Inspected(Kernel kernel, DesignHooks design, List<Object> services) {
+            this.kernel = kernel;
+            this.design = design;
+            this.services = services;
+            this.parts = kernel.designState() == design ? List.of(design) : List.of(design, kernel.designState());
+        }
+
+        /** As in kmemleak, a buffer is lost if nothing refers to it. While tags have an owner, an opaque object might. */
+        boolean hasLostAny(Set<byte[]> buffers) {
+            Set<Object> objects = ObjectGraph.identitySet();
+            ObjectGraph.fields(design.getClass())
+                    .forEach(field -> ObjectGraph.walk(design, field, (place, object) -> objects.add(object)));
+            return !objects.containsAll(buffers)
+                    && !(kernel.tagAccess().anyNonPresent() && objects.stream().anyMatch(ObjectGraph::isOpaque));
+        }
+
+        @Override
+        public void leakedTags(Consumer<String> report) {
+            statics.check();
+            parts.forEach(part -> part.leakedTags(report));
+            if (leaks != null) {
+                leaks.check(design, kernel, report);
+            }
+        }
+
+        @Override
+        public List<String> broken(Machine machine) {
+            return always.evaluate(design, machine).entrySet().stream()
+                    .filter(result -> !result.getValue())
+                    .map(Map.Entry::getKey)
+                    .toList();
+        }
+
+        @Override
+        public Map<String, Boolean> reached(Machine machine) {
+            return sometimes.evaluate(design, machine);
+        }
+
+        /** False until the first {@link #save}, which an exhaustive search calls at boot. Random tests thus never need a copy. */
+        @Override
+        public boolean canSave() {
+            return copier != null;
+        }
+
+        private FieldCopier copier() {
+            if (copier == null) {
+                if (!design.canSave() && !ExactKryo.hasOnlyOwnFields(design.getClass())) {
+                    throw new Unsupported(
+                            design.getClass().getName()
+                                    + ": found a superclass from the JDK, expected state that can be copied; implement canSave, save and load");
+                }
+                copier = new FieldCopier(design, copiedFields, kernel.tagAccess(), services, classes);
+            }
+            return copier;
+        }
+
+        /** The length and words of each part that saves itself, and then the copied fields. */
+        @Override
+        public long[] save() {
+            LongArrayList words = new LongArrayList();
+            for (DesignHooks part : parts) {
+                if (part.canSave()) {
+                    long[] saved = part.save();
+                    words.add(saved.length);
+                    words.addAll(saved);
+                }
+            }
+            words.addAll(copier().save());
+            return words.toArray();
+        }
+
+        @Override
+        public void load(long[] words) {
+            int at = 0;
+            for (DesignHooks part : parts) {
+                if (part.canSave()) {
+                    int end = at + 1 + (int) words[at];
+                    part.load(Arrays.copyOfRange(words, at + 1, end));
+                    at = end;
+                }
+            }
+            copier().load(Arrays.copyOfRange(words, at, words.length));
+        }
+    }
+}

@@ -1,0 +1,231 @@
+package dev.pagetwin.checker.model.design.inspect;
+
+import dev.pagetwin.checker.model.design.inspect.ObjectGraph.Place;
+import dev.pagetwin.checker.model.design.inspect.SwapWorkload.Census;
+import dev.pagetwin.checker.model.design.inspect.SwapWorkload.Round;
+import dev.pagetwin.checker.model.design.inspect.SwapWorkload.Variant;
+import dev.pagetwin.checker.model.twin.Thrown;
+import dev.pagetwin.impl.Kernel;
+import dev.pagetwin.impl.arch.ArchHooks;
+import java.lang.reflect.Field;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * Decides which objects of a design have leaked. In a model with two slots, a leak and a pool look the same. So the design first runs each
+ * {@link SwapWorkload}, which shows the places that hold an object for every page in swap, and how many stay there for reuse.
+ * Whenever swap is empty, such a place may hold no more than that.
+ */
+final class LeakRule {
+    private static final int PAGES = SwapWorkload.PAGES;
+
+    /** What one workload shows about a place. */
+    private enum Use {
+        /** Its size does not follow the number of pages. */
+        BOUNDED,
+        /** It gets an object for each page in swap, and gives it up afterwards. */
+        FREED,
+        /** It gets an object for each page, and keeps it for the next page or as a table's entry. */
+        REUSED,
+        /** It gets an object for each page, and neither frees nor reuses it. */
+        LEAKED
+    }
+
+    /**
+     * What a place may hold while swap is empty.
+     *
+     * @param whileResident whether a page may also keep its object while it is in memory
+     */
+    private record Limit(int objects, boolean whileResident) {}
+
+    /**
+     * The rounds of one workload.
+     *
+     * @param singles rounds of one page, which show whether frees are deferred
+     * @param newSlots the round after {@code first}, with other addresses and slots
+     * @param oldSlots the last round, with yet other addresses and the slots of {@code first}
+     */
+    private record Trial(
+            Variant variant,
+            Census boot,
+            List<Round> singles,
+            Round first,
+            Round newSlots,
+            Round oldSlots,
+            boolean allocated) {
+        static Trial run(ArchHooks design, Variant variant, long seed) {
+            SwapWorkload workload = new SwapWorkload(design, variant, PAGES, seed);
+            Census boot = workload.census();
+            List<Round> singles = IntStream.range(0, PAGES / 8)
+                    .mapToObj(i -> workload.round(i, i, 1))
+                    .toList();
+            return new Trial(
+                    variant,
+                    boot,
+                    singles,
+                    workload.round(0, 0, PAGES),
+                    workload.round(PAGES, PAGES, PAGES),
+                    workload.round(2 * PAGES, 0, PAGES),
+                    workload.hasAllocated());
+        }
+
+        /** The objects at a place after each round. */
+        IntStream left(Place place) {
+            return Stream.concat(singles.stream(), Stream.of(first, newSlots, oldSlots))
+                    .mapToInt(round -> round.released().at(place));
+        }
+    }
+
+    private final Map<Place, Limit> limits = new HashMap<>();
+    private final Set<Field> judged =
+            new TreeSet<>(Comparator.comparing(Field::getName).thenComparing(Field::toString));
+    private final Set<String> reused = new TreeSet<>();
+    private String whyNothingIsJudged = "the design holds no object for each page in swap";
+
+    private LeakRule() {}
+
+    /** Runs the workloads on new instances of a design. */
+    static LeakRule learn(Supplier<ArchHooks> designs) {
+        LeakRule rule = new LeakRule();
+        try {
+            List<Trial> trials = Variant.all().stream()
+                    .map(variant -> Trial.run(designs.get(), variant, 0))
+                    .toList();
+            boolean allocates = trials.stream().anyMatch(Trial::allocated);
+            Map<Variant, Trial> reruns = new HashMap<>();
+            Function<Trial, Trial> withOtherTags =
+                    trial -> reruns.computeIfAbsent(trial.variant(), variant -> Trial.run(designs.get(), variant, 1));
+            Set<Place> places = new HashSet<>();
+            trials.forEach(
+                    trial -> places.addAll(trial.oldSlots().swapped().objects().keySet()));
+            for (Place place : places) {
+                boolean freed = trials.stream().anyMatch(trial -> use(trial, place, () -> false) == Use.FREED);
+                // Memory for each slot is a table if it has no tags, and the swap device if it was never allocated.
+                rule.add(
+                        place,
+                        trials.stream()
+                                .collect(Collectors.groupingBy(trial -> use(
+                                        trial,
+                                        place,
+                                        () -> freed
+                                                || allocates
+                                                        && holdsTags(
+                                                                place.field(), trial, withOtherTags.apply(trial))))));
+            }
+        } catch (RuntimeException | AssertionError | LinkageError | StackOverflowError e) {
+            rule.whyNothingIsJudged = "with " + 2 * PAGES + " slots the design throws, "
+                    + Objects.requireNonNullElse(Thrown.place(e), e.toString());
+        }
+        return rule;
+    }
+
+    private static Use use(Trial trial, Place place, BooleanSupplier slotEntriesLeak) {
+        int boot = trial.boot().at(place);
+        int afterFirst = trial.first().released().at(place);
+        int afterNewSlots = trial.newSlots().released().at(place);
+        boolean storeStaysFull = trial.oldSlots().saved() == 0
+                && afterNewSlots > boot
+                && trial.singles().get(0).released().at(place) < afterNewSlots;
+        if (storeStaysFull || isOneForEach(trial.oldSlots().released().at(place) - afterNewSlots, trial.oldSlots())) {
+            return Use.LEAKED;
+        }
+        if (isOneForEach(afterNewSlots - afterFirst, trial.newSlots())) {
+            return slotEntriesLeak.getAsBoolean() ? Use.LEAKED : Use.REUSED;
+        }
+        if (isOneForEach(trial.first().swapped().at(place) - afterFirst, trial.first())) {
+            return Use.FREED;
+        }
+        return isOneForEach(afterFirst - boot, trial.first()) ? Use.REUSED : Use.BOUNDED;
+    }
+
+    /** Some pages of a round have equal tags or fit a cache, and need no object of their own. */
+    private static boolean isOneForEach(int objects, Round round) {
+        return objects > round.saved() * 3 / 4;
+    }
+
+    private static boolean holdsTags(Field field, Trial trial, Trial withOtherTags) {
+        return !Objects.equals(
+                trial.newSlots().released().hashes().get(field),
+                withOtherTags.newSlots().released().hashes().get(field));
+    }
+
+    private void add(Place place, Map<Use, List<Trial>> uses) {
+        List<Trial> freeing = uses.getOrDefault(Use.FREED, List.of());
+        if (freeing.isEmpty() && !uses.containsKey(Use.LEAKED)) {
+            if (uses.containsKey(Use.REUSED)) {
+                reused.add(place.field().getName());
+            }
+            return;
+        }
+        List<Trial> all = uses.values().stream().flatMap(List::stream).toList();
+        int boot = all.get(0).boot().at(place);
+        int left = (uses.containsKey(Use.LEAKED) ? freeing : all)
+                .stream().flatMapToInt(trial -> trial.left(place)).reduce(boot, Math::max);
+        boolean varies =
+                freeing.stream().anyMatch(trial -> trial.left(place).distinct().count() > 1);
+        if (varies && !uses.containsKey(Use.LEAKED)) {
+            // Frees are deferred. The workloads show that there is a bound, but not the bound on every path.
+            reused.add(place.field().getName());
+            return;
+        }
+        boolean whileResident = freeing.stream()
+                .anyMatch(trial -> trial.first().resident().at(place)
+                        > trial.first().released().at(place));
+        limits.put(place, new Limit(left, whileResident));
+        judged.add(place.field());
+        if (left > boot) {
+            reused.add(place.field().getName());
+        }
+    }
+
+    /** Reports each field of the design that holds leaked objects now. */
+    void check(Object design, Kernel kernel, Consumer<String> report) {
+        if (judged.isEmpty() || kernel.tagAccess().anyNonPresent()) {
+            return;
+        }
+        // The workloads have one process and one device, and each may have a pool.
+        int pools = kernel.geometry().mms() * kernel.geometry().devices();
+        boolean anyResident = kernel.tagAccess().anyResident();
+        for (Field field : judged) {
+            Map<Place, Integer> objects = new HashMap<>();
+            ObjectGraph.walk(design, field, (place, object) -> objects.merge(place, 1, Integer::sum));
+            boolean leaks = limits.entrySet().stream()
+                    .anyMatch(limit -> objects.getOrDefault(limit.getKey(), 0)
+                                    > pools * limit.getValue().objects()
+                            && !(anyResident && limit.getValue().whileResident()));
+            if (leaks) {
+                report.accept("entries of the field " + field.getName());
+            }
+        }
+    }
+
+    /** Says where leaks are judged, and where they cannot be. */
+    List<String> notes() {
+        List<String> notes = new ArrayList<>();
+        if (!judged.isEmpty()) {
+            notes.add("leaks were looked for in these fields: "
+                    + judged.stream().map(Field::getName).collect(Collectors.joining(", ")));
+        } else if (reused.isEmpty()) {
+            notes.add("leaks cannot be judged, except by the design's leakedTags: " + whyNothingIsJudged);
+        }
+        if (!reused.isEmpty()) {
+            notes.add("leaks cannot be judged in what these fields keep as a pool, batch, table or swap device: "
+                    + String.join(", ", reused));
+        }
+        return notes;
+    }
+}

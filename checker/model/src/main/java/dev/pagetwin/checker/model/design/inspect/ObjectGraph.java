@@ -1,0 +1,209 @@
+package dev.pagetwin.checker.model.design.inspect;
+
+import dev.pagetwin.impl.Geometry;
+import dev.pagetwin.impl.arch.ArchEnv;
+import dev.pagetwin.impl.arch.PageTableEnv;
+import dev.pagetwin.impl.arch.TagStorageEnv;
+import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.PriorityQueue;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.function.BiConsumer;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+import org.eclipse.collections.api.RichIterable;
+
+/**
+ * Walks the objects that a design refers to. The JDK's collections count by their elements, so spare capacity and internal
+ * nodes are not seen.
+ */
+final class ObjectGraph {
+    private static final ClassValue<List<Field>> FIELDS = new ClassValue<>() {
+        @Override
+        protected List<Field> computeValue(Class<?> type) {
+            List<Field> fields = new ArrayList<>();
+            for (Class<?> c = type; c != null && !isJdk(c); c = c.getSuperclass()) {
+                Stream.of(c.getDeclaredFields())
+                        .filter(field -> !Modifier.isStatic(field.getModifiers()) && field.trySetAccessible())
+                        .sorted(Comparator.comparing(Field::getName))
+                        .forEach(fields::add);
+            }
+            return List.copyOf(fields);
+        }
+    };
+
+    /**
+     * Where an object is, whatever its key or index.
+     *
+     * @param field the design's field that leads there
+     * @param path the way on, such as {@code .value.tags}. All nodes of a list or tree have the path of the first
+     */
+    record Place(Field field, String path) {}
+
+    private record Node(
+            Object object, String path, @Nullable Node parent) {}
+
+    private ObjectGraph() {}
+
+    /** The instance fields of a class and its superclasses, up to the first of the JDK. */
+    static List<Field> fields(Class<?> type) {
+        return FIELDS.get(type);
+    }
+
+    static boolean isJdk(Class<?> type) {
+        return type.getClassLoader() == null || type.getClassLoader() == ClassLoader.getPlatformClassLoader();
+    }
+
+    /** Whether the object is the design itself or belongs to the kernel. */
+    private static boolean isOutside(Object object, @Nullable Object design) {
+        return object == design
+                || object instanceof ArchEnv
+                || object instanceof PageTableEnv
+                || object instanceof TagStorageEnv
+                || object instanceof Geometry;
+    }
+
+    /** Whether the object can refer to others that a walk does not see. */
+    static boolean isOpaque(Object object) {
+        boolean container = object instanceof Map || object instanceof Collection;
+        if (!isJdk(object.getClass())) {
+            return container;
+        }
+        return !(container
+                || object.getClass().isArray()
+                || object instanceof Number
+                || object instanceof String
+                || object instanceof BitSet);
+    }
+
+    /** Reads a field. For a static one, {@code owner} may be anything. */
+    static @Nullable Object read(Field field, Object owner) {
+        try {
+            return field.get(owner);
+        } catch (IllegalAccessException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    /** Visits every reference below a field of the design. */
+    static void walk(Object design, Field field, BiConsumer<Place, Object> visitor) {
+        walkFrom(read(field, design), design, (path, object) -> visitor.accept(new Place(field, path), object));
+    }
+
+    private static void walkFrom(@Nullable Object start, @Nullable Object design, BiConsumer<String, Object> visitor) {
+        Set<Object> seen = identitySet();
+        Deque<Node> queue = new ArrayDeque<>();
+        if (start != null) {
+            queue.add(new Node(start, "", null));
+        }
+        while (!queue.isEmpty()) {
+            Node node = queue.remove();
+            if (isOutside(node.object(), design)) {
+                continue;
+            }
+            visitor.accept(node.path(), node.object());
+            if (!(node.object() instanceof Number) && seen.add(node.object())) {
+                children(node.object(), (label, child) -> {
+                    if (child != null) {
+                        queue.add(below(node, label, child));
+                    }
+                });
+            }
+        }
+    }
+
+    static Set<Object> identitySet() {
+        return Collections.newSetFromMap(new IdentityHashMap<>());
+    }
+
+    private static Node below(Node parent, String label, Object child) {
+        for (Node above = parent; above != null; above = above.parent()) {
+            if (above.object().getClass() == child.getClass()
+                    && !fields(child.getClass()).isEmpty()
+                    && !(child instanceof Iterable)) {
+                return new Node(child, above.path(), above.parent());
+            }
+        }
+        return new Node(child, parent.path() + "." + label, parent);
+    }
+
+    private static void children(Object object, BiConsumer<String, @Nullable Object> visitor) {
+        if (object instanceof Map<?, ?> map) {
+            map.forEach((key, value) -> {
+                visitor.accept("key", key);
+                visitor.accept("value", value);
+            });
+        } else if (object instanceof Collection || object instanceof RichIterable) {
+            ((Iterable<?>) object).forEach(element -> visitor.accept("element", element));
+        } else if (object instanceof Object[] array) {
+            for (Object element : array) {
+                visitor.accept("element", element);
+            }
+        } else if (object instanceof AtomicReferenceArray<?> array) {
+            for (int i = 0; i < array.length(); i++) {
+                visitor.accept("element", array.get(i));
+            }
+        } else if (object instanceof AtomicReference<?> reference) {
+            visitor.accept("value", reference.get());
+        } else if (object instanceof ThreadLocal<?> local) {
+            visitor.accept("value", local.get());
+        } else if (object instanceof ByteBuffer buffer && buffer.hasArray()) {
+            visitor.accept("array", buffer.array());
+        } else if (object instanceof Optional<?> optional) {
+            visitor.accept("value", optional.orElse(null));
+        } else {
+            fields(object.getClass()).forEach(field -> visitor.accept(field.getName(), read(field, object)));
+        }
+        if (object instanceof SortedMap<?, ?> map) {
+            visitor.accept("comparator", map.comparator());
+        } else if (object instanceof SortedSet<?> set) {
+            visitor.accept("comparator", set.comparator());
+        } else if (object instanceof PriorityQueue<?> queue) {
+            visitor.accept("comparator", queue.comparator());
+        }
+    }
+
+    /** A hash of an object and all that it refers to, short of the design. It does not depend on addresses. */
+    static long hash(@Nullable Object start, @Nullable Object design) {
+        long[] hash = {0};
+        walkFrom(
+                start, design, (path, object) -> hash[0] = hash[0] * 1_000_003 + path.hashCode() + shallowHash(object));
+        return hash[0];
+    }
+
+    /** A hash of the values in the object itself. */
+    static int shallowHash(Object object) {
+        if (object.getClass().isArray() && !(object instanceof Object[])) {
+            return Arrays.deepHashCode(new Object[] {object});
+        }
+        if (object instanceof BitSet
+                || object instanceof ByteBuffer
+                || object instanceof Boolean
+                || object instanceof Character) {
+            return object.hashCode();
+        }
+        boolean printsValue = object instanceof Number
+                || object instanceof CharSequence
+                || object instanceof Enum
+                || object instanceof AtomicBoolean;
+        return printsValue ? object.toString().hashCode() : 0;
+    }
+}

@@ -1,0 +1,79 @@
+package dev.pagetwin.checker.model.design.inspect;
+
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.impl.arch.Always;
+import dev.pagetwin.impl.arch.Sometimes;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.invariant.Invariants;
+import dev.pagetwin.spec.monitor.Monitors;
+import java.lang.annotation.Annotation;
+import java.lang.reflect.Method;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** The methods of a design's class that have one of the annotations {@link Always} and {@link Sometimes}. */
+final class PropertyMethods {
+    private final Map<String, Method> methods = new TreeMap<>();
+
+    /** @throws BadInput if a method has a wrong signature, or a name that is taken or unfit for a counterexample */
+    PropertyMethods(Class<?> design, Class<? extends Annotation> annotation) {
+        // getMethods adds the default methods of interfaces.
+        List<Method> candidates = new ArrayList<>(List.of(design.getMethods()));
+        for (Class<?> type = design; type != null; type = type.getSuperclass()) {
+            candidates.addAll(List.of(type.getDeclaredMethods()));
+        }
+        for (Method method : candidates.stream()
+                .distinct()
+                .filter(m -> m.isAnnotationPresent(annotation) && !m.isBridge())
+                .toList()) {
+            String name = Character.toUpperCase(method.getName().charAt(0))
+                    + method.getName().substring(1);
+            String where =
+                    design.getName() + "." + method.getName() + ": found @" + annotation.getSimpleName() + " on ";
+            List<Class<?>> parameters = List.of(method.getParameterTypes());
+            if (method.getReturnType() != boolean.class
+                    || !parameters.isEmpty() && !parameters.equals(List.of(Machine.class))) {
+                throw new BadInput(
+                        where + "another signature, expected a boolean method without arguments or with a Machine");
+            }
+            if (!name.matches("[A-Z][A-Za-z0-9]{0,59}") || isBuiltIn(name) || methods.put(name, method) != null) {
+                throw new BadInput(
+                        where + "this name, expected one of up to 60 letters and digits that no other property has");
+            }
+            method.setAccessible(true);
+        }
+    }
+
+    private static boolean isBuiltIn(String name) {
+        return Invariants.ALL.stream().anyMatch(invariant -> invariant.name().equals(name))
+                || Monitors.ALL.stream().anyMatch(monitor -> monitor.name().equals(name));
+    }
+
+    List<String> names() {
+        return List.copyOf(methods.keySet());
+    }
+
+    /** Whether each property holds, in the order of {@link #names}. One whose assertion fails does not. */
+    Map<String, Boolean> evaluate(Object design, Machine machine) {
+        Map<String, Boolean> results = new LinkedHashMap<>();
+        methods.forEach((name, method) -> results.put(name, holds(method, design, machine)));
+        return results;
+    }
+
+    private static boolean holds(Method method, Object design, Machine machine) {
+        try {
+            return Boolean.TRUE.equals(
+                    method.getParameterCount() == 0 ? method.invoke(design) : method.invoke(design, machine));
+        } catch (ReflectiveOperationException e) {
+            if (e.getCause() instanceof AssertionError) {
+                return false;
+            }
+            throw new Unsupported(design.getClass().getName() + "." + method.getName() + ": found that it throws "
+                    + e.getCause() + ", expected true or false");
+        }
+    }
+}

@@ -1,0 +1,21 @@
+package dev.pagetwin.checker.model.twin;
+
+import dev.pagetwin.spec.Machine;
+import java.util.List;
+import java.util.Map;
+
+/** The invariants and conditions that a user has written for one instance of a design. */
+public interface OwnProperties {
+    /** For a design without any. */
+    OwnProperties NONE = new OwnProperties() {};
+
+    /** The names of the invariants that do not hold now. */
+    default List<String> broken(Machine machine) {
+        return List.of();
+    }
+
+    /** Whether each of {@link Design#sometimes} holds now, by name and in that order. */
+    default Map<String, Boolean> reached(Machine machine) {
+        return Map.of();
+    }
+}

@@ -1,0 +1,181 @@
+package dev.pagetwin.checker.model.design;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Progress;
+import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.checker.model.cex.TargetReplay;
+import dev.pagetwin.checker.model.engine.Options;
+import dev.pagetwin.checker.model.report.ExploreReport;
+import dev.pagetwin.checker.model.search.Hunt;
+import dev.pagetwin.checker.model.search.Limit;
+import dev.pagetwin.checker.model.search.RandomSearch;
+import dev.pagetwin.checker.model.search.pair.Exploration;
+import dev.pagetwin.checker.model.search.pair.ExplorationResult;
+import dev.pagetwin.checker.model.search.pair.Question;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.spec.Profile;
+import dev.pagetwin.spec.preset.Preset;
+import dev.pagetwin.spec.preset.Presets;
+import java.io.IOException;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Correct designs pass whatever their mechanism, and a wrong one fails with the promise that it breaks. */
+class RefinementOfDesignsTest {
+    private static Design design(String name) throws DesignException, ClassNotFoundException {
+        Design builtIn = Designs.named(name);
+        return builtIn != null ? builtIn : UserDesign.of(Class.forName("outside.TagDesigns$" + name));
+    }
+
+    private static ExplorationResult explore(Design design, String preset, Compare compare) throws IOException {
+        Preset fitting = DesignPresets.forExhaustiveSearch(Presets.get(preset), design);
+        return Exploration.of(Question.all(fitting, design, false).comparing(compare), Options.defaults());
+    }
+
+    private static Divergence search(Design design, String preset, Compare compare, int steps) {
+        RandomSearch.Found found = new RandomSearch(
+                        DesignPresets.forRandomRuns(Presets.get(preset), design), design, compare)
+                .run(1, Limit.ofSteps(steps), Progress.NONE);
+        return found == null ? null : found.divergence();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "mte-with-data, tiny-sync",
+        "mte-inline, tiny-sync",
+        "OnDevice, tiny-sync",
+        "SkipsZero, tiny-sync",
+        "PageByPage, tiny-large-swap-in",
+        "Pooled, tiny-sync",
+        "OneBuffer, tiny-large",
+        "ZeroesEarly, tiny-tag-lock",
+        "mte-2020-fixed, tiny-tag-lock"
+    })
+    @Tag("slow")
+    void anotherMechanismFailsOnlyTheStrictComparison(String name, String preset) throws Exception {
+        Design design = design(name);
+        assertThat(search(design, preset, Compare.STATE, 100_000)).isNotNull();
+        assertThat(search(design, preset, Compare.REFINEMENT, 20_000)).isNull();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "OneBit, tiny-sync, NoLostTags",
+        "IgnoresFailure, tiny-sync, NoLostTags",
+        "UsesAfterFree, tiny-sync, NoLostTags",
+        "NeverSaves, tiny-sync, FirstSaveSucceeds",
+        "FlagFirst, tiny-sync, FlagAfterTags",
+        "LeaksAtZap, tiny-sync, NoLeakedTagStorage",
+        "NeverFrees, tiny-sync, NoLeakedTagStorage",
+        "LeaksInList, tiny-sync, NoLeakedTagStorage",
+        "Throws, tiny-sync, HooksReturn",
+        "WithProperties, tiny-swap, AtMostOneRecord",
+        "AddsAField, tiny-sync, ProgramReadsItsTags",
+        "mte-2020-fixed, tiny-swap-in-free, ProgramReadsItsTags"
+    })
+    @Tag("slow")
+    void aWrongDesignBreaksAPromiseAndReplays(String name, String preset, String promise) throws Exception {
+        Design design = design(name);
+        assertThat(search(design, preset, Compare.REFINEMENT, 100_000).broken()).isNotEmpty();
+        ExplorationResult explored = explore(design, preset, Compare.REFINEMENT);
+        Counterexample found = Hunt.shortest(
+                design, Compare.REFINEMENT, null, explored.question().preset(), explored.failing());
+        Counterexample read = Counterexamples.parse("found.cex", Counterexamples.print(found));
+        assertThat(TargetReplay.of(read, design, read.compare()).divergence().broken())
+                .contains(promise);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"OddFields", "Pooled", "GrownTable"})
+    void ordinaryFieldsAreCopied(String name) throws Exception {
+        assertThat(explore(design(name), "tiny-swap-in-free", Compare.REFINEMENT)
+                        .isExhausted())
+                .isTrue();
+    }
+
+    @Test
+    void copiedFieldsGiveTheStatesOfTheReference() throws Exception {
+        assertThat(explore(design("Plain"), "tiny-swap-in-free", Compare.REFINEMENT)
+                        .outcome()
+                        .distinct())
+                .isEqualTo(explore(Designs.reference(), "tiny-swap-in-free", Compare.STATE)
+                        .outcome()
+                        .distinct());
+    }
+
+    @Test
+    void aPassSaysWhereLeaksCannotBeJudged() throws Exception {
+        assertThat(design("OnDevice").notes())
+                .singleElement()
+                .asString()
+                .contains("cannot be judged")
+                .endsWith("saved");
+    }
+
+    @Test
+    void aConditionThatNoStateMeetsFails() throws Exception {
+        ExplorationResult explored = explore(design("WithProperties"), "tiny-unuse-prot-none", Compare.REFINEMENT);
+        assertThat(new ExploreReport("", List.of(), false, List.of(explored), null, null, List.of(), List.of())
+                        .sentence())
+                .isEqualTo("FAIL: no state of 1 preset meets @Sometimes MoreRecordsThanSlots");
+    }
+
+    @Test
+    void stateThatCannotBeJudgedIsRefusedByName() throws Exception {
+        assertThatThrownBy(() -> search(design("StaticMap"), "tiny-sync", Compare.REFINEMENT, 5_000))
+                .isInstanceOf(Unsupported.class)
+                .hasMessageContaining("StaticMap.SHARED: found a static field");
+        assertThatThrownBy(() -> design("BadProperty"))
+                .isInstanceOf(BadInput.class)
+                .hasMessageContaining("isEmpty: found @Always");
+        assertThatThrownBy(design("Counts")::checkFinite).hasMessageContaining("Counts.saves");
+        Design uncopyable = design("Uncopyable");
+        assertThat(search(uncopyable, "tiny-sync", Compare.REFINEMENT, 1_000)).isNull();
+        assertThatThrownBy(() -> explore(uncopyable, "tiny-sync", Compare.REFINEMENT))
+                .isInstanceOf(Unsupported.class)
+                .hasMessageContaining("saved: found a java.util.Collections$SynchronizedMap");
+    }
+
+    @Test
+    void noDesignDropsTheClaimPolicy() {
+        Profile carved = Profile.DEFAULT.withClaim(Profile.Claim.ALWAYS);
+        assertThat(Designs.ALL).allMatch(design -> design.profile(carved).claim() == Profile.Claim.ALWAYS);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"adi-repaired, ''", "mte-2020-fixed, tiny-swap-in-free"})
+    @Tag("slow")
+    void aSeriesFailsOnlyWhereItDoesHarm(String name, String failing) throws Exception {
+        Design design = design(name);
+        assertThat(DesignPresets.applying(Presets.ALL, design).stream()
+                        .map(Preset::name)
+                        .filter(preset -> search(design, preset, Compare.REFINEMENT, 2_000) != null)
+                        .collect(Collectors.joining(" ")))
+                .isEqualTo(failing);
+    }
+
+    @Test
+    void deferredFreesAreNoLeak() throws Exception {
+        assertThat(search(design("DefersFrees"), "tiny-sync", Compare.REFINEMENT, 20_000))
+                .isNull();
+    }
+
+    @Test
+    void aBufferThatIsLostWithManyPagesInSwapIsFound() throws Exception {
+        assertThat(search(design("LosesThirdBuffer"), "medium-swap", Compare.REFINEMENT, 100_000)
+                        .broken())
+                .containsExactly("NoLeakedTagStorage");
+    }
+}

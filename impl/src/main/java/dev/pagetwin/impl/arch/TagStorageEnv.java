@@ -1,0 +1,39 @@
+package dev.pagetwin.impl.arch;
+
+import dev.pagetwin.impl.Geometry;
+import dev.pagetwin.spec.id.PfnNo;
+import org.apiguardian.api.API;
+
+/**
+ * Kernel services for {@link TagStorageHooks}. A block of tag storage is named by its first frame. A method throws
+ * {@link IllegalArgumentException} if it gets no such block, or no data page.
+ */
+@API(status = API.Status.MAINTAINED, since = "1.1")
+public interface TagStorageEnv {
+    /** The size of the kernel. {@link Geometry#regions} describes its tag storage. */
+    Geometry geometry();
+
+    /** The block that holds the tags of a data page. */
+    @PfnNo
+    int blockOf(@PfnNo int pfn);
+
+    /**
+     * {@code alloc_contig_range}: takes a block from the page allocator, for tags.
+     *
+     * @throws IllegalStateException if the block is taken already, or holds data
+     */
+    void takeBlock(@PfnNo int block);
+
+    /**
+     * {@code free_contig_range}: gives a block back to the page allocator.
+     *
+     * @throws IllegalStateException if the block is not taken
+     */
+    void releaseBlock(@PfnNo int block);
+
+    /** {@code dcache_inval_poc}: drops a block's data cache lines. Needed just before it is taken. */
+    void invalidateData(@PfnNo int block);
+
+    /** Drops the cached tags of a data page. Needed when it is freed. */
+    void invalidateTags(@PfnNo int pfn);
+}

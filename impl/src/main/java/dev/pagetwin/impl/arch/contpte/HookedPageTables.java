@@ -1,0 +1,107 @@
+package dev.pagetwin.impl.arch.contpte;
+
+import dev.pagetwin.impl.Geometry;
+import dev.pagetwin.impl.arch.ArchHooks;
+import dev.pagetwin.impl.arch.PageTableEnv;
+import dev.pagetwin.impl.arch.PageTableHooks;
+import dev.pagetwin.impl.mm.PteCodec;
+import dev.pagetwin.impl.page.Frames;
+import dev.pagetwin.spec.id.PfnNo;
+import dev.pagetwin.spec.id.VpnNo;
+import java.util.Objects;
+
+/** Page tables whose accessors are those of a design. Hardware, and core mm's own flushes, are as in the reference. */
+public final class HookedPageTables extends ContpteTables {
+    private final PageTableHooks design;
+    private final Frames frames;
+
+    /** The caller must attach {@link #newEnv} to the design. */
+    public HookedPageTables(Geometry geometry, Frames frames, ArchHooks arch, PageTableHooks design) {
+        super(geometry, frames, arch);
+        this.design = design;
+        this.frames = frames;
+    }
+
+    /** The services for the design. */
+    public PageTableEnv newEnv() {
+        return new Env();
+    }
+
+    @Override
+    public long get(int mm, @VpnNo int va) {
+        return PteCodec.canonical(design.get(mm, va));
+    }
+
+    @Override
+    public void set(int mm, @VpnNo int va, long pte) {
+        long old = word(mm, va);
+        if (PteCodec.isValid(old) && PteCodec.isValid(pte) && !PteCodec.isSamePage(old, pte)) {
+            design.set(mm, va, PteCodec.NONE);
+            flushed(mm, va, 1);
+        }
+        design.set(mm, va, pte);
+        flushed(mm, va, 1);
+    }
+
+    @Override
+    public void setAll(int mm, @VpnNo int va, long pte, int count) {
+        design.setAll(mm, va, pte, count);
+        flushed(mm, va, count);
+    }
+
+    @Override
+    public void clearAll(int mm, @VpnNo int va, int count) {
+        design.clearAll(mm, va, count);
+        flushed(mm, va, count);
+    }
+
+    @Override
+    public void wrprotectAll(int mm, @VpnNo int va, int count) {
+        design.wrprotectAll(mm, va, count);
+        flushed(mm, va, count);
+    }
+
+    @Override
+    public void setAccessFlags(int mm, @VpnNo int va, long pte) {
+        design.setAccessFlags(mm, va, pte);
+        flushed(mm, va, 1);
+    }
+
+    @Override
+    public void clearFlushYoung(int mm, @VpnNo int va) {
+        design.clearYoung(mm, va);
+        flushed(mm, va, 1);
+    }
+
+    private final class Env implements PageTableEnv {
+        @Override
+        public int contPtes() {
+            return block();
+        }
+
+        @Override
+        public long read(int mm, int va) {
+            return va >= 0 && va < vas() ? word(mm, va) : PteCodec.NONE;
+        }
+
+        @Override
+        public void write(int mm, int va, long pte) {
+            HookedPageTables.this.write(mm, Objects.checkIndex(va, vas()), pte);
+        }
+
+        @Override
+        public void flush(int mm, int va, int count) {
+            flushed(mm, va, Math.min(count, vas() - va));
+        }
+
+        @Override
+        public @PfnNo int folioHead(@PfnNo int pfn) {
+            return frames.head(pfn);
+        }
+
+        @Override
+        public int folioPages(@PfnNo int pfn) {
+            return frames.pages(pfn);
+        }
+    }
+}

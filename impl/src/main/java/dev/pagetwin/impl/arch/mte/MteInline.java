@@ -1,0 +1,24 @@
+package dev.pagetwin.impl.arch.mte;
+
+import dev.pagetwin.impl.page.NibbleTags;
+import dev.pagetwin.spec.id.PfnNo;
+import dev.pagetwin.spec.id.SlotNo;
+import java.util.stream.IntStream;
+
+/**
+ * Compresses the longest run there is, as considered in the review of the first MTE swap series. A page with one tag throughout is
+ * kept in the index entry itself, like an XArray value, so its save allocates nothing.
+ */
+public class MteInline extends MteSwapTags {
+    @Override
+    protected boolean save(@PfnNo int pfn, @SlotNo int slot) {
+        byte[] tags = new byte[env().geometry().tagBytes()];
+        env().readTags(pfn, tags);
+        return isUniform(tags) ? store(slot, tags) : super.save(pfn, slot);
+    }
+
+    private boolean isUniform(byte[] tags) {
+        return IntStream.range(1, env().geometry().granules())
+                .allMatch(granule -> NibbleTags.get(tags, 0, granule) == NibbleTags.get(tags, 0, 0));
+    }
+}

@@ -1,0 +1,166 @@
+package dev.pagetwin.impl.arch.tagstorage;
+
+import dev.pagetwin.impl.Geometry;
+import dev.pagetwin.impl.Ids;
+import dev.pagetwin.impl.Snapshot;
+import dev.pagetwin.impl.TagRegion;
+import dev.pagetwin.impl.Tuning;
+import dev.pagetwin.impl.arch.TagStorageEnv;
+import dev.pagetwin.impl.arch.TagStorageHooks;
+import dev.pagetwin.impl.page.Frames;
+import dev.pagetwin.spec.id.PfnNo;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/** Tag storage whose blocks a design takes and releases. The inherited counts say which blocks it must hold. */
+public final class HookedTagStorage extends TagStorage {
+    private final Geometry geometry;
+    private final TagStorageHooks design;
+    private final boolean reclaims;
+
+    /** 1 at the first frame of each block that the design has taken. */
+    private final byte[] taken;
+
+    /** The caller must attach {@link #newEnv} to the design. */
+    public HookedTagStorage(Geometry geometry, Tuning.Claim policy, Frames frames, TagStorageHooks design) {
+        super(geometry, policy, frames);
+        this.geometry = geometry;
+        this.design = design;
+        this.reclaims = Stream.of(design.getClass().getMethods())
+                .anyMatch(method ->
+                        method.getName().equals("reclaim") && method.getDeclaringClass() != TagStorageHooks.class);
+        this.taken = new byte[geometry.frames()];
+    }
+
+    /** The services for the design. */
+    public TagStorageEnv newEnv() {
+        return new Env();
+    }
+
+    @Override
+    public void tryReserve(@PfnNo int head) {
+        if (managed() && design.reservesAtAllocation(head, frames.pages(head))) {
+            super.tryReserve(head);
+        }
+    }
+
+    @Override
+    protected void setReserved(@PfnNo int head, int pages) {
+        design.reserve(head, pages);
+        super.setReserved(head, pages);
+    }
+
+    @Override
+    public void free(@PfnNo int head, int pages) {
+        if (managed() && releases(head, pages)) {
+            design.free(head, pages);
+        }
+        super.free(head, pages);
+    }
+
+    @Override
+    public void beforeAllocation(@PfnNo int frame) {
+        if (isStorage(frame) && taken[around(frame)] != 0) {
+            design.reclaim(around(frame));
+        }
+    }
+
+    // The design causes these three events, through its services.
+
+    @Override
+    protected void invalidateData(@PfnNo int block) {}
+
+    @Override
+    protected void blockReserved(@PfnNo int block) {}
+
+    @Override
+    protected void invalidateTags(@PfnNo int pfn) {}
+
+    /** A block that the design does not hold stores the tags of no page. */
+    @Override
+    public int users(@PfnNo int block) {
+        return taken[block] == 0 ? 0 : super.users(block);
+    }
+
+    @Override
+    public void leakedTags(Consumer<String> report) {
+        super.leakedTags(report);
+        for (int block = 0; block < taken.length; block++) {
+            // Without the hook, nothing can release an idle block when it is needed.
+            boolean lost = reclaims
+                    ? isStorage(Ids.pfn(block)) && !empty(Ids.pfn(block))
+                    : managed() && super.users(Ids.pfn(block)) == 0;
+            if (taken[block] != 0 && lost) {
+                report.accept("block p" + block + ", which holds no tags and is not released");
+            }
+        }
+    }
+
+    @Override
+    public void save(Snapshot.Writer out) {
+        super.save(out);
+        out.put(taken);
+    }
+
+    @Override
+    public void load(Snapshot.Reader in) {
+        super.load(in);
+        in.get(taken);
+    }
+
+    private final class Env implements TagStorageEnv {
+        @Override
+        public Geometry geometry() {
+            return geometry;
+        }
+
+        @Override
+        public @PfnNo int blockOf(@PfnNo int pfn) {
+            for (TagRegion region : geometry.regions()) {
+                if (region.holds(pfn)) {
+                    BlockRange range = new BlockRange(region);
+                    return Ids.pfn(range.start(range.first(pfn)));
+                }
+            }
+            throw new IllegalArgumentException("p" + pfn + " is no data page with tag storage");
+        }
+
+        @Override
+        public void takeBlock(@PfnNo int block) {
+            checkBlock(block);
+            if (taken[block] != 0 || !empty(block)) {
+                throw new IllegalStateException(
+                        "takes block p" + block + (empty(block) ? " twice" : ", which holds data"));
+            }
+            taken[block] = 1;
+            HookedTagStorage.super.blockReserved(block);
+        }
+
+        @Override
+        public void releaseBlock(@PfnNo int block) {
+            checkBlock(block);
+            if (taken[block] == 0) {
+                throw new IllegalStateException("releases block p" + block + ", which is not taken");
+            }
+            taken[block] = 0;
+        }
+
+        @Override
+        public void invalidateData(@PfnNo int block) {
+            checkBlock(block);
+            HookedTagStorage.super.invalidateData(block);
+        }
+
+        @Override
+        public void invalidateTags(@PfnNo int pfn) {
+            checkBlock(blockOf(pfn));
+            HookedTagStorage.super.invalidateTags(pfn);
+        }
+
+        private void checkBlock(@PfnNo int block) {
+            if (block < 0 || block >= taken.length || around(block) != block) {
+                throw new IllegalArgumentException("p" + block + " is not the first frame of a tag storage block");
+            }
+        }
+    }
+}

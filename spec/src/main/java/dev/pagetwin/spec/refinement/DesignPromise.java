@@ -1,0 +1,34 @@
+package dev.pagetwin.spec.refinement;
+
+/** What every step of a design must promise, besides the invariants and the monitors. */
+public enum DesignPromise {
+    RESULTS(
+            "StepsHaveTheirResults",
+            "A step returns what the specification allows, and a program reads what it stored."),
+    SAVES("FirstSaveSucceeds", "While swap holds no other page, saving tags fails only if an allocation does."),
+    PAGE_TABLES(
+            "PtesReadAsWritten",
+            "A PTE reads back as core mm wrote it, with the young and dirty bits that hardware has set."),
+    CORE_MM(
+            "CoreMmIsUndisturbed",
+            "Data, folios, swap slots, VMAs and calls in progress change only as core mm changes them."),
+    RETURNS("HooksReturn", "Every hook returns, and uses only the services that its context allows.");
+
+    private final String property;
+    private final String sentence;
+
+    DesignPromise(String property, String sentence) {
+        this.property = property;
+        this.sentence = sentence;
+    }
+
+    /** The name in reports and counterexamples. */
+    public String property() {
+        return property;
+    }
+
+    /** The promise in one sentence. */
+    public String sentence() {
+        return sentence;
+    }
+}

@@ -1,0 +1,230 @@
+package dev.pagetwin.spec.refinement;
+
+import dev.pagetwin.spec.Accounting;
+import dev.pagetwin.spec.Checks;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Outcome;
+import dev.pagetwin.spec.Result;
+import dev.pagetwin.spec.id.Errno;
+import dev.pagetwin.spec.id.SlotState;
+import dev.pagetwin.spec.id.TagState;
+import dev.pagetwin.spec.invariant.Invariants;
+import dev.pagetwin.spec.monitor.HardwareEvent;
+import dev.pagetwin.spec.op.Large;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.Pageout;
+import dev.pagetwin.spec.op.Reclaim;
+import dev.pagetwin.spec.state.Call;
+import dev.pagetwin.spec.state.FileEntry;
+import dev.pagetwin.spec.state.IdMap;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Offset;
+import dev.pagetwin.spec.state.Page;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Pte;
+import dev.pagetwin.spec.state.SharedFile;
+import dev.pagetwin.spec.state.Slot;
+import dev.pagetwin.spec.state.SlotId;
+import dev.pagetwin.spec.state.Va;
+import java.util.List;
+import java.util.Set;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * All that a design may do otherwise than the operations, which describe arm64's mechanism. A design chooses:
+ *
+ * <ol>
+ *   <li>whether saving tags allocates, and whether its store can be full ({@link #outcome});
+ *   <li>when a page gets its tags, {@code PG_mte_tagged} and tag storage, and which tags are worth saving ({@code adopt});
+ *   <li>what free frames hold ({@link #withoutFreeTags});
+ *   <li>where the tags of a page are while it is in transit, and how it locks them ({@link #permits}).
+ * </ol>
+ *
+ * <p>After each step the specification adopts these choices, and keeps its own record of what programs stored. The
+ * invariants, the monitors and each {@link DesignPromise} then judge the result.
+ */
+public final class Refinement {
+    private static final Result NO_MEMORY = new Result.Failed(Errno.ENOMEM);
+
+    private Refinement() {}
+
+    // ---- allocation
+
+    /**
+     * The specification's step, given the design's result. An injected failure of a tag allocation counts only if the
+     * design reports it. A design may also refuse a save because its store is full; the page then stays in memory.
+     */
+    public static Outcome outcome(Op op, Machine before, Result designResult) {
+        Outcome specified = op.apply(before);
+        if (specified.result() instanceof Result.Rejected || specified.result().equals(designResult)) {
+            return specified;
+        }
+        if (!designResult.equals(NO_MEMORY)) {
+            return withTagAllocation(op, Op.Alloc.OK).step(before);
+        }
+        return storeMayBeFull(op, before)
+                ? withTagAllocation(op, Op.Alloc.FAILS).step(before)
+                : specified;
+    }
+
+    /** The promise that a design breaks with a result that {@link #outcome} does not give. */
+    public static DesignPromise brokenBy(Result designResult) {
+        return designResult.equals(NO_MEMORY) ? DesignPromise.SAVES : DesignPromise.RESULTS;
+    }
+
+    private static Op withTagAllocation(Op op, Op.Alloc tagalloc) {
+        if (op instanceof Reclaim.Unmap unmap) {
+            return new Reclaim.Unmap(unmap.mm(), unmap.va(), unmap.dup(), tagalloc);
+        }
+        if (op instanceof Reclaim.Writeback writeback) {
+            return new Reclaim.Writeback(writeback.page(), tagalloc);
+        }
+        if (op instanceof Large.WritebackFails writeback) {
+            return new Reclaim.Writeback(writeback.page(), tagalloc);
+        }
+        if (op instanceof Pageout.Writepage writepage) {
+            return new Pageout.Writepage(writepage.page(), writepage.slot(), tagalloc);
+        }
+        return op;
+    }
+
+    /** Whether another slot, or another swap entry of this slot, may have saved tags. */
+    private static boolean storeMayBeFull(Op op, Machine m) {
+        int ownSlots = op instanceof Pageout.Writepage ? 0 : 1;
+        return m.slots().count(slot -> slot.state() != SlotState.FREE) > ownSlots
+                || op instanceof Reclaim.Unmap && m.bounds().slotIds().stream().anyMatch(slot -> m.users(slot) > 0);
+    }
+
+    // ---- initialising, saving and restoring
+
+    /** The promise that the design's state breaks, or null if it differs from the specification's only by its choices. */
+    public static @Nullable DesignPromise brokenBy(Machine specified, Machine design) {
+        Machine adopted = adopt(specified, design);
+        if (adopted.equals(design)) {
+            return null;
+        }
+        boolean ptesDiffer = adopted.mms().keys().stream()
+                .anyMatch(mm -> design.alive(mm)
+                        && !adopted.mm(mm).ptes().equals(design.mm(mm).ptes()));
+        return ptesDiffer ? DesignPromise.PAGE_TABLES : DesignPromise.CORE_MM;
+    }
+
+    /** The specification's state with the design's choices. */
+    private static Machine adopt(Machine specified, Machine design) {
+        IdMap<Pfn, Page> pages = IdMap.of(
+                specified.bounds().pfns(),
+                pfn -> withTagsOf(design.page(pfn), specified.page(pfn))
+                        .withReserved(design.page(pfn).reserved()));
+        Machine out = new Machine(
+                specified.bounds(),
+                specified.mms(),
+                specified.file(),
+                specified.folios(),
+                pages,
+                specified.slots(),
+                specified.devices());
+        for (SlotId id : specified.bounds().slotIds()) {
+            Slot slot = specified.slot(id);
+            out = out.withSlot(id, slot.withExpected(withTagsOf(design.slot(id).expected(), slot.expected())));
+        }
+        for (MmId mm : specified.mms().keys()) {
+            for (Va va : specified.mm(mm).ptes().keys()) {
+                Pte.Present entry = specified.mm(mm).present(va);
+                Pte.Present chosen = design.alive(mm) ? design.mm(mm).present(va) : null;
+                // A PTE waits for the tag storage that a design reserves later.
+                if (entry != null
+                        && chosen != null
+                        && chosen.waits()
+                        && !design.hasStorage(chosen.page())
+                        && entry.exposesTags()) {
+                    out = out.withPte(mm, va, entry.waiting());
+                }
+            }
+        }
+        return out;
+    }
+
+    private static Page withTagsOf(Page chosen, Page page) {
+        return chosen.tagged() ? page.withTags(chosen.tags()) : page.withoutTags(chosen.tagState());
+    }
+
+    /** The design's state without the tags and tag flags of free frames. It may reset them when it allocates. */
+    public static Machine withoutFreeTags(Machine design) {
+        Machine out = design;
+        for (Pfn pfn : design.bounds().pfns()) {
+            if (design.free(pfn)) {
+                out = out.withPage(pfn, design.page(pfn).withoutTags(TagState.UNTAGGED));
+            }
+        }
+        return out;
+    }
+
+    /** Whether a design's choices can make an operation impossible, as tagging every page does to a KSM merge. */
+    public static boolean mayNeverRun(String operation) {
+        return Set.of("large.writeback-fails", "mprotect.clear-tags", "ksm.merge", "ksm.merge-zero", "zero-page.remap")
+                .contains(operation);
+    }
+
+    // ---- properties that describe the mechanism
+
+    /**
+     * Whether a step that violates an invariant or monitor departs only from arm64's mechanism.
+     *
+     * @param property the name of what is violated
+     * @param after the design's state after the step
+     * @param events the step's hardware events
+     */
+    public static boolean permits(String property, Machine after, List<HardwareEvent> events) {
+        return switch (property) {
+            case "ClearingPrecedesFlag" -> true;
+            case "FlagAfterTags" -> !writesTagsAfterFlag(events);
+            case "NoLostTags" -> holds(property, withoutPagesInTransit(after));
+            default -> false;
+        };
+    }
+
+    /** A design may have written the tags in an earlier step. If they are wrong, the invariants say so. */
+    private static boolean writesTagsAfterFlag(List<HardwareEvent> events) {
+        return events.stream()
+                .anyMatch(event -> event instanceof HardwareEvent.FlagSet flag
+                        && events.indexOf(new HardwareEvent.TagsWritten(flag.page())) > events.indexOf(flag));
+    }
+
+    private static boolean holds(String name, Machine m) {
+        Checks checks = new Checks();
+        Invariants.ALL.stream()
+                .filter(invariant -> invariant.name().equals(name))
+                .forEach(invariant -> invariant.judge(m, Accounting.of(m), checks));
+        return checks.broken().isEmpty();
+    }
+
+    /**
+     * Leaves out the pages that are in the swap cache, being swapped in, or migrating. Their tags are judged when they
+     * are mapped, or when swap alone has them.
+     */
+    private static Machine withoutPagesInTransit(Machine m) {
+        Machine out = m;
+        for (MmId mm : m.mms().keys()) {
+            if (m.mm(mm).call() instanceof Call.Installing) {
+                out = out.withCall(mm, null);
+            }
+            for (Va va : m.mm(mm).ptes().keys()) {
+                Pte pte = m.mm(mm).ptes().at(va);
+                if (pte instanceof Pte.Migration || pte instanceof Pte.Swap swap && inTransit(m, swap.slot())) {
+                    out = out.withMm(mm, out.mm(mm).withoutPte(va));
+                }
+            }
+        }
+        for (Offset offset : m.file().entries().keys()) {
+            if (m.file().entries().at(offset) instanceof FileEntry.Swapped swapped && inTransit(m, swapped.slot())) {
+                out = out.withFile(new SharedFile(
+                        out.file().entries().without(offset), m.file().ghost()));
+            }
+        }
+        return out;
+    }
+
+    private static boolean inTransit(Machine m, SlotId slot) {
+        return m.cachedAt(slot) != null || m.claimed(slot);
+    }
+}
