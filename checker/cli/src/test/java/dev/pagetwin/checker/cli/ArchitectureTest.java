@@ -22,9 +22,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The dependencies between packages. Maven enforces those between modules. */
+@Tag("slow")
 class ArchitectureTest {
     private static final Path CHECKER = Path.of(System.getProperty("pagetwin.root"), "checker");
     private static final String KERNEL_VIEW = "dev.pagetwin.impl.KernelView";

@@ -53,6 +53,7 @@ class ExampleTest {
 
     @ParameterizedTest
     @CsvSource({"ByAddressTest, randomRunsAgree", "ByAddressPropertyTest, keepsTags"})
+    @Tag("slow")
     void theDesignFailsAndThePrintedCommandReplaysIt(String test, String property, @TempDir Path temp)
             throws Exception {
         try (URLClassLoader loader =
@@ -87,6 +88,7 @@ class ExampleTest {
 
     @ParameterizedTest
     @CsvSource({"BySlot, tiny-swap-in-free", "FoldOnMap, tiny-contpte-remap", "CountedBlocks, tiny-storage-large"})
+    @Tag("slow")
     void theCorrectExamplesPassInEveryState(String design, String preset) {
         Ran ran = Ran.of("explore", "--design", "example." + design, "--classpath", classes, "--preset", preset);
         assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.PASS);

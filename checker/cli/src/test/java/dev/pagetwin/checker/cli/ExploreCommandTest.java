@@ -8,6 +8,7 @@ import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -17,6 +18,7 @@ class ExploreCommandTest {
     private Path temp;
 
     @Test
+    @Tag("slow")
     void aPresetThatHoldsIsExhausted() {
         Ran ran = Ran.of("explore", "--preset", "tiny-unmap", "--out", temp);
         assertThat(ran.err()).isEmpty();
@@ -29,6 +31,7 @@ class ExploreCommandTest {
     }
 
     @Test
+    @Tag("slow")
     void theSpecificationCanBeExploredAlone() {
         Ran ran = Ran.of("explore", "--preset", "tiny-unmap", "--spec-only", "--symmetry", "off", "--json");
         assertThat(ran.code()).isEqualTo(ExitCode.PASS);
@@ -72,7 +75,7 @@ class ExploreCommandTest {
     }
 
     @Test
-    void aDesignOfOnesOwnIsExploredWithoutSymmetryIfItCanSave() {
+    void aDesignOfOnesOwnIsExploredWithoutSymmetry() {
         Ran own = Ran.of(
                 "explore",
                 "--preset",
@@ -82,10 +85,11 @@ class ExploreCommandTest {
                 "--design",
                 "dev.pagetwin.impl.arch.mte.MteSwapTags");
         assertThat(own.code()).isEqualTo(ExitCode.INCONCLUSIVE);
-        assertThat(own.out()).contains("symmetry off").contains("symmetry is off: the design keeps more");
+        assertThat(own.out()).contains("symmetry off").contains("symmetry is off: the design may keep more");
     }
 
     @Test
+    @Tag("slow")
     void aWrongDesignOfOnesOwnGetsAFile() {
         String design = ForgetfulDesign.class.getName();
         Ran ran = Ran.of("explore", "--design", design, "--preset", "tiny-unuse", "--out", temp, "--quiet");

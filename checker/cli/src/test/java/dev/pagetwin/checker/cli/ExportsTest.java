@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import javax.xml.parsers.DocumentBuilderFactory;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.w3c.dom.Element;
@@ -126,6 +127,7 @@ class ExportsTest {
     }
 
     @Test
+    @Tag("slow")
     void checkOfAWrongDesignWritesItsPageAndFails() throws Exception {
         Ran.committed(temp, "unuse-forgets-restore");
         Ran ran = Ran.of(

@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import dev.pagetwin.checker.common.result.ExitCode;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** {@code pagetwin review tag-storage --policies}. */
+@Tag("slow")
 class ReviewPoliciesTest {
     private static Ran ran(String more) {
         return Ran.of((Object[]) ("review tag-storage --policies --pages 32 --ratio 4 --ticks 5" + more).split(" "));

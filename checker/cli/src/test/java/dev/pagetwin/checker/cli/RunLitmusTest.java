@@ -9,10 +9,12 @@ import java.nio.file.Path;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code run} and {@code check --run} from a litmus test to the exit code, on a tree that has a bug of its own. */
+@Tag("slow")
 class RunLitmusTest {
     private static FakeLinux linux;
 

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
@@ -127,6 +128,7 @@ class TargetOptionsTest {
 
     /** Every machine is too slow for one millisecond. */
     @Test
+    @Tag("slow")
     void aSlowMachineDoesNotMakeCheckIncomplete() {
         Ran ran = Ran.of("check", "--for", "1ms", "--seed", 1);
         assertThat(ran.code()).as(ran.out()).isEqualTo(ExitCode.PASS);

@@ -169,7 +169,7 @@ class ErrorTest {
                     "compare",
                     "compare  results",
                     "compare  everything",
-                    "8:10: found 'everything', expected state or results"),
+                    "8:10: found 'everything', expected state or refinement or results"),
             row(
                     "verdict",
                     "verdict  diverges",

@@ -99,6 +99,7 @@ class RefinementOfDesignsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"OddFields", "Pooled", "GrownTable"})
+    @Tag("slow")
     void ordinaryFieldsAreCopied(String name) throws Exception {
         assertThat(explore(design(name), "tiny-swap-in-free", Compare.REFINEMENT)
                         .isExhausted())
@@ -133,6 +134,7 @@ class RefinementOfDesignsTest {
     }
 
     @Test
+    @Tag("slow")
     void stateThatCannotBeJudgedIsRefusedByName() throws Exception {
         assertThatThrownBy(() -> search(design("StaticMap"), "tiny-sync", Compare.REFINEMENT, 5_000))
                 .isInstanceOf(Unsupported.class)

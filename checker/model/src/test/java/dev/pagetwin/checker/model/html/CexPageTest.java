@@ -22,6 +22,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the HTML of a counterexample report. {@code PagesInBrowserTest} tests its behaviour. */
@@ -42,6 +43,7 @@ class CexPageTest {
     }
 
     @Test
+    @Tag("slow")
     void everyCommittedCounterexampleIsOneSmallPageThatLoadsNothingAndSplitsWhatDiffers() throws Exception {
         JsonObject schema = JsonParser.parseString(Resource.text(CexPage.class, "schema.json"))
                 .getAsJsonObject();

@@ -14,6 +14,7 @@ import dev.pagetwin.spec.preset.Presets;
 import dev.pagetwin.spec.state.Call;
 import dev.pagetwin.spec.state.Mm;
 import java.util.function.Predicate;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -57,6 +58,7 @@ class RoomTest {
 
     @ParameterizedTest
     @CsvSource({"fork, fork.copy-pte", "mremap, mremap.move-pte"})
+    @Tag("slow")
     void aCallThatGoesPteByPteFailsHalfWayWhileAPageIsInSwap(String path, String step) {
         Predicate<Preset> has = preset -> preset.bounds().vas() > 1
                 && !preset.frozen().contains(path)

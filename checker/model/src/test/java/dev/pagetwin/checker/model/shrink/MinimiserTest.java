@@ -25,6 +25,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Uses fake trials: only the specification runs, and bugs are simulated at certain steps. */
@@ -97,6 +98,7 @@ class MinimiserTest {
     }
 
     @Test
+    @Tag("slow")
     void detoursByForkAndCopyOnWriteAreLeft() {
         String[] shortest = {
             "mmap mm=A va=v0 len=1 prot=rw mte=yes",
@@ -163,6 +165,7 @@ class MinimiserTest {
     }
 
     @Test
+    @Tag("slow")
     void sameInSameOutAndASecondTimeChangesNothing() {
         for (Case of : List.of(Case.of("tiny-swap", ALONE), Case.of("tiny-unuse", SHARED))) {
             for (int seed = 1; seed <= 3; seed++) {

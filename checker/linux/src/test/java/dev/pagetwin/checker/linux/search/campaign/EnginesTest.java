@@ -49,10 +49,12 @@ import java.util.TreeSet;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A search is the same on threads, on a cluster, and when it resumes. */
+@Tag("slow")
 class EnginesTest {
     private static final Mirror MIRROR = new Mirror(null, Mirror.KEYRING, false);
     private static final String OLD_BUGS = "warning old on mlock; slow 0 on madvise.free race=1, madvise.cold";

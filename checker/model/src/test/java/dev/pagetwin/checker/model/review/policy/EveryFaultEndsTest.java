@@ -29,6 +29,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -254,6 +255,7 @@ class EveryFaultEndsTest {
 
     @ParameterizedTest
     @CsvSource({"1, 0, 1", "2, 0, 1", "1, 3, 2", "2, 3, 1"})
+    @Tag("slow")
     void eachEndsWithinItsBoundInAMappingAMovedPageOrASignal(int block, int order, int blocks) {
         Map<End, Integer> ends = new EnumMap<>(End.class);
         for (List<Fate> fates : patterns(blocks)) {

@@ -12,11 +12,13 @@ import dev.pagetwin.checker.model.twin.FailureClass;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** The policies of tag storage in a small machine, where what comes of them is fixed. */
+@Tag("slow")
 class PolicyComparisonTest {
     private static final Size SMALL = new Size(48, 4, 1, 40);
     private static final PolicyComparison RAN = PolicyComparison.of(SMALL, 1, (what, done, all) -> {}, Stop.NEVER);

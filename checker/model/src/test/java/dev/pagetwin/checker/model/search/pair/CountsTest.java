@@ -191,6 +191,7 @@ public class CountsTest {
     }
 
     @Test
+    @Tag("slow")
     protected void theNumberOfWorkersChangesNoCount() throws IOException {
         Options one = Options.defaults().withWorkers(1);
         ExplorationResult single = explored("tiny-unmap", Designs.reference(), true, one);
@@ -215,6 +216,7 @@ public class CountsTest {
     }
 
     @Test
+    @Tag("slow")
     void reachesEnabledOperationsAndPreconditions() throws IOException {
         ExplorationResult fork = explored("tiny-fork", Designs.reference(), true, Options.defaults());
         assertThat(fork.taken()).containsKeys("fork", "fork.copy-pte").doesNotContainKey("swapoff");
