@@ -1,6 +1,8 @@
 package outside;
 
 import dev.pagetwin.impl.arch.Always;
+import dev.pagetwin.impl.arch.PageTableEnv;
+import dev.pagetwin.impl.arch.PageTableHooks;
 import dev.pagetwin.impl.arch.Sometimes;
 import dev.pagetwin.impl.arch.mte.Mte;
 import dev.pagetwin.impl.arch.mte.MteSwapTags;
@@ -340,11 +342,11 @@ public final class TagDesigns {
 
     /** Has the kinds of field that a careless copy would change. */
     public static class OddFields extends Plain {
-        private static final byte[] NONE = {};
+        private static final byte[][] CONSTANTS = {{}};
         private final Map<String, Integer> recent = new LinkedHashMap<>(4, 1, true);
         private final IntSupplier size = () -> saved.size();
         private final Inner inner = new Inner();
-        private final byte[] last = NONE;
+        private final byte[] last = CONSTANTS[0];
 
         private final class Inner {
             transient int one = 1;
@@ -368,7 +370,7 @@ public final class TagDesigns {
 
         @Always
         boolean isCopiedExactly() {
-            return last == NONE
+            return last == CONSTANTS[0]
                     && inner.one == 1
                     && inner.outer() == this
                     && size.getAsInt() == saved.size()
@@ -439,6 +441,78 @@ public final class TagDesigns {
                 env().allocateTagStorage();
             }
             return super.keep(slot, tags);
+        }
+    }
+
+    /** Keeps a copy whenever a page that is still tagged is restored, in even slots. */
+    public static class LeaksOnSomeCacheHits extends Plain {
+        private final List<byte[]> copies = new ArrayList<>();
+
+        @Override
+        public void swapRestore(int slot, int pfn) {
+            if (env().tagged(pfn) && slot % 2 == 0) {
+                copies.add(read(pfn));
+            }
+            super.swapRestore(slot, pfn);
+        }
+    }
+
+    /** Frees only the tags of odd slots. */
+    public static class FreesOddSlots extends NeverFrees {
+
+        @Override
+        public void swapInvalidatePage(int slot) {
+            super.swapInvalidatePage(slot);
+            if (slot % 2 == 1) {
+                saved.remove(slot);
+            }
+        }
+    }
+
+    /** Frees in batches of 1,024. */
+    public static class LargeBatch extends Plain {
+        private final List<byte[]> batch = new ArrayList<>();
+
+        @Override
+        public void swapInvalidatePage(int slot) {
+            batch.add(saved.remove(slot));
+            if (batch.size() == 1024) {
+                batch.clear();
+            }
+        }
+    }
+
+    /** Its comparator has captured an array. */
+    public static class CapturesState extends Plain {
+        @Override
+        Map<Integer, byte[]> newMap() {
+            int[] sign = {1};
+            return new TreeMap<>(Comparator.comparingInt(slot -> sign[0] * slot));
+        }
+    }
+
+    /** Leaks, and needs the services of its second interface to do so. */
+    public static class TwoInterfaces extends NeverFrees implements PageTableHooks {
+        private PageTableEnv tables;
+
+        @Override
+        public void attach(PageTableEnv env) {
+            tables = env;
+        }
+
+        @Override
+        public long get(int mm, int va) {
+            return tables.read(mm, va);
+        }
+
+        @Override
+        public void set(int mm, int va, long pte) {
+            tables.write(mm, va, pte);
+        }
+
+        @Override
+        public boolean prepareToSwap(int pfn, int slot) {
+            return tables.folioPages(pfn) > 0 && super.prepareToSwap(pfn, slot);
         }
     }
 }

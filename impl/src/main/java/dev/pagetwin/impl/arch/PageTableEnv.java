@@ -6,7 +6,7 @@ import org.apiguardian.api.API;
 /** Kernel services for {@link PageTableHooks}. Addresses are virtual page numbers. */
 @API(status = API.Status.MAINTAINED, since = "1.1")
 public interface PageTableEnv {
-    /** {@code CONT_PTES}: the PTEs in a contpte block, a power of two of at least 2. */
+    /** {@code CONT_PTES}: the PTEs in a contpte block, a power of two. If it is 1, no accessor of the design is called. */
     int contPtes();
 
     /** {@code __ptep_get}: the PTE as hardware sees it. Beyond the address space it is {@code pte_none}. */

@@ -198,6 +198,10 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
         return comparing(Compare.STATE);
     }
 
+    Compare compare() {
+        return compare;
+    }
+
     LockstepChains comparing(Compare what) {
         LockstepChains copy = copy();
         copy.compare = what;

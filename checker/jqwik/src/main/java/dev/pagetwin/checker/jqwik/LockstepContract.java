@@ -84,32 +84,37 @@ public abstract class LockstepContract {
         chain.run();
     }
 
-    /** The design agrees with the specification in every reachable state. Skipped, with the reason, if its states cannot be copied or are endless. */
+    /** The design agrees with the specification in every reachable state. Skipped, with the reason, if its states cannot be copied or are endless. The chains judge {@code @Sometimes}. */
     @Example
     public void everyStateAgrees() throws IOException {
         Design made = LockstepChains.load(design());
         List<Preset> asked = LockstepChains.presetsNamed(presets().isEmpty() ? DEFAULT_EXHAUSTED : presets());
         DesignPresets.notes(asked, made).forEach(note -> System.out.println("pagetwin: " + note));
+        List<Preset> presets = DesignPresets.applying(asked, made).stream()
+                .map(preset -> DesignPresets.forExhaustiveSearch(preset, made))
+                .toList();
         try {
             made.checkFinite();
-            for (Preset preset : DesignPresets.applying(asked, made)) {
-                explore(made, DesignPresets.forExhaustiveSearch(preset, made));
-            }
+            made.boot(presets.get(0).bounds()).snapshot();
         } catch (Unsupported e) {
             System.out.println("pagetwin: SKIP the exhaustive search: " + e.getMessage());
             throw new TestAbortedException(String.valueOf(e.getMessage()), e);
         }
+        Compare compare = chains().compare();
+        for (Preset preset : presets) {
+            explore(made, preset, compare);
+        }
     }
 
-    private void explore(Design made, Preset preset) throws IOException {
+    private void explore(Design made, Preset preset, Compare compare) throws IOException {
 
         Heartbeat progress = Heartbeat.start("exploring " + preset.name());
         ExplorationResult all = Exploration.of(
-                Question.all(preset, made, false).comparing(Compare.REFINEMENT),
+                Question.all(preset, made, false).comparing(compare),
                 Options.defaults().withStop(progress));
         List<Op> failing = all.failing();
         if (failing != null) {
-            Counterexample cex = Hunt.shortest(made, Compare.REFINEMENT, null, preset, failing);
+            Counterexample cex = Hunt.shortest(made, compare, null, preset, failing);
             throw FailureReport.write(cex, made, reports(), getClass().getName() + ".everyStateAgrees");
         }
         if (!all.isExhausted()) {
@@ -125,7 +130,7 @@ public abstract class LockstepContract {
         for (Path file : counterexampleFiles(counterexamples())) {
             Counterexample cex = Counterexamples.load(file);
             Divergence divergence =
-                    TargetReplay.of(cex, made, Compare.REFINEMENT).divergence();
+                    TargetReplay.of(cex, made, chains().compare()).divergence();
             if (divergence != null) {
                 throw new AssertionError(file + ": " + made.name() + " " + divergence.tree());
             }

@@ -2,19 +2,14 @@ package dev.pagetwin.checker.model.design;
 
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.model.design.inspect.Inspector;
+import dev.pagetwin.checker.model.design.inspect.Wiring;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.HangDetector;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.arch.ArchHooks;
 import dev.pagetwin.impl.arch.DesignHooks;
-import dev.pagetwin.impl.arch.PageTableEnv;
 import dev.pagetwin.impl.arch.PageTableHooks;
-import dev.pagetwin.impl.arch.TagStorageEnv;
 import dev.pagetwin.impl.arch.TagStorageHooks;
-import dev.pagetwin.impl.arch.contpte.HookedPageTables;
-import dev.pagetwin.impl.arch.tagstorage.HookedTagStorage;
-import dev.pagetwin.impl.arch.tagstorage.TagStorage;
-import dev.pagetwin.impl.mm.PageTables;
 import dev.pagetwin.impl.path.Paths;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
@@ -192,25 +187,7 @@ public final class UserDesign implements Design {
     public Kernel boot(Bounds bounds) {
         DesignHooks design = makeAgain(constructor);
         List<Object> services = new ArrayList<>();
-        Paths paths = Paths.REFERENCE;
-        if (design instanceof PageTableHooks hooks && bounds.cont() > 1) {
-            paths = paths.with(PageTables.class, k -> {
-                HookedPageTables tables = new HookedPageTables(k.geometry, k.frames, k.arch, hooks);
-                PageTableEnv env = tables.newEnv();
-                services.add(env);
-                hooks.attach(env);
-                return tables;
-            });
-        }
-        if (design instanceof TagStorageHooks hooks) {
-            paths = paths.with(TagStorage.class, k -> {
-                HookedTagStorage storage = new HookedTagStorage(k.geometry, k.tuning.claim(), k.frames, hooks);
-                TagStorageEnv env = storage.newEnv();
-                services.add(env);
-                hooks.attach(env);
-                return storage;
-            });
-        }
+        Paths paths = Wiring.paths(design, services::add);
         Kernel kernel = Reference.boot(
                 bounds, design instanceof ArchHooks hooks ? hooks : Reference.hooks(bounds.profile()), paths);
         services.add(kernel.tagAccess());

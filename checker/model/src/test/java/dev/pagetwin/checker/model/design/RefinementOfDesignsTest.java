@@ -75,6 +75,9 @@ class RefinementOfDesignsTest {
         "OneBit, tiny-sync, NoLostTags",
         "IgnoresFailure, tiny-sync, NoLostTags",
         "UsesAfterFree, tiny-sync, NoLostTags",
+        "LeaksOnSomeCacheHits, tiny-sync, NoLeakedTagStorage",
+        "FreesOddSlots, tiny-sync, NoLeakedTagStorage",
+        "TwoInterfaces, tiny-sync, NoLeakedTagStorage",
         "NeverSaves, tiny-sync, FirstSaveSucceeds",
         "FlagFirst, tiny-sync, FlagAfterTags",
         "LeaksAtZap, tiny-sync, NoLeakedTagStorage",
@@ -143,6 +146,8 @@ class RefinementOfDesignsTest {
                 .isInstanceOf(BadInput.class)
                 .hasMessageContaining("isEmpty: found @Always");
         assertThatThrownBy(design("Counts")::checkFinite).hasMessageContaining("Counts.saves");
+        assertThatThrownBy(() -> explore(design("CapturesState"), "tiny-sync", Compare.REFINEMENT))
+                .hasMessageContaining("a lambda with state");
         Design uncopyable = design("Uncopyable");
         assertThat(search(uncopyable, "tiny-sync", Compare.REFINEMENT, 1_000)).isNull();
         assertThatThrownBy(() -> explore(uncopyable, "tiny-sync", Compare.REFINEMENT))
@@ -168,9 +173,11 @@ class RefinementOfDesignsTest {
                 .isEqualTo(failing);
     }
 
-    @Test
-    void deferredFreesAreNoLeak() throws Exception {
-        assertThat(search(design("DefersFrees"), "tiny-sync", Compare.REFINEMENT, 20_000))
+    @ParameterizedTest
+    @ValueSource(strings = {"DefersFrees", "LargeBatch"})
+    @Tag("slow")
+    void deferredFreesAreNoLeak(String name) throws Exception {
+        assertThat(search(design(name), "tiny-sync", Compare.REFINEMENT, 20_000))
                 .isNull();
     }
 

@@ -6,6 +6,8 @@ import com.esotericsoftware.kryo.kryo5.io.Output;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.impl.arch.DesignHooks;
 import dev.pagetwin.impl.path.TagAccess;
+import java.io.Serializable;
+import java.lang.invoke.SerializedLambda;
 import java.lang.reflect.Field;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -45,7 +47,8 @@ final class FieldCopier {
         initial.forEach(object -> types.add(object.getClass()));
         for (Class<?> type : types) {
             kryo.register(type);
-            StaticState.fields(type).forEach(field -> share(ObjectGraph.read(field, type)));
+            StaticState.fields(type)
+                    .forEach(field -> ObjectGraph.walk(design, field, (place, constant) -> share(constant)));
         }
         initial.stream().filter(this::isStatelessLambda).forEach(this::share);
     }
@@ -63,15 +66,24 @@ final class FieldCopier {
                 || shared.stream().anyMatch(other -> other == object);
     }
 
-    /** What the JDK's lambdas capture cannot be read, so only its comparators count. */
+    /** A lambda that has captured a copied object would keep the original after a load. */
     private boolean isStatelessLambda(Object object) {
         Class<?> type = object.getClass();
         if (ObjectGraph.isJdk(type)) {
-            return object instanceof Comparator;
+            return object instanceof Comparator && object instanceof Serializable && capturesNoState(object);
         }
         return type.isHidden()
                 && ObjectGraph.fields(type).stream()
                         .allMatch(field -> isSharedOrValue(ObjectGraph.read(field, object)));
+    }
+
+    private boolean capturesNoState(Object comparator) {
+        List<Object> parts = new ArrayList<>();
+        ObjectGraph.serialize(comparator, parts::add);
+        parts.removeIf(part -> part instanceof SerializedLambda
+                || part.getClass() == Object[].class
+                || part instanceof Comparator && ObjectGraph.isJdk(part.getClass()));
+        return parts.stream().allMatch(part -> isSharedOrValue(part) || isStatelessLambda(part));
     }
 
     /** @throws Unsupported if a field holds something that cannot be copied exactly */

@@ -5,13 +5,19 @@ import dev.pagetwin.checker.model.design.inspect.SwapWorkload.Census;
 import dev.pagetwin.checker.model.design.inspect.SwapWorkload.Round;
 import dev.pagetwin.checker.model.design.inspect.SwapWorkload.Variant;
 import dev.pagetwin.checker.model.twin.Thrown;
+import dev.pagetwin.impl.Geometry;
 import dev.pagetwin.impl.Kernel;
+import dev.pagetwin.impl.arch.ArchEnv;
 import dev.pagetwin.impl.arch.ArchHooks;
+import dev.pagetwin.impl.arch.PageTableEnv;
+import dev.pagetwin.impl.arch.TagStorageEnv;
 import java.lang.reflect.Field;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -32,6 +38,9 @@ import java.util.stream.Stream;
  */
 final class LeakRule {
     private static final int PAGES = SwapWorkload.PAGES;
+
+    /** What still grows after this many equal rounds, or 4,096 pages, is taken to grow for ever. */
+    private static final int REPEATS = 16;
 
     /** What one workload shows about a place. */
     private enum Use {
@@ -58,6 +67,7 @@ final class LeakRule {
      * @param singles rounds of one page, which show whether frees are deferred
      * @param newSlots the round after {@code first}, with other addresses and slots
      * @param oldSlots the last round, with yet other addresses and the slots of {@code first}
+     * @param repeats what is left after the last round, and after each repeat of it for as long as anything grows
      */
     private record Trial(
             Variant variant,
@@ -66,6 +76,7 @@ final class LeakRule {
             Round first,
             Round newSlots,
             Round oldSlots,
+            List<Census> repeats,
             boolean allocated) {
         static Trial run(ArchHooks design, Variant variant, long seed) {
             SwapWorkload workload = new SwapWorkload(design, variant, PAGES, seed);
@@ -73,14 +84,23 @@ final class LeakRule {
             List<Round> singles = IntStream.range(0, PAGES / 8)
                     .mapToObj(i -> workload.round(i, i, 1))
                     .toList();
-            return new Trial(
-                    variant,
-                    boot,
-                    singles,
-                    workload.round(0, 0, PAGES),
-                    workload.round(PAGES, PAGES, PAGES),
-                    workload.round(2 * PAGES, 0, PAGES),
-                    workload.hasAllocated());
+            Round first = workload.round(0, 0, PAGES);
+            Round newSlots = workload.round(PAGES, PAGES, PAGES);
+            Round oldSlots = workload.round(2 * PAGES, 0, PAGES);
+            List<Census> repeats = new ArrayList<>(List.of(oldSlots.released()));
+            Census previous = newSlots.released();
+            while (repeats.size() <= REPEATS && repeats.get(repeats.size() - 1).exceeds(previous)) {
+                previous = repeats.get(repeats.size() - 1);
+                repeats.add(workload.round(2 * PAGES, 0, PAGES).released());
+            }
+            return new Trial(variant, boot, singles, first, newSlots, oldSlots, repeats, workload.hasAllocated());
+        }
+
+        /** By how much a place grew in each repeat of the last round. */
+        IntSummaryStatistics growth(Place place) {
+            return IntStream.range(1, repeats.size())
+                    .map(i -> repeats.get(i).at(place) - repeats.get(i - 1).at(place))
+                    .summaryStatistics();
         }
 
         /** The objects at a place after each round. */
@@ -94,6 +114,7 @@ final class LeakRule {
     private final Set<Field> judged =
             new TreeSet<>(Comparator.comparing(Field::getName).thenComparing(Field::toString));
     private final Set<String> reused = new TreeSet<>();
+    private final List<Field> containers = new ArrayList<>();
     private String whyNothingIsJudged = "the design holds no object for each page in swap";
 
     private LeakRule() {}
@@ -109,6 +130,9 @@ final class LeakRule {
             Map<Variant, Trial> reruns = new HashMap<>();
             Function<Trial, Trial> withOtherTags =
                     trial -> reruns.computeIfAbsent(trial.variant(), variant -> Trial.run(designs.get(), variant, 1));
+            ObjectGraph.fields(designs.get().getClass()).stream()
+                    .filter(LeakRule::canHoldObjects)
+                    .forEach(rule.containers::add);
             Set<Place> places = new HashSet<>();
             trials.forEach(
                     trial -> places.addAll(trial.oldSlots().swapped().objects().keySet()));
@@ -133,14 +157,45 @@ final class LeakRule {
         return rule;
     }
 
+    private static boolean canHoldObjects(Field field) {
+        Class<?> type = field.getType();
+        Class<?> element = Objects.requireNonNullElse(type.getComponentType(), type);
+        return !element.isPrimitive()
+                && !Set.of(
+                                BitSet.class,
+                                String.class,
+                                ArchEnv.class,
+                                PageTableEnv.class,
+                                TagStorageEnv.class,
+                                Geometry.class)
+                        .contains(type);
+    }
+
     private static Use use(Trial trial, Place place, BooleanSupplier slotEntriesLeak) {
         int boot = trial.boot().at(place);
         int afterFirst = trial.first().released().at(place);
         int afterNewSlots = trial.newSlots().released().at(place);
+        IntSummaryStatistics growth = trial.growth(place);
+        if (growth.getCount() == REPEATS && growth.getMin() > 0) {
+            return Use.LEAKED;
+        }
+        if (growth.getMin() < 0
+                || growth.getMax() > 0
+                || trial.oldSlots().released().at(place) < afterNewSlots) {
+            // A batch was freed, or a cache became full.
+            return Use.REUSED;
+        }
+        int inSwap = trial.first().swapped().at(place);
+        boolean freesOnlySome = isOneForEach(inSwap - boot, trial.first())
+                && boot < afterFirst
+                && afterFirst < inSwap
+                && afterFirst < afterNewSlots;
         boolean storeStaysFull = trial.oldSlots().saved() == 0
                 && afterNewSlots > boot
                 && trial.singles().get(0).released().at(place) < afterNewSlots;
-        if (storeStaysFull || isOneForEach(trial.oldSlots().released().at(place) - afterNewSlots, trial.oldSlots())) {
+        if (storeStaysFull
+                || freesOnlySome
+                || isOneForEach(trial.oldSlots().released().at(place) - afterNewSlots, trial.oldSlots())) {
             return Use.LEAKED;
         }
         if (isOneForEach(afterNewSlots - afterFirst, trial.newSlots())) {
@@ -175,8 +230,9 @@ final class LeakRule {
         int boot = all.get(0).boot().at(place);
         int left = (uses.containsKey(Use.LEAKED) ? freeing : all)
                 .stream().flatMapToInt(trial -> trial.left(place)).reduce(boot, Math::max);
-        boolean varies =
-                freeing.stream().anyMatch(trial -> trial.left(place).distinct().count() > 1);
+        boolean varies = uses.containsKey(Use.REUSED)
+                || freeing.stream()
+                        .anyMatch(trial -> trial.left(place).distinct().count() > 1);
         if (varies && !uses.containsKey(Use.LEAKED)) {
             // Frees are deferred. The workloads show that there is a bound, but not the bound on every path.
             reused.add(place.field().getName());
@@ -225,6 +281,15 @@ final class LeakRule {
         if (!reused.isEmpty()) {
             notes.add("leaks cannot be judged in what these fields keep as a pool, batch, table or swap device: "
                     + String.join(", ", reused));
+        }
+        List<String> unused = containers.stream()
+                .filter(field -> !judged.contains(field))
+                .map(Field::getName)
+                .filter(name -> !reused.contains(name))
+                .toList();
+        if (!unused.isEmpty()) {
+            notes.add("leaks cannot be judged in these fields, which do not grow with swap: "
+                    + String.join(", ", unused));
         }
         return notes;
     }

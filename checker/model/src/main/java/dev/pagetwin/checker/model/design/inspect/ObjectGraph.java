@@ -4,6 +4,12 @@ import dev.pagetwin.impl.Geometry;
 import dev.pagetwin.impl.arch.ArchEnv;
 import dev.pagetwin.impl.arch.PageTableEnv;
 import dev.pagetwin.impl.arch.TagStorageEnv;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.ObjectOutputStream;
+import java.io.OutputStream;
+import java.io.Serializable;
+import java.io.UncheckedIOException;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.nio.ByteBuffer;
@@ -20,13 +26,18 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.PriorityQueue;
+import java.util.Random;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicIntegerArray;
+import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import org.eclipse.collections.api.RichIterable;
@@ -200,10 +211,47 @@ final class ObjectGraph {
                 || object instanceof Character) {
             return object.hashCode();
         }
+        if (object instanceof Random
+                || object instanceof Semaphore
+                || object instanceof AtomicIntegerArray
+                || object instanceof AtomicLongArray) {
+            return Arrays.hashCode(serialize(object, part -> {}));
+        }
         boolean printsValue = object instanceof Number
                 || object instanceof CharSequence
                 || object instanceof Enum
                 || object instanceof AtomicBoolean;
         return printsValue ? object.toString().hashCode() : 0;
+    }
+
+    /**
+     * Looks into an object of the JDK, whose fields cannot be read, by serialising it.
+     *
+     * @param visitor gets each object that it refers to. Those that are not serialisable or not of the JDK are left out of the result
+     */
+    static byte[] serialize(Object object, Consumer<Object> visitor) {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        try (ObjectOutputStream out = new VisitingStream(bytes, visitor)) {
+            out.writeObject(object);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return bytes.toByteArray();
+    }
+
+    private static final class VisitingStream extends ObjectOutputStream {
+        private final Consumer<Object> visitor;
+
+        VisitingStream(OutputStream out, Consumer<Object> visitor) throws IOException {
+            super(out);
+            this.visitor = visitor;
+            enableReplaceObject(true);
+        }
+
+        @Override
+        protected Object replaceObject(Object part) {
+            visitor.accept(part);
+            return part instanceof Serializable && isJdk(part.getClass()) ? part : "";
+        }
     }
 }

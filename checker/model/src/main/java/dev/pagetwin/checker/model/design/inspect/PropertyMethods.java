@@ -9,6 +9,7 @@ import dev.pagetwin.spec.invariant.Invariants;
 import dev.pagetwin.spec.monitor.Monitors;
 import java.lang.annotation.Annotation;
 import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -40,7 +41,10 @@ final class PropertyMethods {
                 throw new BadInput(
                         where + "another signature, expected a boolean method without arguments or with a Machine");
             }
-            if (!name.matches("[A-Z][A-Za-z0-9]{0,59}") || isBuiltIn(name) || methods.put(name, method) != null) {
+            Method override = methods.putIfAbsent(name, method);
+            boolean overloaded = override != null
+                    && (override.getParameterCount() != parameters.size() || Modifier.isPrivate(method.getModifiers()));
+            if (!name.matches("[A-Z][A-Za-z0-9]{0,59}") || isBuiltIn(name) || overloaded) {
                 throw new BadInput(
                         where + "this name, expected one of up to 60 letters and digits that no other property has");
             }

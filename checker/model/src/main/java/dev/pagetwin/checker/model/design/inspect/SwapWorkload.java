@@ -18,7 +18,7 @@ import java.util.SplittableRandom;
 
 /** Swaps many tagged pages out and releases them, on one instance of a design, and counts its objects meanwhile. */
 final class SwapWorkload {
-    /** The pages that are in swap together. A cache of more entries looks unbounded. */
+    /** The pages that are in swap together.  */
     static final int PAGES = 256;
 
     private static final int MM = 0;
@@ -61,6 +61,10 @@ final class SwapWorkload {
             return census;
         }
 
+        boolean exceeds(Census earlier) {
+            return objects.keySet().stream().anyMatch(place -> at(place) > earlier.at(place));
+        }
+
         int at(ObjectGraph.Place place) {
             return objects.getOrDefault(place, 0);
         }
@@ -89,7 +93,7 @@ final class SwapWorkload {
         Geometry geometry = new Geometry(
                 1, 3 * pages, 1, 2 * pages, variant.granules(), variant.shmem() ? 3 * pages : 0, 0, 1, 1, List.of());
         HangDetector.begin(geometry.slots());
-        this.kernel = new Kernel(geometry, new Tuning(false, true), design);
+        this.kernel = new Kernel(geometry, new Tuning(false, true), design, Wiring.paths(design, service -> {}));
     }
 
     /** Starts the sequence of tags again. */
@@ -149,6 +153,14 @@ final class SwapWorkload {
             kernel.reclaim.unmap(MM, va, false, false);
         }
         kernel.reclaim.writeback(FRAME, false);
+        if (variant.swapsIn() && !variant.shmem()) {
+            // A fault that finds the page in the swap cache restores tags that it still has.
+            kernel.reclaim.putback(FRAME);
+            kernel.swapIn.lookup(MM, va);
+            kernel.swapIn.map(MM);
+            kernel.reclaim.isolate(FRAME);
+            kernel.reclaim.unmap(MM, va, false, false);
+        }
         if (kernel.reclaim.drop(FRAME, false) == ResultCode.OK) {
             return true;
         }
