@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.csource;
 
 import dev.pagetwin.checker.csource.wasm.Trap;
+import dev.pagetwin.checker.model.twin.LostMemory;
 import java.util.Arrays;
 import run.endive.runtime.Memory;
 
@@ -146,7 +147,8 @@ final class Heap {
             while (size[lost] <= 0 || moved[lost] != 0) {
                 lost++;
             }
-            throw new Trap("a block of " + size[lost] + " bytes is leaked: unreachable and never freed");
+            throw new Trap(
+                    "a block of " + size[lost] + " bytes is leaked: unreachable and never freed", new LostMemory());
         }
         return Arrays.copyOf(out, at);
     }

@@ -14,7 +14,7 @@ public final class Trap extends RuntimeException {
         this(what, null);
     }
 
-    Trap(String what, @Nullable Throwable cause) {
+    public Trap(String what, @Nullable Throwable cause) {
         super(what, cause);
     }
 }

@@ -248,12 +248,21 @@ public final class StepChecker {
                     null);
         } catch (RuntimeException | AssertionError | LinkageError | StackOverflowError e) {
             Divergence thrown = threw(e, step);
-            DesignPromise promise = e instanceof RepError ? DesignPromise.CORE_MM : DesignPromise.RETURNS;
+
             return new Refined(
                     specified,
                     true,
-                    new Divergence(thrown.failure(), thrown.step(), thrown.differences(), List.of(promise.property())));
+                    new Divergence(thrown.failure(), thrown.step(), thrown.differences(), List.of(brokenBy(e))));
         }
+    }
+
+    private static String brokenBy(Throwable thrown) {
+        for (Throwable cause = thrown; cause != null; cause = cause.getCause()) {
+            if (cause instanceof LostMemory) {
+                return "NoLeakedTagStorage";
+            }
+        }
+        return (thrown instanceof RepError ? DesignPromise.CORE_MM : DesignPromise.RETURNS).property();
     }
 
     /** The violated invariants and monitors. They say more than a {@link DesignPromise}, so that is named only without them. */
