@@ -23,6 +23,7 @@ import java.util.TreeMap;
 import java.util.function.IntSupplier;
 
 /** Designs of tag hooks as a user would write them. They are outside pagetwin's packages, so that they are loaded like a user's. */
+@SuppressWarnings("this-escape") // subclasses choose the map of Plain
 public final class TagDesigns {
     private TagDesigns() {}
 
