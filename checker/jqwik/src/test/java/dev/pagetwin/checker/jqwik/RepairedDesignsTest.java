@@ -7,6 +7,7 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Group;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
+import net.jqwik.api.Tag;
 import net.jqwik.api.state.ActionChain;
 import net.jqwik.api.statistics.StatisticsReport;
 
@@ -14,6 +15,7 @@ import net.jqwik.api.statistics.StatisticsReport;
  * Each repaired patch series, and each correct alternative to it, agrees with the specification in the presets of its
  * review. Every operation of those presets must take effect on every design.
  */
+@Tag("slow")
 class RepairedDesignsTest {
     abstract static class Agrees {
         private final LockstepChains chains;

@@ -15,11 +15,13 @@ import dev.pagetwin.checker.linux.vm.FakeVm;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Tag("slow")
 class SweepTest {
     private static final String RACE = "mmap; store data=1; madvise.pageout race=1 delay=*; load; observe";
 

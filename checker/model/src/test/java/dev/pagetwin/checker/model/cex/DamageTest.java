@@ -7,10 +7,12 @@ import java.util.Arrays;
 import java.util.Random;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import net.jqwik.api.Tag;
 import net.jqwik.api.statistics.Statistics;
 import net.jqwik.api.statistics.StatisticsReport;
 
 /** A corrupted file either parses or gives a one-line error. */
+@Tag("slow")
 class DamageTest {
     private static final byte[] TELLING = "\n\r\t #=-,019avpsAB\u00e9\u2028".getBytes(StandardCharsets.UTF_8);
 

@@ -12,11 +12,13 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** The tag storage series' divergences from the specification, and their shortest lengths. */
+@Tag("slow")
 class TagStorageDesignTest {
     private static @Nullable Integer divergesAfter(Design design, String preset) throws IOException {
         Question all = Question.all(Objects.requireNonNull(Presets.named(preset)), design, true);

@@ -17,11 +17,13 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A search over serialised slices gives the same results and traces as a local search. */
+@Tag("slow")
 class SlicesTest {
     private static final int PARTITIONS = Search.PARTITIONS;
 

@@ -17,10 +17,12 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
 /** A rejection attributed to an address space or page applies to all operations of that kind on it. */
+@Tag("slow")
 class RejectionScopeTest {
     private static final int LOOKS = 6;
     private static final int EVERY = 25;

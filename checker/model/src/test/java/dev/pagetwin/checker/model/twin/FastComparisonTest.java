@@ -19,9 +19,11 @@ import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestFactory;
 
 /** The fast comparison of states agrees with the plain one. */
+@Tag("slow")
 class FastComparisonTest {
     private static final int STEPS = 100;
     private static final Map<String, Generator> GENERATORS = new ConcurrentHashMap<>();

@@ -20,11 +20,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** The programs are only inspected, never run. */
+@Tag("slow")
 class ProgramGeneratorTest {
     private static final Capabilities KERNEL = new Capabilities("test", 4096, Map.of(), true);
 
