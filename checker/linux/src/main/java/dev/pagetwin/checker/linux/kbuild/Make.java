@@ -31,11 +31,17 @@ import java.util.stream.Stream;
 record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgress progress) {
     static final String IMAGE = "arch/arm64/boot/Image";
 
+    /**
+     * The workspace's name in the debug information. The Image has a hash of that information, its build ID, and must
+     * not depend on where the cache is.
+     */
+    static final Path DEBUG_PREFIX = Path.of("/pagetwin");
+
     private static final List<String> RESOURCES = List.of("cached-headers", "common-headers.h", "sub-make");
     private static final List<String> VARIABLES = List.of(
             "ARCH=arm64",
-            "KCFLAGS=" + Toolchain.FLAGS + " -DPAGETWIN_FLAGS_END",
-            "KAFLAGS=-g",
+            "KCFLAGS=" + Toolchain.FLAGS + " $(PREFIX_MAP) -DPAGETWIN_FLAGS_END",
+            "KAFLAGS=-g $(PREFIX_MAP)",
             "HOSTCFLAGS=-O1 -pipe",
             "KBUILD_BUILD_TIMESTAMP=2026-01-01",
             "KBUILD_BUILD_USER=pagetwin",
@@ -253,6 +259,7 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
         List<String> make = new ArrayList<>(List.of("make", "-j" + BuildProgress.JOBS, "--no-print-directory"));
         make.addAll(List.of("O=" + workspace.objects(), "MAKE=" + subMake()));
         make.addAll(List.of("CROSS_COMPILE=" + tools.prefix(), "CC=" + wrapper() + " " + tools.prefix() + "gcc"));
+        make.add("PREFIX_MAP=-fdebug-prefix-map=" + workspace.directory() + "=" + DEBUG_PREFIX);
         make.addAll(VARIABLES);
         make.addAll(List.of(arguments));
         return make;

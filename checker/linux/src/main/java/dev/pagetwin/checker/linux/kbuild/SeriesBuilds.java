@@ -362,7 +362,7 @@ final class SeriesBuilds {
         Files.write(directory.resolve("warnings"), workspace.warnings(targets));
         Files.write(directory.resolve("notes"), configured.notes());
         Files.writeString(directory.resolve("layout"), configured.make().layout());
-        Files.writeString(directory.resolve("source-root"), workspace.source().toString());
+        Files.writeString(directory.resolve("source-root"), Make.DEBUG_PREFIX.resolve("source").toString());
         Files.writeString(directory.resolve("description"), job.name());
         Checksums.record(directory);
     }
