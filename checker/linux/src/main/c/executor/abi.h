@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The parts of Linux's arm64 user ABI that the executor uses. Kernel toolchains often come without
  * a C library. */
+#pragma once
+
+#include "protocol.h"
 
 #define ARRAY_SIZE(array) ((int)(sizeof(array) / sizeof(*(array))))
 #define MTE ".arch armv8.5-a+memtag\n"

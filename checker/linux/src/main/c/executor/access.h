@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Memory accesses. Each page gets one MESSAGE_ACCESS with the fault, if any, and what was read. */
+#pragma once
+
+#include "kvm.h"
+#include "state.h"
 
 static void on_signal(int signal, struct siginfo *info)
 {

@@ -1,9 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The calls of a program. Each returns 0, a number of pages, or a negative errno. */
+#pragma once
+
+#include "access.h"
+#include "image.h"
+#include "kvm.h"
+#include "mte.h"
+#include "observe.h"
+#include "state.h"
+#include "system.h"
 
 #define KSWAPD_TIME (1500 * MICROSECOND)
-
-static long start_process(struct process *process, int flags);
 
 static const u8 advice[CALL_TYPES] = {
 	[CALL_DONTNEED] = MADV_DONTNEED,
@@ -845,8 +852,6 @@ static long make_call(struct thread *self)
 		return sys(munlock, pointer, size);
 	case CALL_VMLCK:
 		return read_number("/proc/self/status", "VmLck:") * 1024 / (long)page_size;
-	case CALL_FORK:
-		return start_process(&shared->processes[call->child], CLONE_PARENT);
 	case CALL_FORK_IDLE:
 		return do_fork_idle(self);
 	case CALL_EXIT:

@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Runs a user's program. The host asks for one slice of the run at a time, and judges it. */
+#pragma once
+
+#include "observe.h"
+#include "program.h"
 
 #define CONSOLE_LEVEL "/proc/sys/kernel/printk"
 

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The specification has one value for each granule. These are its bytes. */
+#pragma once
+
+#include "protocol.h"
 
 struct granule {
 	u64 low;

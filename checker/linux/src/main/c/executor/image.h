@@ -1,5 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Images of memory: core files and hibernation. */
+#pragma once
+
+#include "access.h"
+#include "state.h"
+#include "system.h"
 
 #define CORE_FILE "/ram/core"
 #define IMAGE_DEVICE "/dev/ram1"

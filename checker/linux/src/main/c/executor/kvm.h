@@ -3,6 +3,10 @@
  * The KVM guest of a process. It has no kernel: a loop makes the access that its mailbox asks for,
  * and stores the result to a device, which ends KVM_RUN. Its memory is the range under test.
  */
+#pragma once
+
+#include "granule.h"
+#include "state.h"
 
 /* Guest physical addresses. The guest has 4K pages, whatever the host has. */
 enum {

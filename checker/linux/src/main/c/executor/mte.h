@@ -4,6 +4,11 @@
  * settings, signal handlers and death affect no later call. It answers through a pipe, and does
  * without the shared mapping after execve().
  */
+#pragma once
+
+#include "access.h"
+#include "state.h"
+#include "system.h"
 
 #define HELPER_NAME "mte-helper"
 #define TAGGED_ADDR_DISABLED "/proc/sys/abi/tagged_addr_disabled"

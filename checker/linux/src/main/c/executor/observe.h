@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Reports what a process or an administrator can see. The host decides what it means. */
+#pragma once
+
+#include "state.h"
+#include "system.h"
 
 static void send_contents(struct thread *self, int fd)
 {

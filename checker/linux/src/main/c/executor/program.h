@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Runs a program. Its processes take turns, so only the calls of a race overlap. init supervises
  * them. */
+#pragma once
+
+#include "calls.h"
+#include "state.h"
 
 enum {
 	SLOW_IO_PRIORITY = 1,
@@ -113,6 +117,39 @@ static int open_injector(const struct thread *self)
 	return open(path, O_RDWR);
 }
 
+static void run_process(void *argument);
+
+static void reset_thread(struct thread *thread, struct process *process)
+{
+	thread->process = process;
+	thread->tid = 0;
+	thread->go = 0;
+	thread->priority = 0;
+	thread->tracee = 0;
+	thread->repeating = 0;
+	thread->accessing = 0;
+}
+
+static long start_process(struct process *process, int flags)
+{
+	reset_thread(&process->main, process);
+	reset_thread(&process->racer, process);
+	process->own = (struct resources){};
+	process->leaving = 0;
+	return status(spawn(flags | SIGCHLD, &process->main.message, run_process, process));
+}
+
+/* The child of a fork goes on with the program, so that call is made here and not in calls.h. */
+static long dispatch_call(struct thread *self)
+{
+	switch (self->call.type) {
+	case CALL_FORK:
+		return start_process(&shared->processes[self->call.child], CLONE_PARENT);
+	default:
+		return make_call(self);
+	}
+}
+
 static void run_call(struct thread *self, long prepared)
 {
 	const struct call *call = &self->call;
@@ -129,7 +166,7 @@ static void run_call(struct thread *self, long prepared)
 	self->message.range = range_of(call);
 	send(self, MESSAGE_BEGIN, sizeof(struct range));
 	result.start = now();
-	result.value = result.value ?: make_call(self);
+	result.value = result.value ?: dispatch_call(self);
 	result.end = now();
 	if (injector > 0) {
 		sys(pread, injector, &left, 1);
@@ -140,7 +177,7 @@ static void run_call(struct thread *self, long prepared)
 	if (result.injected && result.value < 0 && call->type < FIRST_INVISIBLE_CALL &&
 	    (!shared->setup.unchecked || call->type == CALL_FORK)) {
 		self->repeating = 1;
-		result.value = make_call(self);
+		result.value = dispatch_call(self);
 		self->repeating = 0;
 	}
 	/* mremap reports success even if it had no memory to unmap the source, which it has
@@ -229,26 +266,6 @@ static void run_process(void *argument)
 		next = advance(self);
 	}
 	sys(exit_group, 0);
-}
-
-static void reset_thread(struct thread *thread, struct process *process)
-{
-	thread->process = process;
-	thread->tid = 0;
-	thread->go = 0;
-	thread->priority = 0;
-	thread->tracee = 0;
-	thread->repeating = 0;
-	thread->accessing = 0;
-}
-
-static long start_process(struct process *process, int flags)
-{
-	reset_thread(&process->main, process);
-	reset_thread(&process->racer, process);
-	process->own = (struct resources){};
-	process->leaving = 0;
-	return status(spawn(flags | SIGCHLD, &process->main.message, run_process, process));
 }
 
 static void report_stall(struct thread *self)

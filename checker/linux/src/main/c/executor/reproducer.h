@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The tables of a C reproducer. CReproducer.java fills them in, and reproducer.c runs them. */
+#pragma once
+
+#include "protocol.h"
 
 /* What a call has to observe. Pages count from the first that the call names. */
 struct check {

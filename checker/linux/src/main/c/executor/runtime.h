@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /* What the executor needs of a C library: system calls, formatting, time and threads. */
+#pragma once
+
+#include "abi.h"
 
 enum {
 	MICROSECOND = 1000,

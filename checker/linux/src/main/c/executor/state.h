@@ -6,6 +6,10 @@
  * system is a ramfs. So whatever is in swap after a program has leaked, even if reclaim ignores
  * cgroups.
  */
+#pragma once
+
+#include "host.h"
+#include "runtime.h"
 
 enum {
 	STACK_SIZE = 15 * 1024,
@@ -125,10 +129,6 @@ static u64 device_address;
 /* A mapping of source_fd, which holds the granule that dma writes, and from the second page on the
  * source of UFFDIO_COPY. */
 static u8 *source;
-
-/* Hands a message to the host, which may replace its payload. A C reproducer has its own version.
- */
-static void exchange(struct message *message);
 
 static void send(struct thread *self, int type, int size)
 {

@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /* System-wide settings. A setting that fails is not an error here: the host probes for features by
  * trying them. */
+#pragma once
+
+#include "access.h"
+#include "kvm.h"
+#include "state.h"
 
 #define VM "/proc/sys/vm/"
 #define DEBUGFS "/sys/kernel/debug/"

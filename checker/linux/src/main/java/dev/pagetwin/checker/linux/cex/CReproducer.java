@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.linux.cex;
 
-import dev.pagetwin.checker.common.host.Resource;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.linux.calls.Capabilities;
 import dev.pagetwin.checker.linux.observe.LeakCounter;
@@ -8,8 +7,8 @@ import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.translate.StepReplay;
 import dev.pagetwin.checker.linux.translate.Translator;
 import dev.pagetwin.checker.linux.translate.Untranslatable;
+import dev.pagetwin.checker.linux.vm.CSources;
 import dev.pagetwin.checker.linux.vm.Disk;
-import dev.pagetwin.checker.linux.vm.Protocol;
 import dev.pagetwin.checker.linux.vm.QemuVersion;
 import dev.pagetwin.checker.linux.vm.Setting;
 import dev.pagetwin.checker.linux.vm.VmConfig;
@@ -29,7 +28,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -41,7 +39,6 @@ public final class CReproducer {
     /** The first comment of each such file has this sentence. */
     public static final String ONLY_AS_INIT = "It runs only as init of an arm64 virtual machine.";
 
-    private static final Pattern INCLUDE = Pattern.compile("#include \"(?!protocol|command)(.*)\"");
     private static final String LICENSE = "// SPDX-License-Identifier: Apache-2.0\n";
     /** The only other report that is sure to taint the kernel. */
     private static final String BAD_PAGE = "BUG: Bad page";
@@ -162,7 +159,8 @@ public final class CReproducer {
 
     private static String source(Test test, List<String> notes) {
         StringBuilder text = new StringBuilder(LICENSE + comment(test, notes));
-        Protocol.header()
+        CSources.EXECUTOR
+                .body(CSources.PROTOCOL_HEADER)
                 .lines()
                 .forEach(line -> text.append(
                                 line.length() > KernelCexText.WIDTH && !line.startsWith("#")
@@ -170,14 +168,16 @@ public final class CReproducer {
                                         : line)
                         .append('\n'));
         text.append(file("reproducer.h")).append(tables(test));
-        INCLUDE.matcher(file("executor.c"))
-                .results()
-                .forEach(include -> text.append(file(String.valueOf(include.group(1)))));
+        for (String header : CSources.EXECUTOR.withIncludes("program.h")) {
+            if (!header.equals(CSources.PROTOCOL_HEADER)) {
+                text.append(file(header));
+            }
+        }
         return text.append(file("reproducer.c")).toString();
     }
 
     private static String file(String name) {
-        return Resource.text(CReproducer.class, "/executor/" + name).replace(LICENSE, "\n");
+        return CSources.EXECUTOR.body(name).replace(LICENSE, "\n");
     }
 
     /** A {@code struct leak_counter} of reproducer.h, or nothing if there is no such leak counter. */

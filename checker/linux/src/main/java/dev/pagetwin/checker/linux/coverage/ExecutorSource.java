@@ -1,7 +1,6 @@
 package dev.pagetwin.checker.linux.coverage;
 
-import dev.pagetwin.checker.common.host.Resource;
-import dev.pagetwin.checker.linux.vm.Trace;
+import dev.pagetwin.checker.linux.vm.CSources;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -9,9 +8,9 @@ import java.util.stream.Stream;
 
 /** The system calls and files through which a guest enters its kernel, read from the source of the executor. */
 final class ExecutorSource {
-    private static final String TEXT = Stream.concat(
-                    Stream.of("executor.c"), find("#include \"(?!protocol)(.*)\"", file("executor.c")))
-            .map(ExecutorSource::file)
+    private static final String TEXT = CSources.EXECUTOR.withIncludes("executor.c").stream()
+            .filter(file -> !file.equals(CSources.PROTOCOL_HEADER))
+            .map(CSources.EXECUTOR::body)
             .collect(Collectors.joining());
 
     /** With restart_syscall and rt_sigreturn, which the kernel makes for a process. */
@@ -33,10 +32,6 @@ final class ExecutorSource {
     /** Whether it may open a file of this name, in any directory. */
     static boolean opens(String name) {
         return NAMES.matcher(name.replaceFirst(".*/", "")).matches();
-    }
-
-    private static String file(String name) {
-        return Resource.text(Trace.class, "/executor/" + name);
     }
 
     private static Stream<String> find(String regex, String text) {

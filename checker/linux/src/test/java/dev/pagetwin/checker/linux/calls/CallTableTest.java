@@ -16,7 +16,8 @@ import org.junit.jupiter.api.Test;
 
 class CallTableTest {
     private static final String TABLE = Resource.text(CallTable.class, "calls.txt");
-    private static final String CALLS = Resource.text(CallTable.class, "/executor/calls.h");
+    private static final String CALLS =
+            Resource.text(CallTable.class, "/executor/calls.h") + Resource.text(CallTable.class, "/executor/program.h");
     private static final String ACCESSES = Resource.text(CallTable.class, "/executor/access.h");
 
     /** An access is a case in access.h. Any other call is an advice, or a case of make_call. */
