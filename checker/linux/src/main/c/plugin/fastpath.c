@@ -8,6 +8,8 @@
  *   interrupt mask. So it checks each access, and leaves translated code after each write.
  * - Any TLB entry may belong to an ASID. Those that the kernel uses under PAN are global, and
  *   hardly ever change.
+ * - Another CPU may have work. So it returns to its main loop at each WFE and YIELD. A kernel that
+ *   has deadlocked on a spinlock does little else, and would need minutes to count as stalled.
  *
  * None of these structures is a stable interface. They are the same in all releases of 10.0.
  */
@@ -95,6 +97,10 @@ struct tlb_entry {
 	X(void, tcg_remove_ops_after, (struct operation *))                        \
 	X(void, tcg_gen_goto_tb, (unsigned int exit))                              \
 	X(void, tcg_gen_exit_tb, (const struct translation *, unsigned int exit))  \
+	X(void, tcg_gen_lookup_and_goto_ptr, (void))                               \
+	X(void, helper_yield, (struct cpu *))                                      \
+	X(void *, helper_info_wfe, )                                               \
+	X(void *, helper_info_yield, )                                             \
 	X(const void *, tcg_code_gen_epilogue, )                                   \
 	X(u8, tb_ctx, [])                                                          \
 	X(void *, aarch64_translator_ops, [])                                      \
@@ -112,8 +118,17 @@ enum {
 	MAY_DO_IO_OFFSET = -4,
 	/* In aarch64_translator_ops. */
 	TRANSLATE_INSTRUCTION = 3,
+	END_BLOCK = 4,
 	/* Of a translator's ending: the block ends, and jumps straight to the next one. */
 	FALL_THROUGH = 1,
+	ENDS_IN_WFE = 7,
+	ENDS_IN_YIELD = 10,
+	/* Of a CPU's flags. */
+	IN_AARCH64 = 1,
+	/* After this many WFEs and YIELDs with no hypercall, only a few of them end a CPU's turn.
+	 */
+	SHORT_WAIT = 100000,
+	WAITS_PER_TURN = 1024,
 	/* Of a translation's options. */
 	NO_DIRECT_JUMPS = 0x600,
 	POSITION_INDEPENDENT = 0x20000,
@@ -164,6 +179,11 @@ static const u64 *epoch;
 /* The object of the CPU that runs. All share one thread. */
 static void **running;
 static void (*translate_slowly)(struct translator *, void *object);
+static void (*end_block_slowly)(struct translator *, void *object);
+/* The WFEs and YIELDs since the last hypercall. */
+static u64 waits;
+/* CPUs wait long for each other during the boot, and must take turns as without the fast paths. */
+static bool booting_two_cpus;
 
 static void *object_of(struct cpu *cpu)
 {
@@ -382,6 +402,39 @@ static void translate_instruction(struct translator *translator, void *object)
 		jump_directly(translator);
 }
 
+/* Runs in place of WFE and YIELD. helper_yield() does not return. */
+static void wait_for_event(struct cpu *cpu)
+{
+	waits++;
+	if (waits <= SHORT_WAIT || waits % WAITS_PER_TURN == 0 || booting_two_cpus ||
+	    !(cpu->flags & IN_AARCH64))
+		helper_yield(cpu);
+}
+
+/* QEMU emits nothing after the helper of WFE or YIELD, but wait_for_event() may return. */
+static void end_block(struct translator *translator, void *object)
+{
+	end_block_slowly(translator, object);
+	if (translator->ending == ENDS_IN_WFE || translator->ending == ENDS_IN_YIELD)
+		tcg_gen_lookup_and_goto_ptr();
+}
+
+static void speed_up_long_waits(void)
+{
+	end_block_slowly = aarch64_translator_ops[END_BLOCK];
+	if (!redirect(end_block_slowly, end_block))
+		return;
+	booting_two_cpus = qemu_get_cpu(1);
+	helper_info_wfe = wait_for_event;
+	helper_info_yield = wait_for_event;
+}
+
+void fastpath_note_hypercall(void)
+{
+	waits = 0;
+	booting_two_cpus = false;
+}
+
 static void adapt_registers(struct cpu *cpu)
 {
 	for (size_t i = 0; i < sizeof(plain_registers) / sizeof(*plain_registers); i++) {
@@ -426,6 +479,7 @@ int fastpath_install(u64 address)
 	helper_info_lookup_cp_reg = find_register;
 	helper_info_msr_i_daifset = mask_interrupts;
 	helper_info_msr_i_daifclear = unmask_interrupts;
+	speed_up_long_waits();
 	if (redirect(arm_cpu_tlb_fill_align, fill_tlb))
 		snapshot_expect_announcements();
 	running = dlsym(RTLD_DEFAULT, "current_cpu");

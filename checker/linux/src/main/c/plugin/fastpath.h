@@ -7,4 +7,7 @@
  * if this build of QEMU lacks a symbol or has another layout. */
 int fastpath_install(u64 address);
 
+/* The executor has made progress, so no CPU has been waiting for long. */
+void fastpath_note_hypercall(void);
+
 #pragma GCC visibility pop

@@ -215,7 +215,11 @@ const struct tables *kernel_tables(void)
 
 int unwind(const struct tables *kernel, u64 *stack, int depth, int max_depth)
 {
-	u64 frame = read_register(FP);
+	return unwind_from(kernel, read_register(FP), stack, depth, max_depth);
+}
+
+int unwind_from(const struct tables *kernel, u64 frame, u64 *stack, int depth, int max_depth)
+{
 	u64 *record;
 
 	while (depth < max_depth && frame >> 63 && frame % 16 == 0 &&

@@ -73,4 +73,7 @@ u64 translate(const struct tables *tables, u64 address, u64 forbidden_bits);
 /* Appends the kernel's return addresses, by its frame pointers. Returns the new depth. */
 int unwind(const struct tables *kernel, u64 *stack, int depth, int max_depth);
 
+/* As unwind(), from a saved frame pointer. */
+int unwind_from(const struct tables *kernel, u64 frame, u64 *stack, int depth, int max_depth);
+
 #pragma GCC visibility pop

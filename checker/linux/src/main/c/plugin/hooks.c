@@ -11,6 +11,8 @@
 
 enum {
 	MAX_DEPTH = 64,
+	/* The PC and the link register. */
+	REGISTER_FRAMES = 2,
 	MAX_LINE = 1024,
 	RUN_STATE_DEBUG = 0
 };
@@ -25,13 +27,25 @@ struct printk_info {
 	u16 length;
 };
 
+/* The beginning of struct pt_regs, which is part of the ptrace ABI. */
+struct saved_registers {
+	u64 x[ZERO_REGISTER], sp, pc;
+};
+
+/* The payload of MESSAGE_ENTRY. */
+struct entry {
+	u64 own_call;
+	/* The PC, the link register, and then the return addresses. */
+	u64 stack[MAX_DEPTH];
+};
+
 /* Not part of QEMU's plugin interface. */
 int vm_stop(int state) __attribute__((weak));
 
 /* A HOOK_ value for each instruction. */
 static u8 hooks[TEXT_INSTRUCTIONS];
 static u32 hook_count, entries;
-static int stop_before, latest_call;
+static int chosen_call, latest_call;
 /* The calls under way, each with its thread's TPIDR_EL0. A race has two. */
 static struct {
 	int call;
@@ -40,7 +54,21 @@ static struct {
 /* For each CPU, the address of the printk_record that it is filling. */
 static u64 records[2];
 
-void hooks_receive(int stop_call)
+/* Where the thread of the chosen call was last seen, outside interrupts. */
+static struct preemption {
+	int wanted;
+	/* The return address of the interrupt handler. A stack that has it is in an interrupt. */
+	u64 handler_return;
+	struct entry last_seen;
+	int depth;
+} preemption;
+
+static void emit_stack(int call, const struct entry *entry, int depth)
+{
+	emit(MESSAGE_ENTRY, call, entry, offsetof(struct entry, stack) + depth * sizeof(u64));
+}
+
+void hooks_receive(int call)
 {
 	u32 hook[2];
 
@@ -48,16 +76,19 @@ void hooks_receive(int stop_call)
 	for (u32 i = 0; i < hook_count; i++) {
 		receive(hook, sizeof(hook));
 		hooks[hook[0]] = hook[1];
+		preemption.wanted |= hook[1] == HOOK_INTERRUPT;
 	}
-	stop_before = stop_call;
+	chosen_call = call;
 	latest_call = entries = 0;
 	memset(running, 0, sizeof(running));
 }
 
 void hooks_clear(void)
 {
-	if (hook_count)
-		memset(hooks, HOOK_NONE, sizeof(hooks));
+	if (!hook_count)
+		return;
+	memset(hooks, HOOK_NONE, sizeof(hooks));
+	preemption = (struct preemption){};
 	hook_count = 0;
 }
 
@@ -67,6 +98,11 @@ void hooks_begin_call(int call)
 
 	if (!hook_count)
 		return;
+	if (preemption.wanted && call > chosen_call) {
+		if (running[0].call == chosen_call && preemption.depth)
+			emit_stack(chosen_call, &preemption.last_seen, preemption.depth);
+		preemption.wanted = 0;
+	}
 	running[slot].call = latest_call = call;
 	running[slot].thread = read_register(TPIDR_EL0);
 }
@@ -120,11 +156,45 @@ static void emit_log(u64 address)
 static void emit_entry(u32 instruction)
 {
 	int own = own_call(), call = own ?: running[0].call ?: running[1].call;
-	u64 words[MAX_DEPTH] = { own, instruction * sizeof(u32), read_register(LR) };
+	struct entry entry = { own, { instruction * sizeof(u32), read_register(LR) } };
 
 	if (call && entries++ < MAX_ENTRIES)
-		emit(MESSAGE_ENTRY, call, words,
-		     unwind(kernel_tables(), words, 3, MAX_DEPTH) * sizeof(*words));
+		emit_stack(call, &entry,
+		           unwind(kernel_tables(), entry.stack, REGISTER_FRAMES, MAX_DEPTH));
+}
+
+/* At the entry of an interrupt handler, whose argument has the interrupted registers. */
+static void note_interrupted_stack(void)
+{
+	struct saved_registers saved;
+
+	read_kernel(&saved, read_register(X0), sizeof(saved));
+	preemption.handler_return = read_register(LR);
+	preemption.last_seen = (struct entry){ chosen_call, { saved.pc, saved.x[LR] } };
+	preemption.depth = 0;
+	if (saved.pc >> 63)
+		preemption.depth =
+			unwind_from(kernel_tables(), saved.x[FP], preemption.last_seen.stack,
+		                    REGISTER_FRAMES, MAX_DEPTH);
+}
+
+/* Before each block that the thread of the chosen call runs. */
+static void follow_thread(u32 first, u32 length)
+{
+	struct entry now = { chosen_call,
+		             { (first + length - 1) * sizeof(u32), read_register(LR) } };
+	int depth = unwind(kernel_tables(), now.stack, REGISTER_FRAMES, MAX_DEPTH);
+
+	if (hooks[first] == HOOK_INTERRUPT) {
+		note_interrupted_stack();
+		return;
+	}
+	for (int i = 0; i < depth; i++) {
+		if (preemption.handler_return && now.stack[i] == preemption.handler_return)
+			return;
+	}
+	preemption.last_seen = now;
+	preemption.depth = depth;
 }
 
 /* The CPU stops at the end of its block, until gdb continues it. */
@@ -132,14 +202,19 @@ static void stop_for_gdb(void)
 {
 	if (!vm_stop)
 		fail("this QEMU does not export vm_stop; setup --fetch-tools gets one that does");
-	stop_before = MAX_CALLS;
+	chosen_call = MAX_CALLS;
 	vm_stop(RUN_STATE_DEBUG);
 	emit(MESSAGE_STOPPED, latest_call, "", 0);
 	fflush(stdout);
 }
 
-int hooks_run(unsigned int cpu, u32 instruction)
+int hooks_run(unsigned int cpu, u32 instruction, u32 length)
 {
+	if (preemption.wanted) {
+		if (own_call() == chosen_call)
+			follow_thread(instruction, length);
+		return 1;
+	}
 	switch (hook_count ? hooks[instruction] : HOOK_NONE) {
 	case HOOK_NONE:
 		return 0;
@@ -153,7 +228,7 @@ int hooks_run(unsigned int cpu, u32 instruction)
 		emit_log(records[cpu]);
 		break;
 	case HOOK_STOP:
-		if (latest_call >= stop_before)
+		if (latest_call >= chosen_call)
 			stop_for_gdb();
 		break;
 	}

@@ -3,8 +3,8 @@
 
 #pragma GCC visibility push(hidden)
 
-/* Reads the hooks from the host. HOOK_STOP is due once this call has begun. */
-void hooks_receive(int stop_call);
+/* Reads the hooks from the host. HOOK_STOP and HOOK_INTERRUPT refer to this call. */
+void hooks_receive(int call);
 
 void hooks_clear(void);
 
@@ -13,7 +13,7 @@ void hooks_begin_call(int call);
 
 void hooks_end_call(int call);
 
-/* Before a block of the kernel runs. Returns whether its first instruction has a hook. */
-int hooks_run(unsigned int cpu, u32 instruction);
+/* Before a block of the kernel runs. Returns whether each run of the block must come here. */
+int hooks_run(unsigned int cpu, u32 instruction, u32 length);
 
 #pragma GCC visibility pop

@@ -67,6 +67,8 @@ static u64 earlier_work;
 /* Running totals, and their values when the latest call began. */
 static struct cost cost, cost_before;
 static int begun_call = NO_CALL;
+/* The first call of the step that is under way. */
+static int unfinished_call = NO_CALL;
 static struct block blocks[MAX_BLOCKS];
 static u32 block_count;
 /* The blocks that have run in this request, in the order of their first run. */
@@ -187,6 +189,7 @@ static void finish_request(int type, const void *payload, int size)
 	earlier_work += work;
 	work = 0;
 	begun_call = NO_CALL;
+	unfinished_call = NO_CALL;
 	race = (struct race){};
 	state_forget();
 	hibernating = patience = 0;
@@ -221,6 +224,9 @@ static void stop_guest(unsigned int cpu, int type, const void *payload, int size
 {
 	work += counters->instructions;
 	counters->points_left = awaits_interrupt = 0;
+	/* The code that led to a stall or a panic belongs to the call that never returned. */
+	if (unfinished_call != NO_CALL)
+		emit_coverage(unfinished_call);
 	finish_request(type, payload, size);
 	next_request(cpu, NULL);
 	fail("found a request for a guest that has stopped");
@@ -255,6 +261,8 @@ static void answer(unsigned int cpu, const struct tables *tables, struct message
 			                  calls[0].hugetlb);
 		footprint_emit(begun_call);
 		begun_call = message->index;
+		if (unfinished_call == NO_CALL)
+			unfinished_call = begun_call;
 		hibernating = calls[message->index % MAX_CALLS].type == CALL_HIBERNATE;
 		patience = hibernating ? HIBERNATION_PERIODS : 0;
 		hooks_begin_call(begun_call);
@@ -303,11 +311,14 @@ static void on_hypercall(unsigned int cpu, void *rest)
 
 	if (!message || message->done)
 		return;
+	fastpath_note_hypercall();
 	counters->points_left = awaits_interrupt = 0;
 	work += counters->instructions - (u64)rest;
 	counters->instructions = (u64)rest;
-	if (message->type == MESSAGE_STEP)
+	if (message->type == MESSAGE_STEP) {
+		unfinished_call = NO_CALL;
 		state_after_step();
+	}
 	if (message->type == MESSAGE_READY ||
 	    (message->type == MESSAGE_STEP &&
 	     (repeating || message->index == (u32)request.argument))) {
@@ -487,7 +498,8 @@ static void on_first_run(unsigned int cpu, void *data)
 	u32 number = (struct block *)data - blocks;
 
 	/* A block with a hook stays new, so that each run of it comes here. */
-	if (blocks[number].count < BRANCH_NOT_TAKEN && hooks_run(cpu, blocks[number].first))
+	if (blocks[number].count < BRANCH_NOT_TAKEN &&
+	    hooks_run(cpu, blocks[number].first, blocks[number].count))
 		return;
 	counters->ran[number] = 1;
 	reached[reached_count++] = number;

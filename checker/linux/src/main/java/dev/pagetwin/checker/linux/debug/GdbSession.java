@@ -6,6 +6,7 @@ import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.vm.GuestException;
 import dev.pagetwin.checker.linux.vm.Hooks;
+import dev.pagetwin.checker.linux.vm.Trace;
 import dev.pagetwin.checker.linux.vm.Vm;
 import dev.pagetwin.checker.linux.vm.VmConfig;
 import dev.pagetwin.spec.syscall.Program;
@@ -24,7 +25,7 @@ import java.util.function.Consumer;
 /**
  * Runs programs in a VM that stops for gdb.
  *
- * @param recorder one of the same kernel, for its symbols
+ * @param recorder a recorder of the same kernel, for its symbols
  * @param commands what gdb does before it connects
  */
 public record GdbSession(VmConfig config, Recorder recorder, List<String> commands, Stop stop) {
@@ -38,18 +39,16 @@ public record GdbSession(VmConfig config, Recorder recorder, List<String> comman
      *
      * @param call of the last program, counted from 1
      * @param ready gets the script for {@code gdb -x} when the guest has stopped before that call
-     * @throws GuestException if it has not got there
+     * @throws GuestException if the guest has not reached that call, or the script cannot be written
      */
     public void run(List<Program> programs, int call, Consumer<Path> ready) {
         try {
-            // Only its owner can enter it. Whoever reaches the socket can also use QEMU's monitor.
+            // Only its owner can enter the directory. Whoever reaches the socket can also use QEMU's monitor.
             Path directory = Files.createTempDirectory("pagetwin-gdb-");
             try {
                 // QEMU can write beside its socket, and must not reach the script.
                 Path socket = Files.createDirectory(directory.resolve("qemu")).resolve("socket");
-                List<String> lines = new ArrayList<>(commands);
-                lines.addAll(List.of("set architecture aarch64", "set remotetimeout 60", "target remote " + socket));
-                Path script = Files.write(directory.resolve("gdbinit"), lines);
+                Path script = Files.write(directory.resolve("gdbinit"), script(socket));
                 run(config.withGdb(socket), programs, call, () -> ready.accept(script));
             } finally {
                 Directories.delete(directory);
@@ -65,18 +64,13 @@ public record GdbSession(VmConfig config, Recorder recorder, List<String> comman
             stopped.set(true);
             ready.run();
         });
-        String ended = hooks.points().isEmpty() ? "found no " + ENTRY + " in kallsyms" : "the program ends earlier";
-        CompletableFuture<String> end = CompletableFuture.completedFuture(ended);
+        String whyNoStop = hooks.points().isEmpty() ? "found no " + ENTRY + " in kallsyms" : "the program ends earlier";
+        CompletableFuture<String> end = CompletableFuture.completedFuture(whyNoStop);
         try (Runner runner = new Runner(listening)) {
-            if (Recorder.prepare(runner, programs)) {
-                Vm vm = runner.vm();
-                // Not the common pool: on JDK 25 it may have one thread, which Process.onExit() needs.
-                end = CompletableFuture.runAsync(
-                                () -> vm.run(programs.get(programs.size() - 1), hooks),
-                                work -> new Thread(work).start())
-                        .thenApply(done -> ended)
-                        .exceptionally(e -> String.valueOf(
-                                Objects.requireNonNullElse(e.getCause(), e).getMessage()));
+            if (Recorder.runEarlier(runner, programs)) {
+                end = start(runner.vm(), programs.get(programs.size() - 1), hooks)
+                        .thenApply(trace -> whyNoStop)
+                        .exceptionally(GdbSession::causeOf);
             }
             while (!end.isDone() && !stop.requested()) {
                 LockSupport.parkNanos(POLL_NANOS);
@@ -85,5 +79,21 @@ public record GdbSession(VmConfig config, Recorder recorder, List<String> comman
         if (!stopped.get()) {
             throw new GuestException("no stop for gdb before call " + call + ": " + end.join());
         }
+    }
+
+    private List<String> script(Path socket) {
+        List<String> lines = new ArrayList<>(commands);
+        lines.addAll(List.of("set architecture aarch64", "set remotetimeout 60", "target remote " + socket));
+        return lines;
+    }
+
+    /** Runs a program in a new thread. On JDK 25 the common pool may have only one, which Process.onExit() needs. */
+    private static CompletableFuture<Trace> start(Vm vm, Program program, Hooks hooks) {
+        return CompletableFuture.supplyAsync(() -> vm.run(program, hooks), work -> new Thread(work).start());
+    }
+
+    private static String causeOf(Throwable wrapper) {
+        return String.valueOf(
+                Objects.requireNonNullElse(wrapper.getCause(), wrapper).getMessage());
     }
 }

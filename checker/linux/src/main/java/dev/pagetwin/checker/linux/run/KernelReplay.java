@@ -95,7 +95,7 @@ final class KernelReplay {
     private Finding addFailures(KernelInput input, Replayer.Result result, Debugger debugger) {
         for (Finding finding : result.failures()) {
             Judgement judgement = run.judge().judge(finding, false);
-            Bug bug = new Bug(judgement.finding().signature(), judgement, 1);
+            Bug bug = RaceStacks.addTo(new Bug(judgement.finding().signature(), judgement, 1), runner, context.stop());
             TestResult test = debugger.annotate(run.failures().replayed(input.name(), bug), bug.finding());
             boolean varied = input instanceof KernelInput.Calls calls
                     && !calls.cex().finding().programs().containsAll(finding.programs());

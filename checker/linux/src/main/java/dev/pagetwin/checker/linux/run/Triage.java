@@ -3,6 +3,7 @@ package dev.pagetwin.checker.linux.run;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.linux.compare.Comparison;
+import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.search.Corpus;
 import dev.pagetwin.checker.linux.search.Engine;
 import dev.pagetwin.checker.linux.search.JobResult;
@@ -76,7 +77,10 @@ final class Triage implements Scheduler.Listener {
 
     /** Reports all bugs. Unless the work was {@code whole}, the files of unshrunk failures stay. */
     void report(boolean whole) {
-        bugs.all().forEach(bug -> run.report(bug, String.valueOf(foundBy.get(bug.finding()))));
+        bugs.all()
+                .forEach(bug -> run.report(
+                        RaceStacks.addTo(bug, run.runner(), context.stop()),
+                        String.valueOf(foundBy.get(bug.finding()))));
         files.end(whole).forEach(run.summary()::unshrunk);
     }
 
@@ -103,13 +107,29 @@ final class Triage implements Scheduler.Listener {
             if (failure.ours().isEmpty()) {
                 Stream.ofNullable(failure.theirs()).forEach(this::failsOnBase);
             } else if (!endedEarly() && !isRepeat(failure)) {
+                showJudging(failure.ours().get(0));
                 bugs.add(failure.earlier(), failure.program(), failure.ours());
                 bugs.all().forEach(bug -> foundBy.putIfAbsent(bug.finding(), strategy));
                 failed = newBug() != null;
             }
         }
+        run.judge().watchShrinking(smallest -> {});
         run.releaseVms();
         return Subject.steps(run.cost() - before);
+    }
+
+    /** Names a failure at once, since confirming and shrinking it can take long. */
+    private void showJudging(Failure failure) {
+        String found = "found " + failure.title();
+        context.progress().at(found + "; confirming it", 0, 0);
+        run.judge()
+                .watchShrinking(smallest -> context.progress()
+                        .at(
+                                found + "; shrinking, "
+                                        + Phrases.count(
+                                                smallest.program().calls().size(), "call") + " left",
+                                0,
+                                0));
     }
 
     /** A bug of a released kernel fails thousands of transitions, and the judge needs to see only the first. */

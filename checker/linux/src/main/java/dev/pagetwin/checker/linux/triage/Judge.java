@@ -18,6 +18,8 @@ import java.util.BitSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -37,6 +39,7 @@ public final class Judge {
     private final Set<Signature> ofBase = new HashSet<>();
 
     private @Nullable Capabilities baseFeatures;
+    private Consumer<Finding> shrinkWatcher = smallest -> {};
 
     /**
      * @param kernel the features of the kernel under test
@@ -57,6 +60,23 @@ public final class Judge {
         this.changedCode = changedCode;
         this.baseline = baseline;
         this.stop = stop;
+    }
+
+    /** From now on, {@code watcher} gets each finding that is about to be shrunk, and each smaller one. */
+    public void watchShrinking(Consumer<Finding> watcher) {
+        shrinkWatcher = watcher;
+    }
+
+    private Finding shrink(Finding start, Predicate<Finding> wanted, Predicate<Finding> known) {
+        shrinkWatcher.accept(start);
+        Predicate<Finding> watched = smaller -> {
+            boolean accepted = wanted.test(smaller);
+            if (accepted) {
+                shrinkWatcher.accept(smaller);
+            }
+            return accepted;
+        };
+        return Shrinker.shrink(tested, kernel, stop, start, watched, known);
     }
 
     /** Tells the judge about a bug of the base that another one has seen. */
@@ -98,7 +118,7 @@ public final class Judge {
         }
         Runner unpatched = base;
         if (unpatched == null) {
-            Finding shrunk = shrink ? Shrinker.shrink(tested, kernel, stop, found, any -> true, this::listed) : found;
+            Finding shrunk = shrink ? shrink(found, any -> true, this::listed) : found;
             return listed(shrunk) ? new Known(shrunk, Rule.BASELINE) : unlessInterrupted(new New(shrunk));
         }
         if (failsAlike(unpatched, found)) {
@@ -111,7 +131,7 @@ public final class Judge {
         if (!shrink) {
             return compare(unpatched, found);
         }
-        Finding shrunk = Shrinker.shrink(tested, kernel, stop, found, any -> true, any -> false);
+        Finding shrunk = shrink(found, any -> true, any -> false);
         if (failsAlike(unpatched, shrunk)) {
             if (shrunk.failure().source().inKernel() && !runsPatch(unpatched, shrunk)) {
                 // The crash needs none of the calls that run the patch. On the base, these only hide it.
@@ -119,7 +139,7 @@ public final class Judge {
             }
             // Shrinking has slipped into a bug of the base. Asking the base at each step is slower, but cannot.
             remember(shrunk.signature());
-            shrunk = Shrinker.shrink(tested, kernel, stop, found, next -> !failsAlike(unpatched, next), any -> false);
+            shrunk = shrink(found, next -> !failsAlike(unpatched, next), any -> false);
         }
         return compare(unpatched, shrunk);
     }

@@ -7,10 +7,10 @@ import java.util.Map;
  * level or ftrace would move every race. The coverage of such a run lacks the first block of these functions.
  *
  * @param points by the first instruction of a function, numbered as by {@link Trace#instruction}
- * @param stopBefore the call, counted from 1, from whose start {@link Kind#STOP} is due
+ * @param call counted from 1. {@link Kind#STOP} is due from its start, and {@link Kind#INTERRUPT} follows its thread.
  * @param stopped runs when the guest waits for gdb
  */
-public record Hooks(Map<Integer, Hooks.Kind> points, int stopBefore, Runnable stopped) {
+public record Hooks(Map<Integer, Hooks.Kind> points, int call, Runnable stopped) {
     /** The most entries that one program reports. */
     public static final int MAX_ENTRIES = 200_000;
 
@@ -24,7 +24,12 @@ public record Hooks(Map<Integer, Hooks.Kind> points, int stopBefore, Runnable st
         /** Adds that record to {@link Trace#log}. */
         COMMIT,
         /** Stops the guest, once. It must be one of {@link VmConfig#withGdb}. */
-        STOP
+        STOP,
+        /**
+         * The function handles an interrupt, and its argument has the saved registers. With such a hook, the only entry of
+         * the trace is the stack of {@link Hooks#call} at the moment when a racing call begins.
+         */
+        INTERRUPT
     }
 
     /** A record of the kernel log, printed by this call or after it. Call 0 is the setup. */

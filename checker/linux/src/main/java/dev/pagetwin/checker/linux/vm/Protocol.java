@@ -304,7 +304,7 @@ public final class Protocol {
     }
 
     static byte[] hooks(Hooks hooks) {
-        byte[] request = request(Request.HOOKS, hooks.stopBefore());
+        byte[] request = request(Request.HOOKS, hooks.call());
         ByteBuffer bytes = buffer(
                 new byte
                         [request.length

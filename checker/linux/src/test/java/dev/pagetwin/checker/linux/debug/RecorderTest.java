@@ -33,6 +33,10 @@ class RecorderTest {
             assertThat(callsThatEnter("do_mlock", recording)).containsExactly(4);
             assertThat(recording.log())
                     .anyMatch(line -> line.call() == 5 && line.text().startsWith("Adding "));
+            assertThat(recorder.preemption(List.of(race), 3).frames())
+                    .extracting(Preemption.Frame::function)
+                    .contains("__arm64_sys_madvise")
+                    .doesNotContain("__schedule", "el1h_64_irq_handler");
 
             runner.reset(race.setup());
             Trace hooked = runner.vm()

@@ -8,13 +8,16 @@ import dev.pagetwin.spec.syscall.Program;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class RecordingTest {
     private static final Program PROGRAM = Program.parse("setup; mmap; read");
 
-    /** Call 2 enters these stacks, whose functions are single letters. */
+    /** Call 2 enters these stacks, whose functions are single letters. Only a() is changed. */
     private static Recording entering(String stacks) {
         return new Recording(
                 PROGRAM,
@@ -25,7 +28,8 @@ class RecordingTest {
                                 .map(stack -> Stream.of(stack.split(""))
                                         .map(name -> name.replace("*", CallTree.ELSEWHERE))
                                         .toList())
-                                .toList()));
+                                .toList()),
+                Set.of("a"));
     }
 
     @Test
@@ -44,9 +48,7 @@ class RecordingTest {
 
     @Test
     void noticesAnotherOrder() {
-        assertThat(entering("a ab ac").lines(entering("a ac ab")))
-                .last()
-                .asString()
+        assertThat(String.join(" ", entering("a ab ac").lines(entering("a ac ab"))))
                 .endsWith("in another order.");
     }
 
@@ -58,8 +60,8 @@ class RecordingTest {
 
     @Test
     void aTruncatedTraceIsNotCompared() {
-        Recording full =
-                new Recording(PROGRAM, List.of(), Map.of(1, Collections.nCopies(Hooks.MAX_ENTRIES, List.of())));
+        Recording full = new Recording(
+                PROGRAM, List.of(), Map.of(1, Collections.nCopies(Hooks.MAX_ENTRIES, List.of())), Set.of());
         assertThat(entering("a").lines(full)).last().asString().startsWith("The trace ends early");
     }
 
@@ -71,11 +73,27 @@ class RecordingTest {
                         new Hooks.Logged(1, "mine"),
                         new Hooks.Logged(2, "WARNING: here"),
                         new Hooks.Logged(2, "stack")),
-                Map.of());
+                Map.of(),
+                Set.of());
         Failure warning = Failure.of(Failure.Kind.WARNING, 0, "").withDetail("WARNING: here\nstack");
         assertThat(recording.callOf(warning)).isEqualTo(2);
         assertThat(recording.callOf(Failure.of(Failure.Kind.LEAK, 0, ""))).isEqualTo(1);
         assertThat(recording.upTo(warning).lines(null))
                 .endsWith("  1  mmap mm=A va=0", "       | mine", "  2  read mm=A va=0", "       | WARNING: here");
+    }
+
+    @Test
+    void theConclusionSkipsDifferencesOutsideChangedCode() {
+        assertThat(entering("m s sa sab sabc s sa").lines(entering("s sa sab")))
+                .endsWith("Base and patch diverge in call 2: b() calls c() only with the patch.");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"m s sa sab", "s sa sab sa sab", "s"})
+    void otherTimingGivesNoConclusion(String stacks) {
+        assertThat(entering(stacks).lines(entering("s sa sab")))
+                .last()
+                .asString()
+                .startsWith("No conclusion");
     }
 }

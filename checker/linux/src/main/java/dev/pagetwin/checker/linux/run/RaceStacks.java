@@ -1,0 +1,64 @@
+package dev.pagetwin.checker.linux.run;
+
+import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.linux.debug.Preemption;
+import dev.pagetwin.checker.linux.debug.Recorder;
+import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.triage.Bug;
+import dev.pagetwin.checker.linux.triage.Finding;
+import dev.pagetwin.checker.linux.triage.Judgement;
+import dev.pagetwin.checker.linux.vm.GuestException;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Adds to the failure of a race the kernel stack at which its threads switch. A delay alone means nothing to a reader. */
+final class RaceStacks {
+    /** Each race costs a run, and a program that was not shrunk may have many. The last ones are nearest to the failure. */
+    private static final int MAX_RACES = 3;
+
+    private RaceStacks() {}
+
+    /** Returns a new bug with the stacks in its failure's detail, and any other bug as it is. */
+    static Bug addTo(Bug bug, Runner runner, Stop stop) {
+        Finding finding = bug.finding();
+        List<Integer> races = firstCalls(finding.program());
+        if (!bug.isNew() || races.isEmpty() || stop.requested()) {
+            return bug;
+        }
+        List<String> detail = new ArrayList<>(finding.failure().detail().lines().toList());
+        try {
+            Recorder recorder = new Recorder(runner);
+            for (int call : races) {
+                Preemption preemption = recorder.preemption(finding.programs(), call);
+                if (preemption == null) {
+                    detail.add("Call " + call + " was not seen in the kernel when call " + (call + 1) + " began.");
+                } else {
+                    detail.addAll(preemption.lines());
+                }
+            }
+        } catch (GuestException | Runner.Crash e) {
+            // The failure matters more than its stacks.
+            detail.add("No stack for the race: " + e.getMessage());
+        }
+        Failure failure = finding.failure().withDetail(String.join("\n", detail));
+        Finding explained = new Finding(finding.earlier(), finding.program(), failure);
+        return new Bug(bug.signature(), new Judgement.New(explained), bug.count());
+    }
+
+    /** The first calls of a program's last races, counted from 1. */
+    private static List<Integer> firstCalls(Program program) {
+        List<Integer> numbers = new ArrayList<>();
+        for (int i = 0; i < program.calls().size(); i++) {
+            Call call = program.calls().get(i);
+            if (call.has(Arg.RACE) && call.type() != CallType.SLEEP) {
+                numbers.add(i + 1);
+            }
+        }
+        return numbers.subList(Math.max(0, numbers.size() - MAX_RACES), numbers.size());
+    }
+}
