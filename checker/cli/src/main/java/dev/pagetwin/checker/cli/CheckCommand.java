@@ -9,6 +9,7 @@ import dev.pagetwin.checker.cli.options.Reports;
 import dev.pagetwin.checker.cli.options.SeedOptions;
 import dev.pagetwin.checker.cli.run.RandomCheck;
 import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.linux.run.SearchSettings;
 import dev.pagetwin.checker.linux.run.UserTests;
 import dev.pagetwin.checker.model.search.cluster.SearchCluster;
 import java.nio.file.Path;
@@ -116,8 +117,10 @@ final class CheckCommand extends Command {
             // Before a kernel is built.
             Output.checkWritable(resume);
         }
-        // A fixed default would publish a way to trigger whatever it finds in released kernels.
-        long seed = seedOptions.seedOr(kernel ? new SplittableRandom().nextInt(1_000_000) : 0);
+        // Only a campaign is meant to differ from the last run.
+        boolean campaign = kernel && budgetOptions.budget().time() != null;
+        long seed =
+                seedOptions.seedOr(campaign ? new SplittableRandom().nextInt(1_000_000) : SearchSettings.DEFAULT_SEED);
         return reports.run(this, budgetOptions.budget(), seed, threads, out, context -> {
             try (@Nullable SearchCluster cluster = kernel ? engine.connect() : engine.connect(budgetOptions)) {
                 RandomCheck.Settings settings =

@@ -133,13 +133,13 @@ class CheckLinuxTest {
                 .contains("Found by: random", "races, because of --strategy")
                 .contains("It runs as init of a VM. A short one could not be tried: reproducer.c: does not compile")
                 .containsPattern("random [\\d,]+ calls")
-                .doesNotContainPattern("(breadth-first|races) \\d");
+                .doesNotContainPattern("(directed|races) \\d");
     }
 
     @Test
     void anUnknownStrategyOrStateIsBadInput() {
         Output.write(directory.resolve("series.mbox"), patch("mm: count mappings", "mmap", HARMLESS));
-        assertBadInput(checkAgain("--strategy=luck"), "--strategy: found luck, expected one of breadth-first");
+        assertBadInput(checkAgain("--strategy=luck"), "--strategy: found luck, expected one of directed");
         assertBadInput(explore("--state=folio=round"), "--state:", "round", "expected");
         assertBadInput(explore("--state=folio=small,limit=empty-pool"), "expected values that go together");
     }
@@ -164,7 +164,7 @@ class CheckLinuxTest {
         assertThat(ran.out()).endsWith("\nPASS: no new failure; 1 of 1 changed line ran; no behaviour change\n");
         assertThat(directory.resolve("new/pagetwin-report.txt"))
                 .content()
-                .contains("breadth-first", "fault-injection", "races", "random", "start states", "left out")
+                .contains("directed", "fault-injection", "races", "random", "start states", "left out")
                 .containsPattern("transitions whose reads only the base can judge: \\d")
                 .doesNotContainPattern("(?m)^(left out|searched) +\\d")
                 .doesNotContain("changed branches");

@@ -127,7 +127,7 @@ class SparkCommandsTest {
         FakeVmServer server = new FakeVmServer(temp);
         try (server) {
             Ran here = Ran.of(explore.toArray());
-            assertThat(here.out()).contains("breadth-first", "FAIL: lost data");
+            assertThat(here.out()).contains("directed", "FAIL: lost data");
             assertThat(Ran.of(Stream.concat(explore.stream(), Stream.of("--engine=spark"))
                             .toArray()))
                     .isEqualTo(here);

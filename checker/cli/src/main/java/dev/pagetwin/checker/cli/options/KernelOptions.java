@@ -68,9 +68,9 @@ public final class KernelOptions {
     }
 
     /** All, unless the user has named some. */
-    public Set<Strategy.Name> strategies() {
-        Set<Strategy.Name> chosen = EnumSet.allOf(Strategy.Name.class);
-        List<String> names = chosen.stream().map(Strategy.Name::toString).toList();
+    public Set<Strategy> strategies() {
+        Set<Strategy> chosen = EnumSet.allOf(Strategy.class);
+        List<String> names = chosen.stream().map(Strategy::toString).toList();
         for (String name : strategies) {
             if (!names.contains(name)) {
                 throw new BadInput("--strategy: found " + name + ", expected one of " + String.join(", ", names));
@@ -152,9 +152,7 @@ public final class KernelOptions {
     static final class StrategyNames implements Iterable<String> {
         @Override
         public Iterator<String> iterator() {
-            return Stream.of(Strategy.Name.values())
-                    .map(Strategy.Name::toString)
-                    .iterator();
+            return Stream.of(Strategy.values()).map(Strategy::toString).iterator();
         }
     }
 }

@@ -10,8 +10,7 @@ public final class SeedOptions {
             paramLabel = "N",
             converter = Converters.Seed.class,
             description =
-                    "Random seed. Default: 0. With --linux the base decides it. With --kernel, or --linux and --for or --resume, "
-                            + "the default is a new seed, or the saved one.")
+                    "Random seed. Default: 0. On a kernel, --for picks a new seed, and --resume takes the saved one.")
     private @Nullable Long seed;
 
     public long seed() {

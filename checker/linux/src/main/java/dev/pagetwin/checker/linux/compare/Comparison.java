@@ -100,7 +100,7 @@ public record Comparison(List<Change> changes, List<CostChange> costs, int timed
     private record Pair(
             Capabilities kernel, StartStates valid, Runner tested, Runner base, List<JobResult.Failed> failures) {
         JobResult compare(State state, Move move, Worker worker) {
-            JobResult result = worker.run(new Visit.Tour(
+            JobResult result = worker.run(new Visit.Batch(
                     List.of(new Visit.Plan(state, List.of(move), Visit.Checks.COMPARE)), SearchBudget.JOB));
             failures.addAll(result.failures());
             return result;

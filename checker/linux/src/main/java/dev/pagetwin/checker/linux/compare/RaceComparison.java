@@ -6,11 +6,11 @@ import dev.pagetwin.checker.linux.observe.Behaviour;
 import dev.pagetwin.checker.linux.observe.Observable;
 import dev.pagetwin.checker.linux.oracle.Outcome;
 import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.search.Counter;
 import dev.pagetwin.checker.linux.search.Job;
 import dev.pagetwin.checker.linux.search.JobResult;
 import dev.pagetwin.checker.linux.search.Profile;
 import dev.pagetwin.checker.linux.search.SearchBudget;
-import dev.pagetwin.checker.linux.search.Statistics;
 import dev.pagetwin.checker.linux.search.Subject;
 import dev.pagetwin.checker.linux.search.Transition;
 import dev.pagetwin.checker.linux.search.Worker;
@@ -101,7 +101,7 @@ public record RaceComparison(State from, Race race) implements Job {
                 }
             }
         }
-        worker.count(decided ? Statistics.RACES_COMPARED : Statistics.RACES_UNDECIDED, 1);
+        worker.count(decided ? Counter.RACES_COMPARED : Counter.RACES_UNDECIDED, 1);
         if (decided && !unseen.isEmpty()) {
             List<Behaviour.Difference> differences = new ArrayList<>();
             unseen.forEach((one, value) ->

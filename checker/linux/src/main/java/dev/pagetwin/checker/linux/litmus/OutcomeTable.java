@@ -6,7 +6,7 @@ import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.linux.observe.Answer;
-import dev.pagetwin.checker.linux.search.Statistics;
+import dev.pagetwin.checker.linux.search.CounterGroup;
 import dev.pagetwin.spec.monitor.Exemption;
 import dev.pagetwin.spec.syscall.Program;
 import java.nio.file.Path;
@@ -89,11 +89,11 @@ public record OutcomeTable(
                 .forEach(key -> counts.merge(key.only, 1L, Long::sum));
         List<String> parts = new ArrayList<>();
         counts.forEach((only, count) -> parts.add(Phrases.count(count, "outcome") + " " + only));
-        for (String name : tested.statistics().group(Statistics.EXEMPTION).keySet()) {
+        for (String name : tested.statistics().group(CounterGroup.EXEMPTION).keySet()) {
             // Only the kernel under test runs its schedules to the exit of their processes.
             if (uncompared() == 0
                     && !name.equals(Output.lower(Exemption.DEAD_ASID))
-                    && sweeps().anyMatch(sweep -> sweep.statistics().get(Statistics.EXEMPTION + name) == 0)) {
+                    && sweeps().anyMatch(sweep -> sweep.statistics().get(CounterGroup.EXEMPTION, name) == 0)) {
                 parts.add("only the patch needs the exemption " + name + " from the TLB rules");
             }
         }

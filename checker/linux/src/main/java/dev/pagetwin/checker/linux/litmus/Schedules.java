@@ -2,9 +2,10 @@ package dev.pagetwin.checker.linux.litmus;
 
 import dev.pagetwin.checker.linux.observe.Answer;
 import dev.pagetwin.checker.linux.oracle.Outcome;
+import dev.pagetwin.checker.linux.search.Counter;
+import dev.pagetwin.checker.linux.search.CounterGroup;
 import dev.pagetwin.checker.linux.search.Job;
 import dev.pagetwin.checker.linux.search.JobResult;
-import dev.pagetwin.checker.linux.search.Statistics;
 import dev.pagetwin.checker.linux.search.Worker;
 import dev.pagetwin.checker.linux.vm.Trace;
 import dev.pagetwin.spec.syscall.Arg;
@@ -17,8 +18,6 @@ import java.util.Map;
 
 /** Runs a variant with each of some delays, or once as it is if there are none. */
 record Schedules(Variant variant, List<Integer> delays) implements Job {
-    /** The counter of all runs, and the prefix of those of runs without an outcome. */
-    static final String RUNS = "runs of litmus tests", NO_OUTCOME = "litmus runs that ";
 
     /** A bug fails many neighbouring schedules, and each stall costs seconds. */
     private static final int MAX_FAILURES = 3;
@@ -33,7 +32,7 @@ record Schedules(Variant variant, List<Integer> delays) implements Job {
                 : delays.stream().map(variant::at).toList();
         for (Program program : programs) {
             if (worker.requested() || worker.result().failures().size() >= MAX_FAILURES) {
-                worker.count(NO_OUTCOME + "were left out after a failure", worker.requested() ? 0 : 1);
+                worker.count(CounterGroup.NO_OUTCOME, "were left out after a failure", worker.requested() ? 0 : 1);
                 continue;
             }
             Outcome outcome =
@@ -42,7 +41,9 @@ record Schedules(Variant variant, List<Integer> delays) implements Job {
             count(worker, outcome);
             if (outcome.failure() != null || outcome.abandoned() != null) {
                 worker.count(
-                        NO_OUTCOME + (outcome.failure() != null ? "failed" : "ended early: " + outcome.abandoned()), 1);
+                        CounterGroup.NO_OUTCOME,
+                        (outcome.failure() != null ? "failed" : "ended early: " + outcome.abandoned()),
+                        1);
                 continue;
             }
             Answer answer = Answer.of(program, outcome.trace(), variant.numbers());
@@ -67,16 +68,16 @@ record Schedules(Variant variant, List<Integer> delays) implements Job {
     }
 
     private void count(Worker worker, Outcome outcome) {
-        worker.count(RUNS, 1);
+        worker.count(Counter.LITMUS_RUNS, 1);
         for (int number : variant.numbers()) {
             Call call = variant.program().calls().get(number - 1);
             Trace.Completion one = outcome.trace().completion(number);
             Trace.Completion two = outcome.trace().completion(number + 1);
-            worker.count(Statistics.INJECTED, one != null && one.injected() ? 1 : 0);
+            worker.count(Counter.INJECTED, one != null && one.injected() ? 1 : 0);
             if (call.has(Arg.RACE) && (delays.isEmpty() || number == variant.preempted() + 1)) {
-                worker.count(Statistics.SCHEDULES, 1);
-                worker.count(Statistics.ON_TWO_CPUS, variant.program().setup().get(Arg.CPUS) - 1);
-                worker.count(Statistics.OVERLAPPED, one != null && two != null && one.overlaps(two) ? 1 : 0);
+                worker.count(Counter.SCHEDULES, 1);
+                worker.count(Counter.ON_TWO_CPUS, variant.program().setup().get(Arg.CPUS) - 1);
+                worker.count(Counter.OVERLAPPED, one != null && two != null && one.overlaps(two) ? 1 : 0);
             }
         }
     }

@@ -9,6 +9,8 @@ import dev.pagetwin.checker.linux.compare.Comparison;
 import dev.pagetwin.checker.linux.observe.Answer;
 import dev.pagetwin.checker.linux.oracle.Outcome;
 import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.search.Counter;
+import dev.pagetwin.checker.linux.search.CounterGroup;
 import dev.pagetwin.checker.linux.search.Engine;
 import dev.pagetwin.checker.linux.search.Job;
 import dev.pagetwin.checker.linux.search.JobResult;
@@ -351,7 +353,7 @@ public final class Sweep {
         if (!result.errors().isEmpty()) {
             throw new GuestException(result.errors().get(0));
         }
-        if (!result.statistics().group(Schedules.NO_OUTCOME).isEmpty()) {
+        if (!result.statistics().group(CounterGroup.NO_OUTCOME).isEmpty()) {
             cutShort.add(done.of);
         }
         if (done.job instanceof Schedules job) {
@@ -392,7 +394,7 @@ public final class Sweep {
     }
 
     public long runs() {
-        return statistics.get(Schedules.RUNS);
+        return statistics.get(Counter.LITMUS_RUNS);
     }
 
     public Statistics statistics() {
@@ -417,23 +419,23 @@ public final class Sweep {
     /** What ran and what did not, a statement each. */
     public List<String> extent() {
         List<String> lines = new ArrayList<>();
-        if (statistics.get(Statistics.SCHEDULES) > 0) {
+        if (statistics.get(Counter.SCHEDULES) > 0) {
             lines.add(String.format(
                     Locale.ROOT,
                     "%s, %,d on two CPUs; the calls overlapped in %,d",
-                    Phrases.count(statistics.get(Statistics.SCHEDULES), "schedule"),
-                    statistics.get(Statistics.ON_TWO_CPUS),
-                    statistics.get(Statistics.OVERLAPPED)));
+                    Phrases.count(statistics.get(Counter.SCHEDULES), "schedule"),
+                    statistics.get(Counter.ON_TWO_CPUS),
+                    statistics.get(Counter.OVERLAPPED)));
         }
         if (!races.isEmpty()) {
             lines.add(finished);
-        } else if (statistics.get(Statistics.SCHEDULES) > 0 && statistics.get(Statistics.OVERLAPPED) == 0) {
+        } else if (statistics.get(Counter.SCHEDULES) > 0 && statistics.get(Counter.OVERLAPPED) == 0) {
             lines.add("to make them overlap, put delay=* next to race=");
         }
         if (rows.keySet().stream().anyMatch(one -> one.program().uses(Arg.FAIL_NTH))) {
-            lines.add(Phrases.count(statistics.get(Statistics.INJECTED), "injected failure"));
+            lines.add(Phrases.count(statistics.get(Counter.INJECTED), "injected failure"));
         }
-        lines.add(Phrases.count(statistics.get(Statistics.CHECKED_FOR_LEAKS), "run") + " checked for leaks");
+        lines.add(Phrases.count(statistics.get(Counter.CHECKED_FOR_LEAKS), "run") + " checked for leaks");
         lines.addAll(withoutOutcome());
         lines.addAll(notes);
         return lines;
@@ -441,7 +443,7 @@ public final class Sweep {
 
     /** The runs that have no outcome. Their cases are not named, since a failure may be a security bug. */
     public List<String> withoutOutcome() {
-        return statistics.group(Schedules.NO_OUTCOME).entrySet().stream()
+        return statistics.group(CounterGroup.NO_OUTCOME).entrySet().stream()
                 .map(some -> Phrases.count(some.getValue(), "run") + " " + some.getKey())
                 .toList();
     }

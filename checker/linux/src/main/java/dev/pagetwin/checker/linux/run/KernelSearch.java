@@ -4,7 +4,6 @@ import dev.pagetwin.checker.common.host.Digest;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.linux.calls.Capabilities;
-import dev.pagetwin.checker.linux.calls.Promise;
 import dev.pagetwin.checker.linux.compare.Comparison;
 import dev.pagetwin.checker.linux.oracle.KernelFunction;
 import dev.pagetwin.checker.linux.oracle.Runner;
@@ -17,54 +16,60 @@ import dev.pagetwin.checker.linux.search.Patch;
 import dev.pagetwin.checker.linux.search.Scheduler;
 import dev.pagetwin.checker.linux.search.SearchBudget;
 import dev.pagetwin.checker.linux.search.Strategy;
-import dev.pagetwin.checker.linux.search.Strategy.Name;
 import dev.pagetwin.checker.linux.search.Transition;
 import dev.pagetwin.checker.linux.search.campaign.Campaign;
 import dev.pagetwin.checker.linux.search.campaign.Journal;
 import dev.pagetwin.checker.linux.search.campaign.Store;
-import dev.pagetwin.checker.linux.search.strategy.BreadthFirst;
-import dev.pagetwin.checker.linux.search.strategy.FaultInjection;
-import dev.pagetwin.checker.linux.search.strategy.Races;
-import dev.pagetwin.checker.linux.search.strategy.RandomPrograms;
-import dev.pagetwin.checker.linux.search.strategy.SavedPrograms;
-import dev.pagetwin.checker.linux.search.strategy.SlowPaths;
+import dev.pagetwin.checker.linux.search.strategy.SearchPlan;
 import dev.pagetwin.checker.linux.state.Dice;
 import dev.pagetwin.checker.linux.state.StartState;
 import dev.pagetwin.checker.linux.state.State;
 import dev.pagetwin.checker.linux.vm.VmConfig;
 import dev.pagetwin.checker.linux.vm.VmPool;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.BitSet;
-import java.util.EnumMap;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The commands {@code check} and {@code explore}: it connects the strategies to an engine, the judge and the report. */
 final class KernelSearch {
+    /** The parts of the remaining progress bar that the index and the search take. */
+    private static final double INDEX_PROGRESS = 0.7, SEARCH_PROGRESS = 0.85;
+
+    /** Entries of the corpus up to this rank together take each known path through the changed functions. */
+    private static final int MAX_SAMPLE_RANK = 2;
+
     /**
-     * What the check of a patch needs beyond that of a kernel.
+     * What the check of a source tree needs beyond that of a kernel image.
      *
-     * @param index the budget of the index of the base
-     * @param features those of the base, given those of the tested kernel
-     * @param incomplete whether changed lines that did not run are worth a longer search
-     * @param leads transitions to make before those of the index
+     * @param index the budget for the base's index, or null to search without an index
+     * @param features gives the features of the base, from those of the tested kernel
+     * @param incomplete whether the instructions that have run leave changed lines that are worth a longer search
+     * @param firstTransitions made before those of the index, each given as the state after its call
      */
     record Tree(
             BuiltSeries kernels,
-            SearchBudget index,
+            @Nullable SearchBudget index,
             UnaryOperator<Capabilities> features,
             SearchReport.Policy policy,
             Predicate<BitSet> incomplete,
-            List<State> leads) {}
+            List<State> firstTransitions) {}
 
-    /** That of the search that {@code --resume} goes on with. */
+    /**
+     * What a check leaves for further searches. Its failures are in the run's summary.
+     *
+     * @param steps the steps spent, without those for the index
+     * @param hits the transitions of the corpus that ran changed code, in the form of {@link Tree#firstTransitions}
+     */
+    record Result(long steps, List<State> hits) {}
+
+    /** The saved seed, reused by {@code --resume}. */
     private record Seed(long value) {}
 
     private final KernelRun run;
@@ -87,7 +92,7 @@ final class KernelSearch {
                 changed.isEmpty() ? List.of() : run.runner().functions();
         Patch patch = Patch.of(changed, functions, base == null ? new BitSet() : base.changedCode());
         changedFunctions.addAll(functions.stream()
-                .filter(one -> one.has(patch.changed()))
+                .filter(function -> function.has(patch.changed()))
                 .map(KernelFunction::name)
                 .toList());
         this.campaign = new Campaign(target.vm(), base, run.features(), patch);
@@ -114,62 +119,73 @@ final class KernelSearch {
     }
 
     /** Searches with the chosen strategies, within a budget. {@code tree} is null for a kernel image. */
-    void check(@Nullable Tree tree) {
+    Result check(@Nullable Tree tree) {
         List<KernelInput> inputs =
                 target.regressions().stream().map(KernelInputs::read).toList();
-        Index index = tree == null || !corpus.kernels().directed() ? null : index(tree, inputs);
+        Index index = tree == null ? null : index(tree, inputs);
         Dice dice = new Dice(seed);
-        // The patch may have broken a feature that the states of the index use.
-        Predicate<StartState> valid = start -> corpus.valid().vary(start, start.values()) != null;
-        List<StartState> starts = index == null || !index.starts().stream().allMatch(valid)
-                ? corpus.valid().covering(dice.split())
-                : index.starts();
-        Predicate<KernelFunction> changed = one -> changedFunctions.contains(one.name())
-                || one.has(campaign.patch().old());
-        List<State> seeds = index == null || tree == null
-                ? List.of()
-                : Stream.concat(tree.leads.stream(), index.entering(changed).stream())
-                        .filter(one -> valid.test(one.start()))
-                        .toList();
-        Set<Name> chosen = target.search().strategies();
+        List<StartState> starts = startStates(index, dice.split());
+        Set<Strategy> chosen = target.search().strategies();
+        reportSkippedStrategies(chosen);
+        Set<String> redundant = index != null && chosen.contains(Strategy.DIRECTED)
+                ? index.redundant(names(inputs), this::isChanged)
+                : Set.of();
+        List<String> changedFiles = tree == null ? List.of() : tree.kernels.changedFiles();
+        SearchPlan plan = new SearchPlan(corpus, starts, seedTransitions(tree, index), inputs, dice);
+        Scheduler scheduler = new Scheduler(corpus, plan.forCheck(chosen, redundant, changedFiles));
 
-        List<BreadthFirst.Mechanism> mechanisms = chosen.contains(Name.BREADTH_FIRST)
-                ? BreadthFirst.Mechanism.CHECK
-                : List.of(BreadthFirst.Mechanism.SEED);
-        Set<String> redundant = index == null || !chosen.contains(Name.BREADTH_FIRST)
-                ? Set.of()
-                : index.redundant(names(inputs), changed);
-        List<String> files = tree == null ? List.of() : tree.kernels.changedFiles();
-        Map<Name, Strategy> strategies = new EnumMap<>(Name.class);
-        strategies.put(Name.BREADTH_FIRST, BreadthFirst.sampling(corpus, starts, seeds, dice.split(), mechanisms));
-        strategies.put(Name.REPLAY, new SavedPrograms(inputs, redundant, dice.split()).with(Promise.ALL));
-        strategies.put(Name.FAULT_INJECTION, new FaultInjection(corpus, seeds, dice.split()));
-        strategies.put(Name.RACES, new Races(corpus, dice.split()));
-        strategies.put(Name.RANDOM, new RandomPrograms(corpus, starts, dice.split()));
-        strategies.put(Name.SLOW_PATHS, new SlowPaths(corpus, files, chosen.size() < Name.values().length));
-        // These need calls that are known to reach the patch.
-        boolean needsCalls =
-                Stream.of(Name.RACES, Name.FAULT_INJECTION, Name.SLOW_PATHS).anyMatch(chosen::contains);
-        strategies.keySet().removeIf(name -> !chosen.contains(name) && !(needsCalls && name == Name.BREADTH_FIRST));
-        for (Name name : Name.values()) {
-            if (!chosen.contains(name)) {
-                String helps = strategies.containsKey(name) ? "; it only finds calls for the others" : "";
-                run.summary().line(Topic.SKIPPED, name + ", because of --strategy" + helps);
+        Triage triage = new Triage(run, target.failFast(), tree == null ? ran -> false : tree.incomplete);
+        if (index != null) {
+            index.failures().forEach(triage::failsOnBase);
+        }
+        SearchBudget budget = budget(context, tree == null ? SearchBudget.FOR_KERNEL : SearchBudget.FOR_PATCH);
+        search(scheduler, budget, triage, starts, 0, tree == null ? SearchReport.Policy.LENIENT : tree.policy);
+        return new Result(scheduler.spent(), hits());
+    }
+
+    /** Returns the covering start states of this seed. They take seconds to compute, and the index has those of the default seed. */
+    private List<StartState> startStates(@Nullable Index index, Dice dice) {
+        if (index != null
+                && seed == SearchSettings.DEFAULT_SEED
+                && index.starts().stream().allMatch(corpus.valid()::contains)) {
+            return index.starts();
+        }
+        return corpus.valid().covering(dice);
+    }
+
+    private List<State> seedTransitions(@Nullable Tree tree, @Nullable Index index) {
+        List<State> seeds = new ArrayList<>();
+        if (tree != null) {
+            seeds.addAll(tree.firstTransitions);
+        }
+        if (index != null) {
+            seeds.addAll(index.entering(this::isChanged));
+        }
+        // The patch may have broken a feature that a state uses.
+        seeds.removeIf(state -> !corpus.valid().contains(state.start()));
+        return seeds;
+    }
+
+    private boolean isChanged(KernelFunction ofBase) {
+        return changedFunctions.contains(ofBase.name())
+                || ofBase.has(campaign.patch().old());
+    }
+
+    private void reportSkippedStrategies(Set<Strategy> chosen) {
+        for (Strategy strategy : Strategy.values()) {
+            if (!chosen.contains(strategy)) {
+                String helps = SearchPlan.runs(strategy, chosen) ? "; it only finds calls for the others" : "";
+                run.summary().line(Topic.SKIPPED, strategy + ", because of --strategy" + helps);
                 run.summary().caveat("only some strategies ran");
             }
         }
-        Triage triage = new Triage(run, target.failFast(), tree == null ? ran -> false : tree.incomplete);
-        Stream.ofNullable(index).forEach(known -> known.failures().forEach(triage::failsOnBase));
-        SearchBudget budget = budget(context, tree == null ? SearchBudget.FOR_KERNEL : SearchBudget.FOR_PATCH);
-        search(strategies, budget, triage, starts, 0, tree == null ? SearchReport.Policy.LENIENT : tree.policy);
     }
 
-    /** The transitions that ran changed code and were the first to do something. The last move of each is its call. */
-    List<State> hits() {
+    private List<State> hits() {
         return corpus.entries().stream()
                 .map(Corpus.Entry::transition)
                 .filter(Transition::ranPatch)
-                .map(one -> one.from().then(one.move()))
+                .map(transition -> transition.from().then(transition.move()))
                 .distinct()
                 .toList();
     }
@@ -177,33 +193,24 @@ final class KernelSearch {
     /** Makes every call in every state. With a patch, failures are injected into the calls that reach it. */
     void explore(ExploreRequest request, SearchReport.Policy policy) {
         List<StartState> starts = request.starts(corpus.valid(), new Dice(seed));
-        Map<Name, Strategy> strategies =
-                new EnumMap<>(Map.of(Name.BREADTH_FIRST, BreadthFirst.complete(corpus, starts, request.depth())));
-        if (corpus.kernels().directed()) {
-            strategies.put(Name.FAULT_INJECTION, new FaultInjection(corpus, List.of(), new Dice(seed)));
-        }
-        search(
-                strategies,
-                SearchBudget.UNLIMITED,
-                new Triage(run, true, ran -> false),
-                starts,
-                request.depth(),
-                policy);
+        SearchPlan plan = new SearchPlan(corpus, starts, List.of(), List.of(), new Dice(seed));
+        Scheduler scheduler = new Scheduler(corpus, plan.forExplore(request.depth()));
+        search(scheduler, SearchBudget.UNLIMITED, new Triage(run, true, ran -> false), starts, request.depth(), policy);
     }
 
     private void search(
-            Map<Name, Strategy> strategies,
+            Scheduler scheduler,
             SearchBudget budget,
             Triage triage,
             List<StartState> starts,
             int depth,
             SearchReport.Policy policy) {
-        Scheduler scheduler = new Scheduler(corpus, strategies);
+
         Engine engine = target.search().engine(campaign, corpus.kernels(), context);
         Store store = saved;
         Journal journal = store == null ? null : new Journal(store, engine, context.stop());
         run.releaseVms();
-        OverallProgress.stage(context, 0.85);
+        OverallProgress.stage(context, SEARCH_PROGRESS);
         Comparison comparison = triage.run(
                 corpus,
                 scheduler,
@@ -218,7 +225,7 @@ final class KernelSearch {
         }
         run.runner().coverage().or(corpus.total().coverage());
         corpus.entries().stream()
-                .filter(entry -> entry.transition().ranPatch() && entry.rank() <= 2)
+                .filter(entry -> entry.transition().ranPatch() && entry.rank() <= MAX_SAMPLE_RANK)
                 .forEach(entry -> run.samples().add(entry.transition().program()));
         run.summary().detail(Topic.SEARCHED, "seed " + seed);
 
@@ -226,11 +233,12 @@ final class KernelSearch {
         run.findFixed(triage.ofBase());
     }
 
-    /** From the cache, or else from a search of the base. Null if there is no base. */
+    /** Reads the base's index from the cache, or builds it. Returns null if none is wanted, or there is no base or no changed code. */
     private @Nullable Index index(Tree tree, List<KernelInput> inputs) {
         Runner base = run.base();
         VmConfig vm = target.base();
-        if (base == null || vm == null) {
+        SearchBudget budget = tree.index;
+        if (base == null || vm == null || budget == null || !corpus.kernels().directed()) {
             return null;
         }
         Capabilities features = tree.features.apply(run.features());
@@ -238,35 +246,34 @@ final class KernelSearch {
         Store store = new Store(tree.kernels.first().directory(), ofBase, run.summary()::problem);
         String name = "index-"
                 + Digest.of(
-                        tree.index.toString(),
+                        budget.toString(),
                         inputs.stream().map(KernelInput::text).collect(Collectors.joining()));
         Index index = store.read(name, Index.class);
-        if (index != null) {
-            return index;
-        }
-        // VMs of its own, since those of the base report the code that this patch changes.
-        try (VmPool vms = new VmPool(ofBase.vm())) {
-            Index.Builder builder = new Index.Builder(base.functions(), context.progress(), context.stop());
-            Corpus all = new Corpus(new Kernels(features, Patch.NONE, vms, null), true);
-            Dice dice = new Dice(tree.kernels.seed());
-            List<StartState> starts = all.valid().covering(dice.split());
-            run.releaseVms();
-            OverallProgress.stage(context, 0.7);
-            Map<Name, Strategy> strategies = new EnumMap<>(Name.class);
-            strategies.put(
-                    Name.BREADTH_FIRST,
-                    BreadthFirst.sampling(all, starts, List.of(), dice.split(), BreadthFirst.Mechanism.INDEX));
-            strategies.put(Name.REPLAY, new SavedPrograms(inputs, Set.of(), dice.split()));
-            strategies.put(Name.FAULT_INJECTION, new FaultInjection(all, List.of(), dice.split()));
-            strategies.put(Name.RANDOM, new RandomPrograms(all, starts, dice.split()));
-            new Scheduler(all, strategies)
-                    .run(target.search().engine(ofBase, all.kernels(), context), tree.index, builder);
-            index = builder.build(starts, names(inputs));
+        if (index == null) {
+            index = buildIndex(ofBase, base.functions(), inputs, budget);
             if (!context.stop().requested()) {
                 store.write(name, index);
             }
         }
         return index;
+    }
+
+    /** Searches the base with the default seed, so that one index serves every {@code --seed}. */
+    private Index buildIndex(
+            Campaign ofBase, List<KernelFunction> functions, List<KernelInput> inputs, SearchBudget budget) {
+        // The index needs VMs of its own, since the run's VMs of the base report the code that this patch changes.
+        try (VmPool vms = new VmPool(ofBase.vm())) {
+            Index.Builder builder = new Index.Builder(functions, context.progress(), context.stop());
+            Corpus baseCorpus = new Corpus(new Kernels(ofBase.kernel(), Patch.NONE, vms, null), true);
+            Dice dice = new Dice(SearchSettings.DEFAULT_SEED);
+            List<StartState> starts = baseCorpus.valid().covering(dice.split());
+            run.releaseVms();
+            OverallProgress.stage(context, INDEX_PROGRESS);
+            SearchPlan plan = new SearchPlan(baseCorpus, starts, List.of(), inputs, dice);
+            Engine engine = target.search().engine(ofBase, baseCorpus.kernels(), context);
+            new Scheduler(baseCorpus, plan.forIndex()).run(engine, budget, builder);
+            return builder.build(starts, names(inputs));
+        }
     }
 
     private static List<String> names(List<KernelInput> inputs) {

@@ -20,6 +20,8 @@ import dev.pagetwin.checker.linux.oracle.PageTables;
 import dev.pagetwin.checker.linux.oracle.StateChecks;
 import dev.pagetwin.checker.linux.replay.Replayer;
 import dev.pagetwin.checker.linux.run.KernelReport.Note;
+import dev.pagetwin.checker.linux.search.Counter;
+import dev.pagetwin.checker.linux.search.CounterGroup;
 import dev.pagetwin.checker.linux.search.JobResult;
 import dev.pagetwin.checker.linux.search.Statistics;
 import dev.pagetwin.checker.linux.triage.Bug;
@@ -112,7 +114,7 @@ final class KernelSummary {
                 coverage,
                 searched,
                 notes,
-                searches.group(""),
+                searches.byLabel(),
                 passed.isEmpty() ? "no new failure in " + extent(all) : passed);
     }
 
@@ -126,7 +128,7 @@ final class KernelSummary {
     }
 
     private void describePromises() {
-        Map<String, Long> calls = searches.group(Statistics.PROMISE);
+        Map<String, Long> calls = searches.group(CounterGroup.PROMISE);
         for (Promise promise : calls.isEmpty() ? List.<Promise>of() : Promise.ALL) {
             long count = calls.getOrDefault(promise.name(), 0L);
             String passed = promise.rule().isEmpty() ? "not checked" : Phrases.count(count, "call") + " passed";
@@ -135,15 +137,15 @@ final class KernelSummary {
     }
 
     private void describeMonitors() {
-        Map<String, Long> checks = searches.group(Statistics.MONITOR);
+        Map<String, Long> checks = searches.group(CounterGroup.MONITOR);
         if (checks.isEmpty()) {
             return;
         }
-        if (searches.get(Statistics.STATES) == 0) {
+        if (searches.get(Counter.STATES) == 0) {
             // It cannot fail unless folios can be read.
             checks.remove(MmuRule.DIRTY_STATE_IS_KEPT.title());
         }
-        Map<String, Long> invariants = searches.group(Statistics.INVARIANT);
+        Map<String, Long> invariants = searches.group(CounterGroup.INVARIANT);
         line(
                 Topic.TESTED,
                 checks.size() + " TLB and tag rules"
@@ -151,12 +153,12 @@ final class KernelSummary {
         for (MmuRule rule : MmuRule.values()) {
             times(Topic.MONITORS, checks.getOrDefault(rule.title(), 0L), rule.title());
         }
-        searches.group(Statistics.EXEMPTION).forEach((name, count) -> times(Topic.EXEMPTED, count, name));
+        searches.group(CounterGroup.EXEMPTION).forEach((name, count) -> times(Topic.EXEMPTED, count, name));
         PageTables.CHECKED.forEach(name -> times(Topic.MONITORS, invariants.getOrDefault(name, 0L), name));
-        if (searches.get(Statistics.STATES) > 0) {
+        if (searches.get(Counter.STATES) > 0) {
             String format = "%,d read; left out: %,d not at rest, and those with two CPUs";
-            long busy = searches.get(Statistics.BUSY_STATES);
-            detail(Topic.STATES, String.format(Locale.ROOT, format, searches.get(Statistics.STATES), busy));
+            long busy = searches.get(Counter.BUSY_STATES);
+            detail(Topic.STATES, String.format(Locale.ROOT, format, searches.get(Counter.STATES), busy));
             new TreeSet<>(StateChecks.CHECKED.keySet())
                     .forEach(name -> times(Topic.STATES, invariants.getOrDefault(name, 0L), name));
         }

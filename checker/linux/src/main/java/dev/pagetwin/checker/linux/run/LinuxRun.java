@@ -517,9 +517,7 @@ final class LinuxRun implements AutoCloseable {
                 kernels, all.indexBudget, same -> same, SearchReport.Policy.LENIENT, incomplete, List.of());
         Runner runner = runner(vm);
         runOn(vm, runner, base, run -> {
-            KernelSearch ofBase = new KernelSearch(run);
-            ofBase.check(tree);
-            all.leads.addAll(ofBase.hits());
+            all.leads.addAll(new KernelSearch(run).check(tree).hits());
         });
         return runner.coverage();
     }

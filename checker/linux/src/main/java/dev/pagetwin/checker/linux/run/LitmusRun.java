@@ -15,6 +15,7 @@ import dev.pagetwin.checker.linux.litmus.Litmus;
 import dev.pagetwin.checker.linux.litmus.OutcomeTable;
 import dev.pagetwin.checker.linux.litmus.Sweep;
 import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.search.Counter;
 import dev.pagetwin.checker.linux.search.Engine;
 import dev.pagetwin.checker.linux.search.JobResult;
 import dev.pagetwin.checker.linux.search.Kernels;
@@ -285,10 +286,10 @@ final class LitmusRun {
         Statistics counts = table.tested().statistics();
         List<String> lines = new ArrayList<>(table.tested().extent());
         lines.addAll(skipped);
-        if (counts.get(Statistics.SCHEDULES) > 0 && counts.get(Statistics.OVERLAPPED) == 0 && !triage.endedEarly()) {
+        if (counts.get(Counter.SCHEDULES) > 0 && counts.get(Counter.OVERLAPPED) == 0 && !triage.endedEarly()) {
             run.summary().caveat("the calls of a race never overlapped");
         }
-        if (counts.get(Statistics.INJECTED) == 0
+        if (counts.get(Counter.INJECTED) == 0
                 && !triage.endedEarly()
                 && test.cases().stream().anyMatch(one -> one.program().uses(Arg.FAIL_NTH))) {
             run.summary().caveat("fail-nth injected no failure in a test");

@@ -13,6 +13,8 @@ import dev.pagetwin.checker.linux.compare.CostChange;
 import dev.pagetwin.checker.linux.observe.Behaviour;
 import dev.pagetwin.checker.linux.report.Matrix;
 import dev.pagetwin.checker.linux.search.Corpus;
+import dev.pagetwin.checker.linux.search.Counter;
+import dev.pagetwin.checker.linux.search.CounterGroup;
 import dev.pagetwin.checker.linux.search.Scheduler.Row;
 import dev.pagetwin.checker.linux.search.Statistics;
 import dev.pagetwin.checker.linux.search.Strategy;
@@ -117,14 +119,11 @@ record SearchReport(
     /** A kernel on which most programs end early has not been tested. */
     private TestResult test(List<Transition> transitions) {
         Statistics counts = corpus.total().statistics();
-        long programs = transitions.size() + counts.get("programs");
-        long abandoned = count(transitions, Result.ABANDONED)
-                + counts.group("abandoned ").values().stream()
-                        .mapToLong(Long::longValue)
-                        .sum();
+        long programs = transitions.size() + counts.get(Counter.RANDOM_PROGRAMS);
+        long abandoned = count(transitions, Result.ABANDONED) + counts.sum(CounterGroup.ABANDONED);
         long tests = rows.stream().mapToLong(Row::run).sum() - count(transitions, Result.ABANDONED);
-        boolean enough = tests >= MIN_TESTS
-                || tests > 0 && rows.stream().allMatch(row -> row.strategy() == Strategy.Name.REPLAY);
+        boolean enough =
+                tests >= MIN_TESTS || tests > 0 && rows.stream().allMatch(row -> row.strategy() == Strategy.REPLAY);
         String text = tests + " tests judged, " + abandoned + " of " + programs + " programs abandoned";
         return enough && 2 * abandoned <= programs
                 ? TestResult.of("search", Verdict.PASS, text)
@@ -136,9 +135,8 @@ record SearchReport(
         summary.line(Topic.TESTED, format.formatted("strategy", "run", "", "possible", "steps"));
         for (Row row : rows) {
             // A complete search has made all calls that the executor can.
-            long possible = depth > 0 && comparison != null && row.strategy() == Strategy.Name.BREADTH_FIRST
-                    ? row.run()
-                    : row.possible();
+            long possible =
+                    depth > 0 && comparison != null && row.strategy() == Strategy.DIRECTED ? row.run() : row.possible();
             summary.line(
                     Topic.TESTED,
                     format.formatted(
@@ -158,7 +156,8 @@ record SearchReport(
                 Topic.TESTED,
                 Phrases.count(states, "state")
                         + " from " + Phrases.count(used.size(), "start state")
-                        + (depth > 0 && comparison != null ? "; every call, to depth " + depth : ""));
+                        + (depth > 0 && comparison != null ? "; every call, to depth " + depth : "")
+                        + (ran(Strategy.RACES) ? "; raced in " + Phrases.count(corpus.racedStates(), "state") : ""));
         leftOut(
                 summary,
                 starts.stream().filter(start -> !used.contains(start)).count(),
@@ -210,6 +209,10 @@ record SearchReport(
         leftOut(summary, hidden, "failed transitions in the HTML report, since they may show a security bug");
     }
 
+    private boolean ran(Strategy strategy) {
+        return rows.stream().anyMatch(row -> row.strategy() == strategy);
+    }
+
     private static long paths(Stream<Transition> hits) {
         return hits.map(one -> one.reach().path()).distinct().count();
     }
@@ -251,19 +254,20 @@ record SearchReport(
         Statistics counts = corpus.total().statistics();
 
         Stream.of(
-                        Statistics.CHECKED_FOR_LEAKS,
-                        Statistics.CHECKED_FOR_REGRESSIONS,
-                        Statistics.OVERLAPPED,
-                        Statistics.PREEMPTED_TWICE,
-                        Statistics.ON_TWO_CPUS,
-                        Statistics.IN_FLUSH,
-                        Statistics.RACES_COMPARED)
-                .forEach(name -> summary.detail(Topic.SEARCHED, name + ": " + number(counts.get(name))));
-        leftOut(summary, counts.get(Statistics.RACES_UNDECIDED), Statistics.RACES_UNDECIDED);
+                        Counter.CHECKED_FOR_LEAKS,
+                        Counter.CHECKED_FOR_REGRESSIONS,
+                        Counter.OVERLAPPED,
+                        Counter.PREEMPTED_TWICE,
+                        Counter.ON_TWO_CPUS,
+                        Counter.IN_FLUSH,
+                        Counter.RACES_COMPARED)
+                .forEach(counter ->
+                        summary.detail(Topic.SEARCHED, counter.label() + ": " + number(counts.get(counter))));
+        leftOut(summary, counts.get(Counter.RACES_UNDECIDED), Counter.RACES_UNDECIDED.label());
         if (depth == 0
                 && comparison != null
-                && rows.stream().anyMatch(row -> row.strategy() == Strategy.Name.RACES)
-                && counts.get(Statistics.ON_TWO_CPUS) == 0
+                && ran(Strategy.RACES)
+                && counts.get(Counter.ON_TWO_CPUS) == 0
                 && corpus.kernels().features().has(Feature.TWO_CPUS)) {
             summary.line(Topic.SKIPPED, Feature.TWO_CPUS + ": not reached within the budget");
         }

@@ -26,9 +26,11 @@ public record SearchSettings(
         KernelCache cache,
         Mirror mirror,
         boolean seeded,
-        Set<Strategy.Name> strategies,
+        Set<Strategy> strategies,
         @Nullable Path resume,
         @Nullable Cluster cluster) {
+    /** The seed of a search without {@code --seed}, and of every index. */
+    public static final long DEFAULT_SEED = 0;
 
     /** {@code kernels} are those of the campaign, with the VMs of this process. */
     Engine engine(Campaign campaign, Kernels kernels, RunContext context) {

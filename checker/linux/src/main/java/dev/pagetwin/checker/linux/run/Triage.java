@@ -65,8 +65,7 @@ final class Triage implements Scheduler.Listener {
             scheduler.run(engine, budget, this);
             context.progress().at("confirming differences", 0, 0);
             Comparison comparison = endedEarly() ? null : Comparison.of(corpus, context.stop());
-            Stream.ofNullable(comparison)
-                    .forEach(found -> judge(Strategy.Name.BREADTH_FIRST.toString(), found.failures()));
+            Stream.ofNullable(comparison).forEach(found -> judge(Strategy.DIRECTED.toString(), found.failures()));
             whole = true;
             // An interrupt leaves differences unconfirmed, which must not read as none.
             return context.stop().requested() ? null : comparison;
@@ -95,7 +94,7 @@ final class Triage implements Scheduler.Listener {
     }
 
     @Override
-    public long take(Strategy.Name strategy, JobResult result) {
+    public long take(Strategy strategy, JobResult result) {
         extension.add(result);
         return judge(strategy.toString(), result.failures());
     }

@@ -56,6 +56,7 @@ public final class Corpus {
     private final BitSet inChangedFunctions = new BitSet();
     private final BitSet ranPlainly = new BitSet();
     private final Map<List<Object>, Integer> smallest = new HashMap<>();
+    private final Set<State> racedStates = new HashSet<>();
     private long stepsAtNewPath;
     private boolean entered;
     private boolean hit;
@@ -93,6 +94,7 @@ public final class Corpus {
         total.statistics().add(result.statistics());
         total.changedRaces().addAll(result.changedRaces());
         total.replayed().addAll(result.replayed());
+        result.schedules().forEach(schedule -> racedStates.add(schedule.from()));
         result.transitions().forEach(made -> add(made.transition(), made.code()));
     }
 
@@ -147,7 +149,7 @@ public final class Corpus {
                 one.move().injected() ? Call.of(one.move().type()) : one.move().kind();
         boolean simpler = one.size() < smallest.getOrDefault(path, Integer.MAX_VALUE);
         if (one.ranPatch() && !one.idle() && !one.move().injected() && !smallest.containsKey(path)) {
-            stepsAtNewPath = total.statistics().get(Statistics.STEPS);
+            stepsAtNewPath = total.statistics().get(Counter.STEPS);
         }
         smallest.merge(path, one.size(), Math::min);
         boolean newDifference = false;
@@ -184,7 +186,7 @@ public final class Corpus {
      * enters its function counts until plain calls have run each changed instruction. Any call counts while a changed
      * function has not run.
      */
-    public Distance horizon() {
+    public Distance maxUsefulDistance() {
         BitSet ran = total.coverage();
         int[] functions = kernels.patch().functions().bounds();
 
@@ -229,7 +231,7 @@ public final class Corpus {
 
     /** Whether a plain call has taken a new path through the patch in the last third of the search. */
     public boolean findsNewPaths() {
-        return 3 * stepsAtNewPath > 2 * total.statistics().get(Statistics.STEPS);
+        return 3 * stepsAtNewPath > 2 * total.statistics().get(Counter.STEPS);
     }
 
     /** Whether the calls that lead to a state may show a security bug. */
@@ -255,5 +257,10 @@ public final class Corpus {
     /** The sum of all results, without their transitions, leads, schedules and failures. */
     public JobResult total() {
         return total;
+    }
+
+    /** The number of states in which a race has run to its end and passed. */
+    public int racedStates() {
+        return racedStates.size();
     }
 }

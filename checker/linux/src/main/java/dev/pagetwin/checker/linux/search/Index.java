@@ -123,7 +123,7 @@ public record Index(
         }
 
         @Override
-        public long take(Strategy.Name strategy, JobResult result) {
+        public long take(Strategy strategy, JobResult result) {
             for (JobResult.Failed failed : result.failures()) {
                 Failure failure = failed.ours().get(0);
                 failures.putIfAbsent(failure.title(), new Finding(failed.earlier(), failed.program(), failure));

@@ -21,7 +21,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * What a {@link Job} has found and done. The worker fills it.
  *
  * @param transitions each with the kernel code that its call ran
- * @param leads the calls of whole programs, each with the code that it was the first of its program to run
+ * @param randomCalls the calls of whole programs, each with the code that it was the first of its program to run
  * @param changedRaces those whose outcome the base cannot have
  * @param errors a failure of QEMU that has cut the job short after it had found something
  * @param coverage the instructions that ran on the kernel under test
@@ -29,7 +29,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public record JobResult(
         List<Made> transitions,
-        List<Lead> leads,
+        List<RandomCall> randomCalls,
         List<Schedule> schedules,
         List<ChangedRace> changedRaces,
         List<Replayed> replayed,
@@ -57,11 +57,21 @@ public record JobResult(
                 new Statistics());
     }
 
+    /** The work that the job has done; see {@link SearchBudget}. */
+    public long steps() {
+        return statistics.get(Counter.STEPS);
+    }
+
+    /** How many tests of a strategy the job has run. */
+    public long testsRun(Strategy strategy) {
+        return statistics.get(strategy.tests());
+    }
+
     /** {@code key} identifies the state that it has reached; it is empty unless the pages were compared. */
     public record Made(Transition transition, Code code, String key) {}
 
     /** The call is the last move of the state. */
-    public record Lead(State after, Code code) {}
+    public record RandomCall(State after, Code code) {}
 
     /**
      * A race that has passed.

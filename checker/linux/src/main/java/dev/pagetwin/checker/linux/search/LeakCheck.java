@@ -30,7 +30,7 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
 
     @Override
     public void run(Worker worker) {
-        worker.count(Statistics.CHECKED_FOR_LEAKS, test(worker, programs).size());
+        worker.count(Counter.CHECKED_FOR_LEAKS, test(worker, programs).size());
         for (JobResult.Failed failed : worker.result().failures()) {
             int index = programs.indexOf(failed.program());
             if (0 <= index
@@ -60,7 +60,7 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
             }
             if (!batch.isEmpty() && (outcome.crashed() || i == programs.size() - 1)) {
                 Runner.Reading growth = outcome.crashed() ? runner.growthOf(batch) : runner.growthNow(batch);
-                worker.result().statistics().add(growth.usage());
+                worker.result().statistics().addLeakCheck(growth.usage());
                 locate(worker, batch, growth);
                 batch.clear();
             }

@@ -6,17 +6,20 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Gives each strategy its share of a {@link SearchBudget}. What it runs does not depend on the {@link Engine}. */
+/** Runs the jobs of {@link Source}s, and gives each source its share of a budget. Which jobs run does not depend on the {@link Engine}. */
 public final class Scheduler {
-    /** The surroundings of a search. {@link #requested} ends it. */
+    /** How many jobs {@link #runAll} plans ahead. */
+    private static final int JOBS_AHEAD = 16;
+
+    /** Watches a search. The search ends when {@link #requested} returns true. */
     public interface Listener extends Stop {
-        /** Takes each result, and returns the steps that its failures have cost. */
-        long take(Strategy.Name strategy, JobResult result);
+        /** Takes the result of a job, and returns the steps that judging its failures has cost. */
+        long take(Strategy strategy, JobResult result);
 
         void progress(long spent, long budget);
 
@@ -26,52 +29,75 @@ public final class Scheduler {
         }
     }
 
+    /** A source that gets steps in proportion to its weight. The steps that it does not use go to the other sources. */
+    public record Share(Strategy strategy, int weight, Source source) {}
+
     /**
      * What one strategy has done.
      *
-     * @param run in its {@link Strategy.Name#unit}
-     * @param possible see {@link Strategy#possible}
+     * @param run the number of tests, in {@link Strategy#unit}
+     * @param possible see {@link Source#possible}
      * @param cost in steps
+     * @param leftOut see {@link Source#leftOut}
      */
-    public record Row(Strategy.Name strategy, long run, long possible, long cost, Map<String, Long> leftOut) {}
+    public record Row(Strategy strategy, long run, long possible, long cost, Map<String, Long> leftOut) {}
 
+    /** The work done for one share. */
     private static final class Account {
-        final Strategy.Name name;
-        final Strategy strategy;
+        final Share share;
         long spent;
-        long tests;
-        int running;
+        long testsRun;
+        int runningJobs;
 
-        Account(Strategy.Name name, Strategy strategy) {
-            this.name = name;
-            this.strategy = strategy;
+        Account(Share share) {
+            this.share = share;
         }
 
-        double used() {
-            return (spent + (running + 1.0) * SearchBudget.JOB) / SearchBudget.share(name);
-        }
-
-        Row row() {
-            long possible = strategy.possible();
-            return new Row(name, tests, possible == 0 ? 0 : Math.max(tests, possible), spent, strategy.leftOut());
+        /** The steps for each unit of weight, once the running jobs and one more have ended. */
+        double load() {
+            return (spent + (runningJobs + 1.0) * SearchBudget.JOB) / share.weight();
         }
     }
 
     private record Running(Account account, Job job) {}
 
     private final Corpus corpus;
-    private final List<Account> accounts = new ArrayList<>();
+    private final List<Account> accounts;
     private final Deque<Running> running = new ArrayDeque<>();
     private long spent;
 
-    public Scheduler(Corpus corpus, Map<Strategy.Name, Strategy> strategies) {
+    public Scheduler(Corpus corpus, List<Share> shares) {
         this.corpus = corpus;
-        for (Map.Entry<Strategy.Name, Strategy> one : new TreeMap<>(strategies).entrySet()) {
-            accounts.add(new Account(one.getKey(), one.getValue()));
+        this.accounts = shares.stream().map(Account::new).toList();
+    }
+
+    /**
+     * Runs one source without a budget, until it has no job left or a stop is requested. The engine stays open.
+     *
+     * @throws GuestException if QEMU fails
+     */
+    public static void runAll(Source source, Engine engine, Stop stop) {
+        Deque<Job> submitted = new ArrayDeque<>();
+        while (!stop.requested()) {
+            Job job = submitted.size() < JOBS_AHEAD ? source.next() : null;
+            if (job != null) {
+                submitted.add(job);
+                engine.submit(job);
+            } else if (submitted.isEmpty()) {
+                return;
+            } else {
+                JobResult result = engine.take();
+                source.learn(submitted.remove(), result);
+                throwIfQemuFailed(result);
+            }
         }
     }
 
-    /** Searches until the budget is spent, no strategy has work, or the listener says so. Closes the engine. */
+    /**
+     * Searches until the budget is spent, no source has a job, or the listener ends the search. Closes the engine.
+     *
+     * @throws GuestException if QEMU fails
+     */
     public void run(Engine engine, SearchBudget budget, Listener listener) {
         try (engine) {
             runUntil(budget.steps(), engine, listener);
@@ -84,46 +110,87 @@ public final class Scheduler {
     private void runUntil(long limit, Engine engine, Listener listener) {
         while (spent < limit && !listener.requested()) {
             listener.progress(spent, limit);
-            // Towards the end it plans only what will still run.
-            long window = Math.min(SearchBudget.window(spent), 1 + (limit - spent) / SearchBudget.JOB / 2);
-            for (Running next; running.size() < window && (next = plan()) != null; ) {
-                running.add(next);
-                engine.submit(next.job);
-            }
-            Running oldest = running.poll();
-            if (oldest == null) {
+            submitJobs(limit, engine);
+            if (running.isEmpty()) {
                 return;
             }
-            JobResult result = engine.take();
-            Account account = oldest.account;
-            corpus.add(result);
-            account.strategy.learn(oldest.job, result);
-            long cost = result.statistics().get(Statistics.STEPS) + listener.take(account.name, result);
-            if (!result.errors().isEmpty()) {
-                throw new GuestException(result.errors().get(0));
-            }
-            account.running--;
-            account.tests += result.statistics().get(account.name.unit() + "s");
-            account.spent += cost;
-            spent += cost;
+            finish(running.remove(), engine.take(), listener);
         }
     }
 
-    /** A job of the strategy that has had the least of its share, among those that have one. */
+    private void submitJobs(long limit, Engine engine) {
+        // Towards the end, only jobs that will still run are planned.
+        long window = Math.min(SearchBudget.window(spent), 1 + (limit - spent) / SearchBudget.JOB / 2);
+        while (running.size() < window) {
+            Running next = plan();
+            if (next == null) {
+                return;
+            }
+            running.add(next);
+            engine.submit(next.job);
+        }
+    }
+
+    /** Takes a job from the source that has had the least of its share. Returns null if no source has one. */
     private @Nullable Running plan() {
-        for (Account account : accounts.stream()
-                .sorted(Comparator.comparingDouble(Account::used))
-                .toList()) {
-            Job job = account.strategy.next();
+        List<Account> byLoad = new ArrayList<>(accounts);
+        byLoad.sort(Comparator.comparingDouble(Account::load));
+        for (Account account : byLoad) {
+            Job job = account.share.source().next();
             if (job != null) {
-                account.running++;
+                account.runningJobs++;
                 return new Running(account, job);
             }
         }
         return null;
     }
 
+    private void finish(Running finished, JobResult result, Listener listener) {
+        Account account = finished.account;
+        Strategy strategy = account.share.strategy();
+        corpus.add(result);
+        account.share.source().learn(finished.job, result);
+        long cost = result.steps() + listener.take(strategy, result);
+        throwIfQemuFailed(result);
+        account.runningJobs--;
+        account.testsRun += result.testsRun(strategy);
+        account.spent += cost;
+        spent += cost;
+    }
+
+    private static void throwIfQemuFailed(JobResult result) {
+        if (!result.errors().isEmpty()) {
+            throw new GuestException(result.errors().get(0));
+        }
+    }
+
+    /** The steps of all finished jobs, and of judging their failures. */
+    public long spent() {
+        return spent;
+    }
+
+    /** Returns a row for each strategy that has a share. */
     public List<Row> rows() {
-        return accounts.stream().map(Account::row).toList();
+        return accounts.stream()
+                .map(account -> account.share.strategy())
+                .distinct()
+                .map(this::row)
+                .toList();
+    }
+
+    private Row row(Strategy strategy) {
+        long testsRun = 0;
+        long possible = 0;
+        long cost = 0;
+        Map<String, Long> leftOut = new LinkedHashMap<>();
+        for (Account account : accounts) {
+            if (account.share.strategy() == strategy) {
+                testsRun += account.testsRun;
+                possible += account.share.source().possible();
+                cost += account.spent;
+                leftOut.putAll(account.share.source().leftOut());
+            }
+        }
+        return new Row(strategy, testsRun, possible == 0 ? 0 : Math.max(testsRun, possible), cost, leftOut);
     }
 }

@@ -18,6 +18,9 @@ public record SearchBudget(long steps, long extended) {
     /** A job starts no further test after so many steps. */
     public static final int JOB = 80;
 
+    /** The guest with two CPUs needs another boot, which a shallow failure should not wait for. */
+    public static final int JOBS_BEFORE_TWO_CPUS = 12;
+
     /** In steps. Slow paths need another boot, which a shallow failure does not wait for. */
     public static final int BEFORE_SLOW_PATHS = 10_000;
 
@@ -36,16 +39,6 @@ public record SearchBudget(long steps, long extended) {
         return of(3 * Math.min(steps, 30_000));
     }
 
-    /** In parts of 100; slow paths come on top, and seldom run. What one strategy leaves goes to the others. */
-    static int share(Strategy.Name strategy) {
-        return switch (strategy) {
-            case BREADTH_FIRST, SLOW_PATHS -> 48;
-            case RACES -> 20;
-            case REPLAY -> 12;
-            case FAULT_INJECTION, RANDOM -> 10;
-        };
-    }
-
     /**
      * How many jobs are planned ahead after so many steps. It must not depend on the engine. Early results change the
      * plans most, and a long search has to keep a cluster busy.
@@ -56,6 +49,6 @@ public record SearchBudget(long steps, long extended) {
 
     /** The CPUs for a strategy's n-th job. Two need another boot, which a shallow failure does not wait for. */
     public static int cpus(int job, Capabilities kernel) {
-        return job > 12 && job % 4 == 0 && kernel.has(Feature.TWO_CPUS) ? 2 : 1;
+        return job > JOBS_BEFORE_TWO_CPUS && job % 4 == 0 && kernel.has(Feature.TWO_CPUS) ? 2 : 1;
     }
 }

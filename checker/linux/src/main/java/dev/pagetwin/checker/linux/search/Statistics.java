@@ -11,94 +11,89 @@ import dev.pagetwin.spec.syscall.Call;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** What a search did, so that a pass can say what was tested. Counters have names such as {@code call mmap}. */
+/** Counts what a run did, so that a PASS can say what was tested. Counters that are 0 are not stored. */
 public final class Statistics {
-    /** The work done; see {@link SearchBudget}. */
-    public static final String STEPS = "steps";
+    private final SortedMap<Counter, Long> counters = new TreeMap<>();
+    private final SortedMap<CounterGroup, SortedMap<String, Long>> groups = new TreeMap<>();
 
-    /** The tests of each strategy: the plural of its {@link Strategy.Name#unit}. */
-    public static final String TRANSITIONS = "transitions",
-            REPLAYED = "counterexamples",
-            INJECTED = "injected failures",
-            SCHEDULES = "schedules",
-            CALLS = "calls",
-            SLOW_PROGRAMS = "slow programs";
-
-    public static final String CHECKED_FOR_LEAKS = "transitions and schedules checked for leaks",
-            CHECKED_FOR_REGRESSIONS = "programs checked for regressions",
-            CAPPED = "calls with more to inject",
-            OVERLAPPED = "schedules whose calls overlapped",
-            PREEMPTED_TWICE = "schedules with two preemptions",
-            ON_TWO_CPUS = "schedules on two CPUs",
-            IN_FLUSH = "schedules that stop a CPU in a TLB flush",
-            RACES_COMPARED = "outcomes of races compared with the base",
-            RACES_UNDECIDED = "outcomes of races that the base may not have";
-
-    /** The prefix of the counters of schedules for each type of racing call. */
-    public static final String RACING = "racing ";
-
-    /** The prefixes of the counters for each {@link MmuRule}, {@link Exemption} and invariant. */
-    public static final String MONITOR = "monitor ", EXEMPTION = "exemption ", INVARIANT = "invariant ";
-
-    /** The prefix of the calls that have passed in the programs of each promise of the ABI. */
-    public static final String PROMISE = "promise ";
-
-    /** The steps after which the state was read, and those after which the kernel was not at rest. */
-    public static final String STATES = "states read", BUSY_STATES = "states not at rest";
-
-    private final SortedMap<String, Long> counters = new TreeMap<>();
-
-    public long get(String name) {
-        return counters.getOrDefault(name, 0L);
+    public long get(Counter counter) {
+        return counters.getOrDefault(counter, 0L);
     }
 
-    /** The counters whose names start with a prefix, by the rest of the name. */
-    public SortedMap<String, Long> group(String prefix) {
-        SortedMap<String, Long> group = new TreeMap<>();
-        counters.subMap(prefix, prefix + Character.MAX_VALUE)
-                .forEach((name, count) -> group.put(name.substring(prefix.length()), count));
-        return group;
+    public long get(CounterGroup group, String member) {
+        return group(group).getOrDefault(member, 0L);
     }
 
-    public void add(String name, long count) {
+    /** Returns a copy of a group's counters, by member. */
+    public SortedMap<String, Long> group(CounterGroup group) {
+        SortedMap<String, Long> members = groups.get(group);
+        return members == null ? new TreeMap<>() : new TreeMap<>(members);
+    }
+
+    /** The sum over all members of a group. */
+    public long sum(CounterGroup group) {
+        return group(group).values().stream().mapToLong(Long::longValue).sum();
+    }
+
+    /** Returns every counter by its name in a report. */
+    public SortedMap<String, Long> byLabel() {
+        SortedMap<String, Long> labelled = new TreeMap<>();
+        counters.forEach((counter, count) -> labelled.put(counter.label(), count));
+        groups.forEach(
+                (group, members) -> members.forEach((member, count) -> labelled.put(group.label(member), count)));
+        return labelled;
+    }
+
+    public void add(Counter counter, long count) {
         if (count > 0) {
-            counters.merge(name, count, Long::sum);
+            counters.merge(counter, count, Long::sum);
+        }
+    }
+
+    public void add(CounterGroup group, String member, long count) {
+        if (count > 0) {
+            groups.computeIfAbsent(group, absent -> new TreeMap<>()).merge(member, count, Long::sum);
         }
     }
 
     public void add(Statistics other) {
         other.counters.forEach(this::add);
+        other.groups.forEach((group, members) -> members.forEach((member, count) -> add(group, member, count)));
     }
 
-    /** Counts the checks of the monitors and invariants. */
+    /** Counts the checks that the monitors and invariants have made in a program. */
     public void addChecks(Outcome outcome) {
-        outcome.monitoring().invariants().reached().forEach((name, count) -> add(INVARIANT + name, count));
-        add(STATES, outcome.trace().states().size());
-        add(BUSY_STATES, outcome.trace().busyStates());
+        outcome.monitoring().invariants().reached().forEach((name, count) -> add(CounterGroup.INVARIANT, name, count));
+        add(Counter.STATES, outcome.trace().states().size());
+        add(Counter.BUSY_STATES, outcome.trace().busyStates());
         MmuChecks checks = outcome.monitoring().rules();
         for (MmuRule rule : MmuRule.values()) {
-            add(MONITOR + rule.title(), checks.reached(rule));
+            add(CounterGroup.MONITOR, rule.title(), checks.reached(rule));
         }
         for (Exemption exemption : Exemption.values()) {
-            add(EXEMPTION + Output.lower(exemption), checks.exempted(exemption));
+            add(CounterGroup.EXEMPTION, Output.lower(exemption), checks.exempted(exemption));
         }
     }
 
-    /** Counts the calls of a random program. */
-    public void add(Outcome outcome) {
-        add("programs", 1);
-        add(CALLS, outcome.judged());
-
-        add("abandoned " + outcome.abandoned(), outcome.abandoned() == null ? 0 : 1);
-        for (int i = 1; i <= outcome.judged(); i++) {
-            Call call = outcome.program().calls().get(i - 1);
-            Trace.Completion done = outcome.trace().completion(i);
-            add("call " + call.type().text(), done != null && done.seen().result() >= 0 ? 1 : 0);
+    /** Counts a random program and its calls. */
+    public void addRandomProgram(Outcome outcome) {
+        add(Counter.RANDOM_PROGRAMS, 1);
+        add(Counter.CALLS, outcome.judged());
+        if (outcome.abandoned() != null) {
+            add(CounterGroup.ABANDONED, String.valueOf(outcome.abandoned()), 1);
+        }
+        for (int number = 1; number <= outcome.judged(); number++) {
+            Call call = outcome.program().calls().get(number - 1);
+            Trace.Completion completion = outcome.trace().completion(number);
+            if (completion != null && completion.seen().result() >= 0) {
+                add(CounterGroup.CALL, call.type().text(), 1);
+            }
         }
     }
 
-    void add(Usage growth) {
-        add("leak checks", 1);
-        growth.vmstat().forEach((event, count) -> add("vmstat " + event, count));
+    /** Counts a leak check and the events during its programs. */
+    void addLeakCheck(Usage growth) {
+        add(Counter.LEAK_CHECKS, 1);
+        growth.vmstat().forEach((event, count) -> add(CounterGroup.VMSTAT, event, count));
     }
 }

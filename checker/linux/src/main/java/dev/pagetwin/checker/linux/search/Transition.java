@@ -53,12 +53,22 @@ public record Transition(
     }
 
     /** How far its state is from the default. A call counts like two values. */
-    int size() {
+    public int size() {
         return from.start().unusual().size() + 2 * from.depth();
     }
 
     public boolean idle() {
         return move.equals(Move.IDLE);
+    }
+
+    /** Whether the call ran without an injected failure or SIGKILL. */
+    public boolean plain() {
+        return !move.injected();
+    }
+
+    /** Whether the search has looked at the effect of the call. */
+    public boolean judged() {
+        return result != Result.MISSED_PATCH;
     }
 
     public State after() {

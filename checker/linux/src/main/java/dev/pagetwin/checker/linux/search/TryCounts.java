@@ -6,18 +6,17 @@ import java.util.List;
 import java.util.Map;
 import org.checkerframework.checker.nullness.qual.NonNull;
 
-/** Counts how often things were tried, so that they get equal turns. */
-public final class TryCounts {
-    private final Map<Object, Map<Object, Integer>> byContext = new HashMap<>();
+/** Counts how often each choice was tried, so that the choices get equal turns. */
+public final class TryCounts<T extends @NonNull Object> {
+    private final Map<T, Integer> tries = new HashMap<>();
 
-    /** Chooses and counts up to so many of those that were tried least in a context. Of equals it takes the first. */
-    public <T extends @NonNull Object> List<T> least(Object context, List<T> all, int count) {
-        Map<Object, Integer> counts = byContext.computeIfAbsent(context, any -> new HashMap<>());
-        List<T> chosen = all.stream()
-                .sorted(Comparator.comparingInt(one -> counts.getOrDefault(one, 0)))
+    /** Returns up to {@code count} of the least tried choices, and counts a try for each. Earlier choices win ties. */
+    public List<T> takeLeastTried(List<T> choices, int count) {
+        List<T> chosen = choices.stream()
+                .sorted(Comparator.comparingInt(choice -> tries.getOrDefault(choice, 0)))
                 .limit(count)
                 .toList();
-        chosen.forEach(one -> counts.merge(one, 1, Integer::sum));
+        chosen.forEach(choice -> tries.merge(choice, 1, Integer::sum));
         return chosen;
     }
 }

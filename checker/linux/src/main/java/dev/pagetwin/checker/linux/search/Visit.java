@@ -42,10 +42,10 @@ public final class Visit {
     public record Plan(State state, List<Move> moves, Checks checks) {}
 
     /** The job of some visits. Each makes its first move, and the others until it has had its part of so many steps. */
-    public record Tour(List<Plan> plans, long steps) implements Job {
+    public record Batch(List<Plan> plans, long steps) implements Job {
         @Override
         public void run(Worker worker) {
-            // One stall costs many jobs, so a failure ends the tour once it is over its steps.
+            // One stall costs many jobs, so a failure ends the batch once it is over its steps.
             List<JobResult.Failed> failures = worker.result().failures();
             for (int i = 0; i < plans.size() && !worker.spent(failures.isEmpty() ? Long.MAX_VALUE : steps); i++) {
                 Plan plan = plans.get(i);
@@ -229,6 +229,6 @@ public final class Visit {
 
     private void add(Transition transition, Code code, String key) {
         worker.result().transitions().add(new JobResult.Made(transition, code, key));
-        worker.count(Statistics.TRANSITIONS, transition.move().injected() ? 0 : 1);
+        worker.count(Counter.TRANSITIONS, transition.move().injected() ? 0 : 1);
     }
 }

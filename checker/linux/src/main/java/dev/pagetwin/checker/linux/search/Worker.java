@@ -55,7 +55,7 @@ public final class Worker implements Stop {
                 job.run(this);
             }
             result.coverage().or(ours.coverage());
-            count(Statistics.STEPS, SearchBudget.JOB_OVERHEAD + steps());
+            count(Counter.STEPS, SearchBudget.JOB_OVERHEAD + steps());
         } catch (GuestException e) {
             if (result.failures().isEmpty()) {
                 throw e;
@@ -103,7 +103,8 @@ public final class Worker implements Stop {
         return steps() >= limit || requested();
     }
 
-    private long steps() {
+    /** The steps that the current job has used on both kernels. */
+    public long steps() {
         return tested.steps() + (base == null ? 0 : base.steps());
     }
 
@@ -112,8 +113,12 @@ public final class Worker implements Stop {
         return stop.requested();
     }
 
-    public void count(String name, long count) {
-        result.statistics().add(name, count);
+    public void count(Counter counter, long count) {
+        result.statistics().add(counter, count);
+    }
+
+    public void count(CounterGroup group, String member, long count) {
+        result.statistics().add(group, member, count);
     }
 
     /** Reports the failures of a program on either kernel, if it has any. {@code theirs} is null if the base was not asked. */
@@ -142,7 +147,7 @@ public final class Worker implements Stop {
 
     /** Reports a call that works only on the base, if there is one. */
     public void compare(Outcome ours, Outcome theirs) {
-        count(Statistics.CHECKED_FOR_REGRESSIONS, 1);
+        count(Counter.CHECKED_FOR_REGRESSIONS, 1);
         Failure regression = Regression.between(theirs, ours);
         if (regression != null) {
             Finding finding = new Finding(ProgramSlice.through(ours.program(), regression.call()), regression);

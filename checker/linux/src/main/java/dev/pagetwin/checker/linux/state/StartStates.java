@@ -84,6 +84,11 @@ public final class StartStates {
         return unsupported;
     }
 
+    /** Whether a state is valid on this kernel. */
+    public boolean contains(StartState state) {
+        return vary(state, state.values()) != null;
+    }
+
     /** A valid state with these values, whose other dimensions change only where they conflict. Null if none exists. */
     public @Nullable StartState vary(StartState state, List<Value> wanted) {
         List<Value> values = new ArrayList<>(state.with(wanted).values());

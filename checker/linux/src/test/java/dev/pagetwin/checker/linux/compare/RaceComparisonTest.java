@@ -3,9 +3,9 @@ package dev.pagetwin.checker.linux.compare;
 import static dev.pagetwin.checker.linux.search.FakeSearch.FEATURES;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.linux.search.Counter;
 import dev.pagetwin.checker.linux.search.FakeSearch;
 import dev.pagetwin.checker.linux.search.Kernels;
-import dev.pagetwin.checker.linux.search.Statistics;
 import dev.pagetwin.checker.linux.state.AddressSpace;
 import dev.pagetwin.checker.linux.state.Race;
 import dev.pagetwin.checker.linux.state.State;
@@ -44,7 +44,7 @@ public class RaceComparisonTest {
                 compare(KEEPS + "; shift 1", KEEPS),
                 compare(KEEPS, "kept-block on madvise.cold race=1, mlock"),
                 compare("kept-block on madvise.cold", CONFLICTS))) {
-            assertThat(search.count(Statistics.RACES_COMPARED)).isOne();
+            assertThat(search.count(Counter.RACES_COMPARED)).isOne();
             assertThat(search.comparison().changes()).isEmpty();
         }
     }
@@ -53,7 +53,7 @@ public class RaceComparisonTest {
     void itIsUndecidedIfTheBaseCannotBeRecordedOrCrashes() {
         for (String base : List.of("", "panic made_up on mlock race=1, madvise.cold")) {
             FakeSearch search = compare(KEEPS, base);
-            assertThat(search.count(Statistics.RACES_UNDECIDED)).isOne();
+            assertThat(search.count(Counter.RACES_UNDECIDED)).isOne();
             assertThat(search.comparison().changes()).isEmpty();
         }
     }

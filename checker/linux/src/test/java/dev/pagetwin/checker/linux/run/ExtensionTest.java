@@ -21,7 +21,7 @@ class ExtensionTest {
     void aSearchGoesOnOnlyForAReason(String kernel, long steps, boolean unconfirmed, boolean linesLeft, String reason) {
         FakeSearch search = FakeSearch.of(kernel, "", CallType.COLD)
                 .make(Checks.DIRECTED, "default; madvise.cold")
-                .check(steps, Strategy.Name.RACES);
+                .check(steps, Strategy.RACES);
         Extension extension = new Extension();
         search.results.forEach(extension::add);
         assertThat(extension.reason(search.corpus, unconfirmed, linesLeft)).isEqualTo(reason);

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Runner;
-import dev.pagetwin.checker.linux.search.Strategy.Name;
 import dev.pagetwin.checker.linux.search.Visit.Checks;
 import dev.pagetwin.checker.linux.triage.Bug;
 import dev.pagetwin.checker.linux.triage.Finding;
@@ -83,7 +82,7 @@ class BlameTest {
         FakeSearch search = FakeSearch.of("sigbus on setup unchecked=yes, store", "");
         assertThat(search.from("vma=stack")
                         .seeded(seed)
-                        .check(LONG, Name.RANDOM)
+                        .check(LONG, Strategy.RANDOM)
                         .bugs())
                 .anyMatch(bug -> bug.isNew() && bug.signature().title().equals("spurious SIGBUS"));
     }
@@ -92,7 +91,7 @@ class BlameTest {
     void aCorrectKernelPasses(@ForAll int seed) {
         FakeSearch result = search("", null, seed, SHORT, any -> false);
         assertThat(result.bugs()).isEmpty();
-        assertThat(result.count("calls")).isPositive();
+        assertThat(result.count(Counter.CALLS)).isPositive();
     }
 
     @Property(seed = "1")
@@ -111,7 +110,7 @@ class BlameTest {
                 .seeded(seed)
                 .until(search -> !search.bugs().isEmpty())
                 .make(Checks.DIRECTED, "default; madvise.cold", "default; migrate")
-                .check(LONG, Name.RACES, Name.FAULT_INJECTION)
+                .check(LONG, Strategy.RACES, Strategy.FAULT_INJECTION)
                 .bugs();
         assertThat(bugs).isNotEmpty().allMatch(Bug::known);
     }
@@ -141,7 +140,7 @@ class BlameTest {
         String kernel = "cache 1 pages on mmap; cache 9 kmalloc-64 objects on mmap";
         FakeSearch result = search(kernel, null, 1, SHORT, any -> false);
         assertThat(result.bugs()).isEmpty();
-        assertThat(result.count("leak checks")).isPositive();
+        assertThat(result.count(Counter.LEAK_CHECKS)).isPositive();
     }
 
     @Example
@@ -183,6 +182,6 @@ class BlameTest {
         return FakeSearch.of(patched, base)
                 .seeded(seed)
                 .until(search -> search.bugs().stream().anyMatch(last))
-                .check(steps, Name.RANDOM);
+                .check(steps, Strategy.RANDOM);
     }
 }

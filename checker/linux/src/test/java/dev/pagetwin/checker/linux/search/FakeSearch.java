@@ -10,13 +10,10 @@ import dev.pagetwin.checker.linux.compare.Comparison;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.replay.KernelInput;
-import dev.pagetwin.checker.linux.search.Strategy.Name;
+import dev.pagetwin.checker.linux.search.Scheduler.Share;
 import dev.pagetwin.checker.linux.search.Visit.Checks;
-import dev.pagetwin.checker.linux.search.strategy.BreadthFirst;
-import dev.pagetwin.checker.linux.search.strategy.FaultInjection;
-import dev.pagetwin.checker.linux.search.strategy.Races;
-import dev.pagetwin.checker.linux.search.strategy.RandomPrograms;
 import dev.pagetwin.checker.linux.search.strategy.SavedPrograms;
+import dev.pagetwin.checker.linux.search.strategy.SearchPlan;
 import dev.pagetwin.checker.linux.search.strategy.SlowPaths;
 import dev.pagetwin.checker.linux.state.Dice;
 import dev.pagetwin.checker.linux.state.StartState;
@@ -36,7 +33,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** One search of fake kernels, with the real strategies, scheduler and judge. It ends at the first new bug. */
@@ -130,46 +126,59 @@ public final class FakeSearch implements Scheduler.Listener {
                 .map(State::parse)
                 .map(state -> new Visit.Plan(state.before(), List.of(state.last()), checks))
                 .toList();
-        return run(new Visit.Tour(plans, Long.MAX_VALUE));
+        return run(new Visit.Batch(plans, Long.MAX_VALUE));
     }
 
     public FakeSearch run(Job job) {
         engine.submit(job);
         JobResult result = engine.take();
         corpus.add(result);
-        take(Name.BREADTH_FIRST, result);
+        take(Strategy.DIRECTED, result);
         return this;
     }
 
-    public FakeSearch check(long steps, Name... strategies) {
+    /** Runs only these strategies, without the help of the directed search. */
+    public FakeSearch check(long steps, Strategy... strategies) {
+        Set<Strategy> chosen = Set.of(strategies);
+        List<Share> shares =
+                new SearchPlan(corpus, starts, List.of(), inputs, dice).forCheck(chosen, Set.of(), List.of());
         return run(
-                SearchBudget.of(steps), Stream.of(strategies).collect(Collectors.toMap(name -> name, this::strategy)));
+                SearchBudget.of(steps),
+                shares.stream()
+                        .filter(share -> chosen.contains(share.strategy()))
+                        .map(this::simplified)
+                        .toList());
+    }
+
+    /** Leaves out the promises, and the wait before the slow paths. */
+    private Share simplified(Share share) {
+        Source source = switch (share.strategy()) {
+            case REPLAY -> new SavedPrograms(inputs, Set.of(), dice.split());
+            case SLOW_PATHS -> new SlowPaths(corpus, List.of(), true);
+            default -> share.source();
+        };
+        return new Share(share.strategy(), share.weight(), source);
+    }
+
+    /** Runs one source until it has no job. */
+    public FakeSearch run(Strategy strategy, Source source) {
+        return run(SearchBudget.UNLIMITED, List.of(new Share(strategy, 1, source)));
     }
 
     /** A complete search from the first start state. */
     public FakeSearch explore(int depth) {
         return run(
                 SearchBudget.UNLIMITED,
-                Map.of(Name.BREADTH_FIRST, BreadthFirst.complete(corpus, starts.subList(0, 1), depth)));
+                new SearchPlan(corpus, starts.subList(0, 1), List.of(), List.of(), dice)
+                        .forExplore(depth)
+                        .subList(0, 1));
     }
 
-    public FakeSearch run(SearchBudget budget, Map<Name, Strategy> strategies) {
-        Scheduler scheduler = new Scheduler(corpus, strategies);
+    public FakeSearch run(SearchBudget budget, List<Share> shares) {
+        Scheduler scheduler = new Scheduler(corpus, shares);
         scheduler.run(engine, budget, this);
         rows = scheduler.rows();
         return this;
-    }
-
-    private Strategy strategy(Name name) {
-        return switch (name) {
-            case BREADTH_FIRST ->
-                BreadthFirst.sampling(corpus, starts, List.of(), dice.split(), BreadthFirst.Mechanism.CHECK);
-            case REPLAY -> new SavedPrograms(inputs, Set.of(), dice.split());
-            case FAULT_INJECTION -> new FaultInjection(corpus, List.of(), dice.split());
-            case RACES -> new Races(corpus, dice.split());
-            case RANDOM -> new RandomPrograms(corpus, starts, dice.split());
-            case SLOW_PATHS -> new SlowPaths(corpus, List.of(), true);
-        };
     }
 
     public List<Bug> bugs() {
@@ -186,7 +195,7 @@ public final class FakeSearch implements Scheduler.Listener {
         return rows;
     }
 
-    public long count(String counter) {
+    public long count(Counter counter) {
         return corpus.total().statistics().get(counter);
     }
 
@@ -199,7 +208,7 @@ public final class FakeSearch implements Scheduler.Listener {
         JobResult total = corpus.total();
         return List.of(
                 rows,
-                total.statistics().group(""),
+                total.statistics().byLabel(),
                 total.coverage(),
                 total.branches(),
                 total.changedRaces(),
@@ -209,7 +218,7 @@ public final class FakeSearch implements Scheduler.Listener {
     }
 
     @Override
-    public long take(Name strategy, JobResult result) {
+    public long take(Strategy strategy, JobResult result) {
         results.add(result);
         result.failures().stream()
                 .takeWhile(any -> !requested())

@@ -5,16 +5,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.linux.oracle.KernelFunction;
-import dev.pagetwin.checker.linux.search.Strategy.Name;
+import dev.pagetwin.checker.linux.search.Scheduler.Share;
 import dev.pagetwin.checker.linux.search.Visit.Checks;
-import dev.pagetwin.checker.linux.search.strategy.BreadthFirst;
+import dev.pagetwin.checker.linux.search.strategy.SearchPlan;
 import dev.pagetwin.checker.linux.state.Dice;
 import dev.pagetwin.checker.linux.state.State;
 import dev.pagetwin.checker.linux.triage.Bug;
 import dev.pagetwin.checker.linux.vm.FakeVm;
 import dev.pagetwin.spec.syscall.CallType;
 import java.util.List;
-import java.util.Map;
+import java.util.Set;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 
@@ -34,9 +34,9 @@ public class IndexTest {
                         FakeSearch.input("cold", "setup; mmap; madvise.cold; read"),
                         FakeSearch.input("plain", "setup; mmap; read"),
                         FakeSearch.input("failing", "setup; mmap; mlock; read"))
-                .check(FakeSearch.AMPLE, Name.REPLAY)
+                .check(FakeSearch.AMPLE, Strategy.REPLAY)
                 .results
-                .forEach(result -> builder.take(Name.BREADTH_FIRST, result));
+                .forEach(result -> builder.take(Strategy.DIRECTED, result));
         return builder.build(FakeSearch.STARTS, FILES);
     }
 
@@ -68,11 +68,9 @@ public class IndexTest {
     void itsProgramsLeadASearchToThePatch() {
         FakeSearch search = FakeSearch.of("lost-data on fork, madvise.cold, read", "", CallType.COLD);
         List<State> seeds = INDEX.entering(named("madvise.cold"));
-        Strategy strategy = BreadthFirst.sampling(
-                search.corpus, FakeSearch.STARTS, seeds, new Dice(1), List.of(BreadthFirst.Mechanism.SEED));
-        assertThat(search.run(SearchBudget.of(SearchBudget.JOB), Map.of(Name.BREADTH_FIRST, strategy))
-                        .bugs())
-                .anyMatch(Bug::isNew);
+        List<Share> shares = new SearchPlan(search.corpus, FakeSearch.STARTS, seeds, List.of(), new Dice(1))
+                .forCheck(Set.of(Strategy.DIRECTED), Set.of(), List.of());
+        assertThat(search.run(SearchBudget.of(SearchBudget.JOB), shares).bugs()).anyMatch(Bug::isNew);
     }
 
     @Test

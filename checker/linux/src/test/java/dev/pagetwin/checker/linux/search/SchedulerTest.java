@@ -3,16 +3,13 @@ package dev.pagetwin.checker.linux.search;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.stop.Stop;
-import dev.pagetwin.checker.linux.search.Strategy.Name;
+import dev.pagetwin.checker.linux.search.Scheduler.Share;
 import dev.pagetwin.checker.linux.search.Visit.Checks;
 import dev.pagetwin.checker.linux.state.Dimension;
 import dev.pagetwin.checker.linux.state.StartState;
 import dev.pagetwin.spec.syscall.CallType;
 import java.util.Collections;
 import java.util.List;
-import java.util.Map;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -21,12 +18,12 @@ class SchedulerTest {
     private static final long STEPS = 100 * SearchBudget.JOB;
 
     /** Never runs out of jobs. */
-    private static final Strategy ENDLESS =
-            () -> worker -> worker.count(Statistics.STEPS, SearchBudget.JOB - SearchBudget.JOB_OVERHEAD);
+    private static final Source ENDLESS =
+            () -> worker -> worker.count(Counter.STEPS, SearchBudget.JOB - SearchBudget.JOB_OVERHEAD);
 
     private record Surroundings(long triage, boolean more, boolean requested) implements Scheduler.Listener {
         @Override
-        public long take(Name strategy, JobResult result) {
+        public long take(Strategy strategy, JobResult result) {
             return triage;
         }
 
@@ -43,29 +40,33 @@ class SchedulerTest {
     @CsvSource({"0, false, false, 100", "0, true, false, 200", "1, false, false, 50", "0, true, true, 0"})
     void theBudgetCountsTriageAndIsExtendedOnlyOnRequest(long triage, boolean more, boolean stop, long jobs) {
         FakeSearch search = FakeSearch.of("", null);
-        new Scheduler(search.corpus, Map.of(Name.RANDOM, ENDLESS))
+        new Scheduler(search.corpus, List.of(new Share(Strategy.RANDOM, 1, ENDLESS)))
                 .run(
                         new Engine.Threads(search.corpus.kernels(), 1, Stop.NEVER),
                         new SearchBudget(STEPS, 2 * STEPS),
                         new Surroundings(triage * SearchBudget.JOB, more, stop));
-        assertThat(search.count(Statistics.STEPS)).isEqualTo(jobs * SearchBudget.JOB);
+        assertThat(search.count(Counter.STEPS)).isEqualTo(jobs * SearchBudget.JOB);
     }
 
     @Test
     void eachStrategyGetsItsShare() {
-        Map<Name, Strategy> all = Stream.of(Name.values()).collect(Collectors.toMap(name -> name, any -> ENDLESS));
-        int parts = Stream.of(Name.values()).mapToInt(SearchBudget::share).sum();
-        assertThat(FakeSearch.of("", null).run(SearchBudget.of(STEPS), all).rows())
-                .allMatch(row -> Math.abs(parts * row.cost() / STEPS - SearchBudget.share(row.strategy())) <= 2);
+        List<Share> shares = List.of(
+                new Share(Strategy.DIRECTED, 6, ENDLESS),
+                new Share(Strategy.REPLAY, 5, () -> null),
+                new Share(Strategy.RACES, 2, ENDLESS),
+                new Share(Strategy.RACES, 2, ENDLESS));
+        assertThat(FakeSearch.of("", null).run(SearchBudget.of(STEPS), shares).rows())
+                .extracting(row -> 100 * row.cost() / STEPS)
+                .containsExactly(60L, 0L, 40L);
     }
 
     @Test
     void theBudgetBoundsAllStrategiesAndEachHasRun() {
         FakeSearch search = FakeSearch.of("", "", CallType.COLD)
                 .replaying(FakeSearch.input("one", "setup; mmap; madvise.cold; read"))
-                .check(STEPS, Name.values());
-        long last = search.results.get(search.results.size() - 1).statistics().get(Statistics.STEPS);
-        assertThat(search.count(Statistics.STEPS)).isBetween(STEPS, STEPS + last - 1);
+                .check(STEPS, Strategy.values());
+        long last = search.results.get(search.results.size() - 1).statistics().get(Counter.STEPS);
+        assertThat(search.count(Counter.STEPS)).isBetween(STEPS, STEPS + last - 1);
         assertThat(search.rows()).allMatch(row -> row.run() > 0);
         assertThat(search.bugs()).isEmpty();
     }
@@ -77,7 +78,7 @@ class SchedulerTest {
                 .map(value -> search.corpus.valid().vary(StartState.DEFAULT, List.of(value)))
                 .forEach(start -> search.make(Checks.DIRECTED, start + "; madvise.cold"));
         search.make(Checks.DIRECTED, "default; mlock", "default; fork");
-        List<CallType> turns = new Agenda(search.corpus, Integer.MAX_VALUE, any -> true)
+        List<CallType> turns = new CorpusQueue(search.corpus, Integer.MAX_VALUE, any -> true)
                 .next(100).stream().map(one -> one.move().type()).toList();
         assertThat(turns).containsOnly(CallType.COLD, CallType.MLOCK);
         assertThat(Collections.frequency(turns, CallType.MLOCK)).isBetween(20, 80);
@@ -87,11 +88,11 @@ class SchedulerTest {
     void anyCallIsWorthWorkUntilEachChangedFunctionHasRun() {
         FakeSearch search = FakeSearch.of("", null, CallType.COLD, CallType.MLOCK);
         search.make(Checks.DIRECTED, "default; mlock");
-        assertThat(search.corpus.horizon()).isEqualTo(Corpus.Distance.FAR);
+        assertThat(search.corpus.maxUsefulDistance()).isEqualTo(Corpus.Distance.FAR);
         // If an error path were enough, the strategies that start from plain calls would have none.
         search.make(Checks.DIRECTED, "default; madvise.cold fail-nth=1");
-        assertThat(search.corpus.horizon()).isEqualTo(Corpus.Distance.NEAR);
+        assertThat(search.corpus.maxUsefulDistance()).isEqualTo(Corpus.Distance.NEAR);
         search.make(Checks.DIRECTED, "default; madvise.cold");
-        assertThat(search.corpus.horizon()).isEqualTo(Corpus.Distance.HIT);
+        assertThat(search.corpus.maxUsefulDistance()).isEqualTo(Corpus.Distance.HIT);
     }
 }

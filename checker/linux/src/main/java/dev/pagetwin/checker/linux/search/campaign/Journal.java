@@ -2,10 +2,10 @@ package dev.pagetwin.checker.linux.search.campaign;
 
 import dev.pagetwin.checker.common.host.Digest;
 import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.linux.search.Counter;
 import dev.pagetwin.checker.linux.search.Engine;
 import dev.pagetwin.checker.linux.search.Job;
 import dev.pagetwin.checker.linux.search.JobResult;
-import dev.pagetwin.checker.linux.search.Statistics;
 import dev.pagetwin.checker.linux.search.Transition;
 import dev.pagetwin.checker.linux.vm.Code;
 import java.util.ArrayDeque;
@@ -57,7 +57,7 @@ public final class Journal implements Engine {
         if (saved == null && !stop.requested() && result.errors().isEmpty()) {
             store.write(oldest.name, result);
         }
-        reused += saved == null ? 0 : saved.statistics().get(Statistics.STEPS);
+        reused += saved == null ? 0 : saved.statistics().get(Counter.STEPS);
         return result;
     }
 

@@ -2,16 +2,14 @@ package dev.pagetwin.checker.linux.search.strategy;
 
 import dev.pagetwin.checker.linux.calls.CallRow;
 import dev.pagetwin.checker.linux.oracle.Outcome;
-import dev.pagetwin.checker.linux.search.Agenda;
 import dev.pagetwin.checker.linux.search.Corpus;
+import dev.pagetwin.checker.linux.search.CorpusQueue;
+import dev.pagetwin.checker.linux.search.Counter;
 import dev.pagetwin.checker.linux.search.Job;
 import dev.pagetwin.checker.linux.search.JobResult;
-import dev.pagetwin.checker.linux.search.LeakCheck;
 import dev.pagetwin.checker.linux.search.Profile;
 import dev.pagetwin.checker.linux.search.SearchBudget;
-import dev.pagetwin.checker.linux.search.Statistics;
-import dev.pagetwin.checker.linux.search.Strategy;
-import dev.pagetwin.checker.linux.search.Transition;
+import dev.pagetwin.checker.linux.search.Source;
 import dev.pagetwin.checker.linux.search.Visit;
 import dev.pagetwin.checker.linux.search.Worker;
 import dev.pagetwin.checker.linux.state.AddressSpace;
@@ -27,12 +25,11 @@ import java.util.Deque;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Fails each allocation and each swap I/O of a call in turn, and kills its process in it. A new path gets a leak check. */
-public final class FaultInjection implements Strategy {
+/** Fails each allocation and each swap I/O of a call in turn, and kills its process in it.  */
+public final class FaultInjection implements Source {
     /** The further allocations of a call are mostly a loop over its pages. */
     private static final int MAX_FAILURES = 24;
 
@@ -52,11 +49,11 @@ public final class FaultInjection implements Strategy {
     private final Corpus corpus;
     private final Dice dice;
     private final Deque<State> seeds;
-    private final Agenda calls;
-    private final Agenda errorPaths;
+    private final CorpusQueue calls;
+
     private final Map<CallType, State> longSweeps = new EnumMap<>(CallType.class);
     private final Deque<Sweep> unfinished = new ArrayDeque<>();
-    private int turn;
+
     private long sweeps;
     private long injected;
     private long capped;
@@ -71,33 +68,21 @@ public final class FaultInjection implements Strategy {
                         seed.before().then(seed.last().with(Arg.FAIL_NTH, 0).with(Arg.DELAY, 0)))
                 .distinct()
                 .collect(Collectors.toCollection(ArrayDeque::new));
-        this.calls = new Agenda(
+        this.calls = new CorpusQueue(
                 corpus,
                 Fault.values().length,
                 one -> !one.idle()
                         && !one.move().injected()
                         && !one.call().has(Arg.ERROR)
                         && !one.move().has(CallRow.Flag.NO_INJECTION));
-        this.errorPaths =
-                new Agenda(corpus, 1, one -> one.move().injected() && one.result() != Transition.Result.MISSED_PATCH);
     }
 
     @Override
     public @Nullable Job next() {
-        Job job = turn++ % 3 == 0 ? null : leakCheck();
-        job = job == null ? sweep() : job;
-        return job == null ? leakCheck() : job;
-    }
-
-    private @Nullable Job leakCheck() {
-        return LeakCheck.of(errorPaths.next(1), corpus.kernels().features());
-    }
-
-    private @Nullable Job sweep() {
         if (!unfinished.isEmpty()) {
             return unfinished.remove();
         }
-        Agenda.Turn next = seeds.isEmpty() || dice.oneIn(3) ? calls.next() : null;
+        CorpusQueue.Turn next = seeds.isEmpty() || dice.oneIn(3) ? calls.nextTurn() : null;
         if (next == null) {
             State seed = seeds.poll();
             return seed == null ? null : sweep(seed.before(), seed.last());
@@ -135,12 +120,12 @@ public final class FaultInjection implements Strategy {
             int done = move.call().get(Arg.FAIL_NTH);
             for (int nth = done + 1; nth <= done + MAX_FAILURES && !worker.spent(4 * SearchBudget.JOB); nth++) {
                 Outcome outcome = visit.make(move.with(Arg.FAIL_NTH, nth), checks);
-                worker.count(Statistics.INJECTED, outcome == null ? 0 : 1);
+                worker.count(Counter.INJECTED, outcome == null ? 0 : 1);
                 if (outcome == null || outcome.crashed()) {
                     return;
                 }
             }
-            worker.count(Statistics.CAPPED, 1);
+            worker.count(Counter.CAPPED, 1);
         }
 
         private void kill(Worker worker, Visit visit) {
@@ -149,7 +134,7 @@ public final class FaultInjection implements Strategy {
             Dice dice = new Dice(seed);
             for (int i = 0; profile != null && i < KILLS && !worker.spent(SearchBudget.JOB); i++) {
                 Outcome outcome = visit.make(move.with(Arg.DELAY, profile.draw(dice)), checks);
-                worker.count(Statistics.INJECTED, outcome == null ? 0 : 1);
+                worker.count(Counter.INJECTED, outcome == null ? 0 : 1);
             }
         }
     }
@@ -157,9 +142,9 @@ public final class FaultInjection implements Strategy {
     @Override
     public void learn(Job job, JobResult result) {
         sweeps += job instanceof Sweep ? 1 : 0;
-        injected += result.statistics().get(Statistics.INJECTED);
-        if (job instanceof Sweep sweep && result.statistics().get(Statistics.CAPPED) > 0) {
-            int more = (int) result.statistics().get(Statistics.INJECTED);
+        injected += result.statistics().get(Counter.INJECTED);
+        if (job instanceof Sweep sweep && result.statistics().get(Counter.CAPPED) > 0) {
+            int more = (int) result.statistics().get(Counter.INJECTED);
             int done = sweep.move.call().get(Arg.FAIL_NTH) + more;
             if (more > 0
                     && done < LAST_FAILURE
@@ -186,10 +171,7 @@ public final class FaultInjection implements Strategy {
 
     @Override
     public Map<String, Long> leftOut() {
-        return new TreeMap<>(Map.of(
-                "leak checks of error paths",
-                errorPaths.waiting(),
-                "calls with further failures to inject",
-                capped + unfinished.size() + calls.waiting() + seeds.size()));
+        return Map.of(
+                "calls with further failures to inject", capped + unfinished.size() + calls.waiting() + seeds.size());
     }
 }

@@ -4,13 +4,13 @@ import dev.pagetwin.checker.linux.calls.CallTable;
 import dev.pagetwin.checker.linux.calls.Capabilities;
 import dev.pagetwin.checker.linux.oracle.Outcome;
 import dev.pagetwin.checker.linux.oracle.Regression;
-import dev.pagetwin.checker.linux.search.Agenda;
 import dev.pagetwin.checker.linux.search.Corpus;
+import dev.pagetwin.checker.linux.search.CorpusQueue;
 import dev.pagetwin.checker.linux.search.Job;
 import dev.pagetwin.checker.linux.search.JobResult;
 import dev.pagetwin.checker.linux.search.LeakCheck;
 import dev.pagetwin.checker.linux.search.SearchBudget;
-import dev.pagetwin.checker.linux.search.Strategy;
+import dev.pagetwin.checker.linux.search.Source;
 import dev.pagetwin.checker.linux.search.Subject;
 import dev.pagetwin.checker.linux.search.Transition;
 import dev.pagetwin.checker.linux.search.Visit;
@@ -44,13 +44,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Runs long programs with arbitrary ranges and values, from a start state or from a state in which the patch runs. A
  * call that reaches new code is made again as a transition, and so joins the corpus.
  */
-public final class RandomPrograms implements Strategy {
+public final class RandomPrograms implements Source {
     private static final int PROGRAMS = 4, CALLS = 30;
 
     private final Corpus corpus;
     private final List<StartState> starts;
     private final Dice dice;
-    private final Agenda states;
+    private final CorpusQueue states;
     private final BitSet ran = new BitSet();
     private final Set<CallType> reaching = EnumSet.noneOf(CallType.class);
     private final Deque<State> leads = new ArrayDeque<>();
@@ -60,7 +60,7 @@ public final class RandomPrograms implements Strategy {
         this.corpus = corpus;
         this.starts = starts;
         this.dice = dice;
-        this.states = new Agenda(
+        this.states = new CorpusQueue(
                 corpus,
                 Integer.MAX_VALUE,
                 one -> !one.move().injected() && one.from().depth() < CALLS);
@@ -95,7 +95,7 @@ public final class RandomPrograms implements Strategy {
     /** Most of the earlier calls do not matter, so the lead is first made after only the last few. */
     private static Job join(State lead) {
         List<Move> earlier = lead.before().moves();
-        return new Visit.Tour(
+        return new Visit.Batch(
                 IntStream.of(1, 4, earlier.size())
                         .map(count -> Math.max(0, earlier.size() - count))
                         .distinct()
@@ -131,7 +131,7 @@ public final class RandomPrograms implements Strategy {
             List<Outcome> outcomes = LeakCheck.test(worker, programs);
             for (int i = 0; i < outcomes.size() && !worker.requested(); i++) {
                 Outcome outcome = outcomes.get(i);
-                worker.result().statistics().add(outcome);
+                worker.result().statistics().addRandomProgram(outcome);
                 if (outcome.failure() == null) {
                     addLeads(worker, starts.get(i), outcome);
                     compare(worker, outcome);
@@ -148,7 +148,7 @@ public final class RandomPrograms implements Strategy {
                         ? code.within(worker.kernels().patch().functions())
                         : code;
                 if (!code.isEmpty()) {
-                    worker.result().leads().add(new JobResult.Lead(state, code));
+                    worker.result().randomCalls().add(new JobResult.RandomCall(state, code));
                 }
             }
         }
@@ -173,11 +173,11 @@ public final class RandomPrograms implements Strategy {
     @Override
     public void learn(Job job, JobResult result) {
         ran.or(corpus.ranByCalls());
-        List<JobResult.Lead> best = result.leads().stream()
+        List<JobResult.RandomCall> best = result.randomCalls().stream()
                 .sorted(Comparator.comparingInt(lead -> -lead.code().missingIn(ran)))
                 .toList();
         for (int i = 0; i < best.size() && leads.size() < PROGRAMS; i++) {
-            JobResult.Lead lead = best.get(i);
+            JobResult.RandomCall lead = best.get(i);
             Move move = lead.after().last();
             boolean hit =
                     !lead.code().within(corpus.kernels().patch().changed()).isEmpty();

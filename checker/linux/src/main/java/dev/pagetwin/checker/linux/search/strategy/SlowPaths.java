@@ -5,14 +5,15 @@ import dev.pagetwin.checker.linux.calls.Capabilities;
 import dev.pagetwin.checker.linux.calls.Feature;
 import dev.pagetwin.checker.linux.calls.Promise;
 import dev.pagetwin.checker.linux.oracle.Outcome;
-import dev.pagetwin.checker.linux.search.Agenda;
 import dev.pagetwin.checker.linux.search.Corpus;
+import dev.pagetwin.checker.linux.search.CorpusQueue;
+import dev.pagetwin.checker.linux.search.Counter;
+import dev.pagetwin.checker.linux.search.CounterGroup;
 import dev.pagetwin.checker.linux.search.Job;
 import dev.pagetwin.checker.linux.search.JobResult;
 import dev.pagetwin.checker.linux.search.LeakCheck;
 import dev.pagetwin.checker.linux.search.SearchBudget;
-import dev.pagetwin.checker.linux.search.Statistics;
-import dev.pagetwin.checker.linux.search.Strategy;
+import dev.pagetwin.checker.linux.search.Source;
 import dev.pagetwin.checker.linux.search.Worker;
 import dev.pagetwin.checker.linux.state.AddressSpace;
 import dev.pagetwin.checker.linux.state.Dimension;
@@ -44,9 +45,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Runs what needs a larger guest, and costs as much as hundreds of calls. With a patch, a path is taken only if the
  * patch changes one of its files, or if one trial of it runs changed code that nothing else has.
  */
-public final class SlowPaths implements Strategy {
+public final class SlowPaths implements Source {
     private static final int GIGANTIC_PER_JOB = 8;
-    private static final String RESUMED = Statistics.PROMISE + Feature.HIBERNATION;
+
     private static final Call HIBERNATE = Call.of(CallType.HIBERNATE);
 
     /** Hibernation saves the tags of page frames, so these dimensions matter, in this order. */
@@ -72,7 +73,7 @@ public final class SlowPaths implements Strategy {
     private final Set<Path> reached = EnumSet.noneOf(Path.class);
     private final Deque<Path> untried = new ArrayDeque<>();
     private final Deque<Run> hibernations = new ArrayDeque<>();
-    private final Agenda onHugetlb;
+    private final CorpusQueue onHugetlb;
     private final Set<Path> running = EnumSet.noneOf(Path.class);
     private BitSet ranBefore = new BitSet();
     private long abandoned;
@@ -86,7 +87,7 @@ public final class SlowPaths implements Strategy {
         this.corpus = corpus;
         this.kernel = corpus.kernels().features();
         this.start = asked ? 0 : SearchBudget.BEFORE_SLOW_PATHS;
-        this.onHugetlb = new Agenda(
+        this.onHugetlb = new CorpusQueue(
                 corpus, 1, one -> one.program().uses(Arg.HUGETLB) && !one.move().injected());
         for (Path path : Path.values()) {
             if (kernel.has(path.feature)) {
@@ -132,7 +133,7 @@ public final class SlowPaths implements Strategy {
     /** Makes transitions on hugetlb again, with pages of contiguous PMDs. */
     private @Nullable Run gigantic() {
         List<Program> programs = new ArrayList<>();
-        for (Agenda.Turn turn; programs.size() < GIGANTIC_PER_JOB && (turn = onHugetlb.next()) != null; ) {
+        for (CorpusQueue.Turn turn; programs.size() < GIGANTIC_PER_JOB && (turn = onHugetlb.nextTurn()) != null; ) {
             State after = turn.transition().after();
             StartState single = corpus.valid().vary(after.start(), List.of(Dimension.value("folio=hugetlb-pmd")));
             Program program = single == null
@@ -159,12 +160,12 @@ public final class SlowPaths implements Strategy {
     /** A path has one job at a time, so that it needs only one guest. */
     @Override
     public @Nullable Job next() {
-        long spent = corpus.total().statistics().get(Statistics.STEPS);
+        long spent = corpus.total().statistics().get(Counter.STEPS);
         if (spent < start) {
             return null;
         }
         // The search has gone on beyond its usual budget, and a changed function has still not run.
-        boolean tries = spent > SearchBudget.FOR_PATCH.steps() && corpus.horizon() == Corpus.Distance.FAR;
+        boolean tries = spent > SearchBudget.FOR_PATCH.steps() && corpus.maxUsefulDistance() == Corpus.Distance.FAR;
         Stream<Path> due = reached.stream().filter(path -> !running.contains(path));
         for (Path path : Stream.concat(Stream.ofNullable(tries ? untried.poll() : null), due)
                 .toList()) {
@@ -198,8 +199,8 @@ public final class SlowPaths implements Strategy {
                     && done != null
                     && done.seen().result() == 0;
             if (ours.abandoned() == null) {
-                worker.count(Statistics.SLOW_PROGRAMS, 1);
-                worker.count(RESUMED, resumed ? 1 : 0);
+                worker.count(Counter.SLOW_PROGRAMS, 1);
+                worker.count(CounterGroup.PROMISE, Feature.HIBERNATION.text(), resumed ? 1 : 0);
             }
         }
 
@@ -214,7 +215,7 @@ public final class SlowPaths implements Strategy {
     public void learn(Job job, JobResult result) {
         Run run = (Run) job;
         Code changed = corpus.kernels().patch().changed();
-        abandoned += run.programs.size() - result.statistics().get(Statistics.SLOW_PROGRAMS);
+        abandoned += run.programs.size() - result.statistics().get(Counter.SLOW_PROGRAMS);
         if (Code.of(result.coverage()).within(changed).missingIn(ranBefore) > 0) {
             reached.add(run.path);
         }
@@ -222,7 +223,7 @@ public final class SlowPaths implements Strategy {
         if (run.path == Path.HIBERNATION
                 && !run.leaks
                 && result.failures().isEmpty()
-                && corpus.total().statistics().get(RESUMED) == 0) {
+                && corpus.total().statistics().get(CounterGroup.PROMISE, Feature.HIBERNATION.text()) == 0) {
             resumes = false;
             reached.remove(run.path);
         }

@@ -10,6 +10,7 @@ import dev.pagetwin.checker.linux.calls.Feature;
 import dev.pagetwin.checker.linux.compare.RaceComparisonTest;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.replay.KernelInput;
+import dev.pagetwin.checker.linux.search.Counter;
 import dev.pagetwin.checker.linux.search.Engine;
 import dev.pagetwin.checker.linux.search.FakeSearch;
 import dev.pagetwin.checker.linux.search.Index;
@@ -17,8 +18,7 @@ import dev.pagetwin.checker.linux.search.IndexTest;
 import dev.pagetwin.checker.linux.search.Job;
 import dev.pagetwin.checker.linux.search.JobResult;
 import dev.pagetwin.checker.linux.search.Kernels;
-import dev.pagetwin.checker.linux.search.Statistics;
-import dev.pagetwin.checker.linux.search.Strategy.Name;
+import dev.pagetwin.checker.linux.search.Strategy;
 import dev.pagetwin.checker.linux.search.Visit;
 import dev.pagetwin.checker.linux.search.Visit.Checks;
 import dev.pagetwin.checker.linux.search.Worker;
@@ -66,7 +66,7 @@ class EnginesTest {
     private static final long STEPS = 4000;
     private static final List<Object> EXPECTED = search(threads(1), STEPS).result();
     private static final List<Job> JOBS = Stream.of("default", "default; fork", "default; mlock")
-            .<Job>map(state -> new Visit.Tour(
+            .<Job>map(state -> new Visit.Batch(
                     List.of(new Visit.Plan(State.parse(state), List.of(Move.IDLE), Checks.READ_BACK)), 1))
             .toList();
 
@@ -162,7 +162,7 @@ class EnginesTest {
                 .replaying(FakeSearch.input("one", "setup; mmap; store data=1; madvise.cold; read"))
                 .make(Checks.COMPARE, "default; madvise.cold", "default; mlock", "default; migrate")
                 .run(RaceComparisonTest.job("madvise.free", KERNELS))
-                .check(steps, Name.values());
+                .check(steps, Strategy.values());
     }
 
     private Campaign campaign(String parameters) {
@@ -211,10 +211,10 @@ class EnginesTest {
         FakeSearch search = search(wire, STEPS);
         assertThat(search.result()).isEqualTo(EXPECTED);
         assertThat(wire.kinds)
-                .contains("Visit$Tour", "LeakCheck", "RaceComparison", "Races$Sample")
+                .contains("Visit$Batch", "LeakCheck", "RaceComparison", "Races$Sample")
                 .contains("FaultInjection$Sweep", "RandomPrograms$Batch", "SavedPrograms$Batch");
         assertThat(search.results)
-                .anyMatch(result -> !result.leads().isEmpty())
+                .anyMatch(result -> !result.randomCalls().isEmpty())
                 .anyMatch(result -> !result.schedules().isEmpty())
                 .anyMatch(result -> !result.changedRaces().isEmpty())
                 .anyMatch(result -> !result.failures().isEmpty());
@@ -236,7 +236,7 @@ class EnginesTest {
         FakeSearch resumed = search(journal, STEPS);
         assertThat(resumed.result()).isEqualTo(EXPECTED);
         // Near the end of a budget fewer jobs are planned ahead, so a larger one makes that part again.
-        assertThat(journal.reused()).isBetween(STEPS / 4, resumed.count(Statistics.STEPS) - 1);
+        assertThat(journal.reused()).isBetween(STEPS / 4, resumed.count(Counter.STEPS) - 1);
         assertThat(Files.getPosixFilePermissions(files().get(0).getParent())).hasSize(3);
     }
 

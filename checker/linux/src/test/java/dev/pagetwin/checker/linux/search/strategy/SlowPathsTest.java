@@ -3,14 +3,13 @@ package dev.pagetwin.checker.linux.search.strategy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.linux.search.Counter;
 import dev.pagetwin.checker.linux.search.FakeSearch;
 import dev.pagetwin.checker.linux.search.SearchBudget;
-import dev.pagetwin.checker.linux.search.Statistics;
-import dev.pagetwin.checker.linux.search.Strategy.Name;
+import dev.pagetwin.checker.linux.search.Strategy;
 import dev.pagetwin.checker.linux.search.Visit.Checks;
 import dev.pagetwin.spec.syscall.CallType;
 import java.util.List;
-import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -20,9 +19,8 @@ class SlowPathsTest {
     /** Searches a patch to one file and one call, after other strategies have taken so many steps. */
     private static FakeSearch search(String bug, String file, CallType changed, long spent) {
         FakeSearch search = FakeSearch.of(bug, "", changed).make(Checks.DIRECTED, "folio=hugetlb-contpte; mprotect");
-        search.corpus.total().statistics().add(Statistics.STEPS, spent);
-        return search.run(
-                SearchBudget.UNLIMITED, Map.of(Name.SLOW_PATHS, new SlowPaths(search.corpus, List.of(file), false)));
+        search.corpus.total().statistics().add(Counter.STEPS, spent);
+        return search.run(Strategy.SLOW_PATHS, new SlowPaths(search.corpus, List.of(file), false));
     }
 
     @ParameterizedTest
@@ -43,7 +41,7 @@ class SlowPathsTest {
     @Test
     void aPatchElsewhereTakesNoneAndSaysSo() {
         FakeSearch search = search("", "mm/mprotect.c", CallType.MPROTECT, SearchBudget.FOR_PATCH.extended());
-        assertThat(search.count(Statistics.SLOW_PROGRAMS)).isZero();
+        assertThat(search.count(Counter.SLOW_PROGRAMS)).isZero();
         assertThat(search.rows().get(0).leftOut().get("hibernations, since the patch is elsewhere"))
                 .isPositive();
     }
@@ -51,21 +49,21 @@ class SlowPathsTest {
     @Test
     void aKernelThatDoesNotResumeIsNotAskedAgain() {
         FakeSearch search = FakeSearch.of("wrong-result on hibernate", null);
-        search.run(SearchBudget.UNLIMITED, Map.of(Name.SLOW_PATHS, new SlowPaths(search.corpus, List.of(), true)));
+        search.run(Strategy.SLOW_PATHS, new SlowPaths(search.corpus, List.of(), true));
         assertThat(search.rows().get(0).leftOut().get("hibernations, since the kernel did not resume"))
                 .isPositive();
     }
 
     @Test
     void aShallowFailureDoesNotWaitForThem() {
-        assertThat(search("", "mm/hugetlb.c", CallType.MPROTECT, 0).count(Statistics.SLOW_PROGRAMS))
+        assertThat(search("", "mm/hugetlb.c", CallType.MPROTECT, 0).count(Counter.SLOW_PROGRAMS))
                 .isZero();
     }
 
     @Test
     void codeThatNothingHasRunGetsOneTrialOfEachPath() {
         long spent = SearchBudget.FOR_PATCH.extended();
-        assertThat(search("", "kernel/other.c", CallType.COMPACT, spent).count(Statistics.SLOW_PROGRAMS))
+        assertThat(search("", "kernel/other.c", CallType.COMPACT, spent).count(Counter.SLOW_PROGRAMS))
                 .isEqualTo(2);
         assertThat(search("leak pages on hibernate no-room=yes", "kernel/other.c", CallType.HIBERNATE, spent)
                         .bugs())

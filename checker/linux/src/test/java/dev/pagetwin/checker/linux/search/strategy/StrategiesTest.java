@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.pagetwin.checker.linux.calls.Promise;
 import dev.pagetwin.checker.linux.compare.Change;
 import dev.pagetwin.checker.linux.replay.KernelInput;
+import dev.pagetwin.checker.linux.search.CounterGroup;
 import dev.pagetwin.checker.linux.search.FakeSearch;
-import dev.pagetwin.checker.linux.search.SearchBudget;
+import dev.pagetwin.checker.linux.search.Source;
 import dev.pagetwin.checker.linux.search.Statistics;
 import dev.pagetwin.checker.linux.search.Strategy;
-import dev.pagetwin.checker.linux.search.Strategy.Name;
 import dev.pagetwin.checker.linux.search.Transition;
 import dev.pagetwin.checker.linux.search.Visit;
 import dev.pagetwin.checker.linux.search.Visit.Checks;
@@ -20,11 +20,7 @@ import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Program;
-import java.io.IOException;
-import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -50,11 +46,11 @@ class StrategiesTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            BREADTH_FIRST   | lost-data on madvise.cold, madvise.pageout, read               | madvise.pageout
-            BREADTH_FIRST   | lost-data on fork, madvise.cold mm=B, read                     | fork
-            BREADTH_FIRST   | lost-data on setup zswap=yes, madvise.cold, read               | zswap=yes
-            BREADTH_FIRST   | lost-data on madvise.cold, migrate, read                       | migrate
-            BREADTH_FIRST   | leak pages on madvise.cold                                     | madvise.cold
+            DIRECTED        | lost-data on madvise.cold, madvise.pageout, read               | madvise.pageout
+            DIRECTED        | lost-data on fork, madvise.cold mm=B, read                     | fork
+            DIRECTED        | lost-data on setup zswap=yes, madvise.cold, read               | zswap=yes
+            DIRECTED        | lost-data on madvise.cold, migrate, read                       | migrate
+            DIRECTED        | leak pages on madvise.cold                                     | madvise.cold
             REPLAY          | lost-data on store data=77, madvise.cold, read                 | data=77
             FAULT_INJECTION | warning made_up on madvise.cold fail-nth=3                     | fail-nth=3
             FAULT_INJECTION | warning made_up on madvise.cold kill=yes                       | kill=yes
@@ -67,10 +63,10 @@ class StrategiesTest {
             RACES           | warning made_up on madvise.cold resume=1                       | resume=
             RANDOM          | lost-data on madvise.cold, mremap, madvise.cold, read          | mremap
             """)
-    void findsItsKindOfBug(Name strategy, String bug, String needed) {
+    void findsItsKindOfBug(Strategy strategy, String bug, String needed) {
         FakeSearch search =
                 search(bug).replaying(FakeSearch.input("one", "setup; mmap; store data=77; madvise.cold; read"));
-        if (strategy == Name.RACES || strategy == Name.FAULT_INJECTION) {
+        if (strategy == Strategy.RACES || strategy == Strategy.FAULT_INJECTION) {
             assertThat(search.make(Checks.DIRECTED, CHANGED).bugs()).isEmpty();
         }
         assertThat(search.check(FakeSearch.AMPLE, strategy).blamed().program().toString())
@@ -79,7 +75,7 @@ class StrategiesTest {
 
     @ParameterizedTest
     @CsvSource({"RACES, 'mlock race=1, madvise.cold'", "FAULT_INJECTION, madvise.cold fail-nth=3"})
-    void aNewPathIsCheckedForLeaks(Name strategy, String trigger) {
+    void aNewPathIsCheckedForLeaks(Strategy strategy, String trigger) {
         FakeSearch search = search("branch on " + trigger + "; leak pages on " + trigger)
                 .make(Checks.DIRECTED, CHANGED)
                 .check(FakeSearch.AMPLE, strategy);
@@ -91,14 +87,14 @@ class StrategiesTest {
         FakeSearch search = FakeSearch.of(
                         "shift 60; warning made_up on madvise.cold fail-nth=3", "", CallType.COLD, CallType.COMPACT)
                 .make(Checks.DIRECTED, CHANGED)
-                .check(FakeSearch.AMPLE, Name.FAULT_INJECTION);
+                .check(FakeSearch.AMPLE, Strategy.FAULT_INJECTION);
         assertThat(search.blamed().program().toString()).contains("fail-nth=63");
     }
 
     @Test
     void aNewPathLeadsToABugThatNeedsThreeCalls() {
         FakeSearch search = search("branch on fork, madvise.cold; lost-data on fork, mlock, madvise.cold, read")
-                .check(FakeSearch.AMPLE, Name.BREADTH_FIRST);
+                .check(FakeSearch.AMPLE, Strategy.DIRECTED);
         assertThat(search.blamed().program().calls())
                 .extracting(Call::type)
                 .containsSubsequence(CallType.FORK, CallType.MLOCK, CallType.COLD, CallType.READ);
@@ -113,7 +109,7 @@ class StrategiesTest {
                 .seeded(seed)
                 .until(one -> !one.corpus.total().changedRaces().isEmpty())
                 .make(Checks.DIRECTED, CHANGED)
-                .check(FakeSearch.AMPLE, Name.RACES);
+                .check(FakeSearch.AMPLE, Strategy.RACES);
         assertThat(search.comparison().changes()).singleElement().matches(Change::inRace);
     }
 
@@ -121,7 +117,7 @@ class StrategiesTest {
     void aTransitionWithANewPathIsComparedWithTheBase() {
         FakeSearch search = search("branch on fork, madvise.cold; count made_up on fork, madvise.cold")
                 .until(one -> one.corpus.changesBehaviour())
-                .check(FakeSearch.AMPLE, Name.BREADTH_FIRST);
+                .check(FakeSearch.AMPLE, Strategy.DIRECTED);
         assertThat(search.comparison().changes()).hasSize(1);
     }
 
@@ -139,7 +135,7 @@ class StrategiesTest {
 
     @Test
     void aRandomCallThatReachesThePatchJoinsTheCorpus() {
-        FakeSearch search = search("").until(one -> one.corpus.hit()).check(FakeSearch.AMPLE, Name.RANDOM);
+        FakeSearch search = search("").until(one -> one.corpus.hit()).check(FakeSearch.AMPLE, Strategy.RANDOM);
         assertThat(search.corpus.transitions()).anyMatch(Transition::ranPatch);
     }
 
@@ -156,32 +152,6 @@ class StrategiesTest {
     }
 
     @Test
-    void noStrategyRefersToAnother() throws IOException {
-        List<Class<?>> all = List.of(
-                BreadthFirst.class,
-                SavedPrograms.class,
-                FaultInjection.class,
-                Races.class,
-                RandomPrograms.class,
-                SlowPaths.class);
-        assertThat(all).hasSameSizeAs(Name.values());
-        for (Class<?> strategy : all) {
-            for (Class<?> member : strategy.getNestMembers()) {
-                try (InputStream file = member.getResourceAsStream("/" + path(member) + ".class")) {
-                    String constants = new String(file.readAllBytes(), StandardCharsets.ISO_8859_1);
-                    assertThat(all)
-                            .filteredOn(other -> constants.contains(path(other)))
-                            .containsExactly(strategy);
-                }
-            }
-        }
-    }
-
-    private static String path(Class<?> type) {
-        return type.getName().replace('.', '/');
-    }
-
-    @Test
     void aCrashOfACallThatIsOnlyTimedIsReported() {
         FakeSearch search = search("warning made_up on mlock")
                 .run(worker -> worker.profile(Program.parse("setup; mmap"), Call.of(CallType.MLOCK)));
@@ -194,22 +164,23 @@ class StrategiesTest {
                 .map(name -> FakeSearch.input(name, "setup; mmap; read"))
                 .toList();
         assertThat(new SavedPrograms(inputs, Set.of("two"), new Dice(1))
-                        .with(Promise.ALL.subList(0, 3))
                         .leftOut()
                         .values())
-                .containsExactly(2L, 1L, 3L);
+                .containsExactly(2L, 1L);
+        assertThat(new PromisePrograms(Promise.ALL.subList(0, 3)).leftOut().values())
+                .containsExactly(3L);
     }
 
     private static FakeSearch promises(String kernel) {
-        SavedPrograms replay = new SavedPrograms(List.of(), Set.of(), new Dice(1)).with(Promise.ALL);
-        return search(kernel).run(SearchBudget.UNLIMITED, Map.of(Strategy.Name.REPLAY, replay));
+        Source replay = new PromisePrograms(Promise.ALL);
+        return search(kernel).run(Strategy.REPLAY, replay);
     }
 
     @Test
     void replayRunsAndCountsEachPromise() {
         Statistics counts = promises("").corpus.total().statistics();
         assertThat(Promise.ALL)
-                .allSatisfy(promise -> assertThat(counts.get(Statistics.PROMISE + promise.name()))
+                .allSatisfy(promise -> assertThat(counts.get(CounterGroup.PROMISE, promise.name()))
                         .isEqualTo(promise.programs().stream()
                                 .filter(one -> !one.uses(Arg.RAM))
                                 .mapToLong(one -> one.calls().size())
@@ -236,15 +207,14 @@ class StrategiesTest {
     @Test
     void aCallThatReachesThePatchIsMadeOnEachPartOfAPlainFolio() {
         FakeSearch search = search("").make(Checks.DIRECTED, "folio=mthp,sharing=forked,swap=brd; madvise.cold");
-        Strategy sweep = BreadthFirst.sampling(
-                search.corpus, FakeSearch.STARTS, List.of(), new Dice(1), List.of(BreadthFirst.Mechanism.SWEEP));
-        Visit.Tour tour = (Visit.Tour) sweep.next();
-        assertThat(tour.plans())
+        Source sweep = new PlainFolios(new VisitPlanner(search.corpus, new Dice(1)));
+        Visit.Batch batch = (Visit.Batch) sweep.next();
+        assertThat(batch.plans())
                 .extracting(plan -> plan.state().toString())
                 .containsExactly("folio=mthp", "folio=mthp,tags=none");
-        assertThat(tour.plans())
+        assertThat(batch.plans())
                 .allSatisfy(plan -> assertThat(plan.moves()).hasSize(4).allMatch(move -> move.type() == CallType.COLD));
-        search.run(tour);
+        search.run(batch);
         assertThat(sweep.next()).isNull();
     }
 
@@ -252,15 +222,16 @@ class StrategiesTest {
     void aCallThatRevokesAccessMeetsReclaimInItsFlush() {
         FakeSearch search = FakeSearch.of("warning made_up on madvise.free, reclaim resume-flush=2", "", CallType.FREE)
                 .make(Checks.DIRECTED, "default; madvise.free")
-                .check(FakeSearch.AMPLE, Name.RACES);
+                .check(FakeSearch.AMPLE, Strategy.RACES);
         assertThat(search.blamed().program().toString()).contains("resume-flush=2");
     }
 
     @Test
     void aCallAlwaysRacesWithOneThatNeedsNoMmapLock() {
-        Races races = new Races(search("").make(Checks.DIRECTED, CHANGED).corpus, new Dice(1));
+        Source races =
+                new ManySchedules(new RacePlanner(search("").make(Checks.DIRECTED, CHANGED).corpus, new Dice(1)));
         assertThat(Stream.generate(races::next).limit(10))
-                .allSatisfy(job -> assertThat(((Races.Sample) job).racing())
+                .allSatisfy(job -> assertThat(((ManySchedules.Sample) job).partners())
                         .extracting(Move::type)
                         .contains(CallType.RECLAIM));
     }

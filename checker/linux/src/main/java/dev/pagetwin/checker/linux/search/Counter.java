@@ -1,0 +1,41 @@
+package dev.pagetwin.checker.linux.search;
+
+/** A number in the {@link Statistics} of a run. */
+public enum Counter {
+    /** The work done; see {@link SearchBudget}. */
+    STEPS("steps"),
+    TRANSITIONS("transitions"),
+    REPLAYED("counterexamples"),
+    INJECTED("injected failures"),
+    SCHEDULES("schedules"),
+    RANDOM_PROGRAMS("programs"),
+    /** The calls of random programs that the specification has judged. */
+    CALLS("calls"),
+    SLOW_PROGRAMS("slow programs"),
+    LITMUS_RUNS("runs of litmus tests"),
+    LEAK_CHECKS("leak checks"),
+    CHECKED_FOR_LEAKS("transitions and schedules checked for leaks"),
+    CHECKED_FOR_REGRESSIONS("programs checked for regressions"),
+    CAPPED("calls with more to inject"),
+    OVERLAPPED("schedules whose calls overlapped"),
+    PREEMPTED_TWICE("schedules with two preemptions"),
+    ON_TWO_CPUS("schedules on two CPUs"),
+    IN_FLUSH("schedules that stop a CPU in a TLB flush"),
+    RACES_COMPARED("outcomes of races compared with the base"),
+    RACES_UNDECIDED("outcomes of races that the base may not have"),
+    /** The calls after which the plugin has read the kernel's state. */
+    STATES("states read"),
+    /** The calls after which the state was not read, since a kernel thread was at work. */
+    BUSY_STATES("states not at rest");
+
+    private final String label;
+
+    Counter(String label) {
+        this.label = label;
+    }
+
+    /** The counter's name in a report. */
+    public String label() {
+        return label;
+    }
+}

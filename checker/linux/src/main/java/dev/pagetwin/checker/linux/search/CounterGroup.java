@@ -1,0 +1,30 @@
+package dev.pagetwin.checker.linux.search;
+
+import dev.pagetwin.checker.common.result.Output;
+
+/** A family of numbers in the {@link Statistics} of a run, with one number for each named member. */
+public enum CounterGroup {
+    /** Successful calls of random programs, by the name of the call. */
+    CALL,
+    /** Random programs that ended early, by the reason. */
+    ABANDONED,
+    /** Schedules, by the name of the interrupting call. */
+    RACING,
+    /** Checks of TLB and tag rules, by the title of the rule. */
+    MONITOR,
+    /** Uses of an exemption from those rules, by its name. */
+    EXEMPTION,
+    /** Checks of invariants, by the name of the invariant. */
+    INVARIANT,
+    /** Calls that have passed, by the promise of the ABI that they test. */
+    PROMISE,
+    /** Events during leak checks, by their name in {@code /proc/vmstat}. */
+    VMSTAT,
+    /** Runs of a litmus test that have no outcome, by the reason. */
+    NO_OUTCOME;
+
+    /** The name of a member's counter in a report, such as {@code call mmap}. */
+    String label(String member) {
+        return Output.lower(this).replace('_', ' ') + " " + member;
+    }
+}

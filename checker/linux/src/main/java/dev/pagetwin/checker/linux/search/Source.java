@@ -1,0 +1,27 @@
+package dev.pagetwin.checker.linux.search;
+
+import java.util.Map;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * A source of jobs for the {@link Scheduler}. A source neither judges nor reports. Its jobs may depend only on its seed and on
+ * earlier results.
+ */
+public interface Source {
+    /** Returns the next job, or null if there is none until more is known. Earlier jobs may still be running. */
+    @Nullable
+    Job next();
+
+    /** Takes the result of a job of this source, after the {@link Corpus} has. Results come in the order of the jobs. */
+    default void learn(Job job, JobResult result) {}
+
+    /** Estimates how many tests this source knows of, run or not. Returns 0 if there is no bound. */
+    default long possible() {
+        return 0;
+    }
+
+    /** The work that was still planned when the budget ended: a count for each description that the report prints. */
+    default Map<String, Long> leftOut() {
+        return Map.of();
+    }
+}

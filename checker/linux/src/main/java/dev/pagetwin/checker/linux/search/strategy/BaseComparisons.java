@@ -1,0 +1,41 @@
+package dev.pagetwin.checker.linux.search.strategy;
+
+import dev.pagetwin.checker.linux.search.CorpusQueue;
+import dev.pagetwin.checker.linux.search.Transition;
+import dev.pagetwin.checker.linux.search.Visit.Checks;
+import dev.pagetwin.checker.linux.search.Visit.Plan;
+import java.util.List;
+import java.util.Map;
+
+/** Repeats each transition of the corpus on both kernels, and compares all that a process can observe. */
+final class BaseComparisons extends VisitSource {
+    /** A comparison enters its state on two kernels. */
+    private static final int TRANSITIONS_PER_JOB = STATES_PER_JOB / 2;
+
+    private final CorpusQueue queue;
+
+    BaseComparisons(VisitPlanner planner) {
+        super(planner);
+        boolean hasBase = planner.corpus().kernels().compared();
+        this.queue = CorpusQueue.once(planner.corpus(), transition -> hasBase && needsComparison(transition));
+    }
+
+    private static boolean needsComparison(Transition transition) {
+        return transition.plain()
+                && transition.judged()
+                && transition.result() != Transition.Result.COMPARED
+                && Transition.comparable(transition.from().moves());
+    }
+
+    @Override
+    List<Plan> plans() {
+        return queue.next(TRANSITIONS_PER_JOB).stream()
+                .map(transition -> new Plan(transition.from(), List.of(transition.move()), Checks.COMPARE))
+                .toList();
+    }
+
+    @Override
+    public Map<String, Long> leftOut() {
+        return Map.of("comparisons with the base", queue.waiting());
+    }
+}

@@ -1,0 +1,32 @@
+package dev.pagetwin.checker.linux.search.strategy;
+
+import dev.pagetwin.checker.linux.calls.Capabilities;
+import dev.pagetwin.checker.linux.search.Corpus;
+import dev.pagetwin.checker.linux.search.CorpusQueue;
+import dev.pagetwin.checker.linux.search.Job;
+import dev.pagetwin.checker.linux.search.LeakCheck;
+import dev.pagetwin.checker.linux.search.Source;
+import java.util.Map;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Checks each error path for leaks that {@link FaultInjection} has added to the corpus. */
+final class ErrorPathLeakChecks implements Source {
+    private final Capabilities kernel;
+    private final CorpusQueue queue;
+
+    ErrorPathLeakChecks(Corpus corpus) {
+        this.kernel = corpus.kernels().features();
+        this.queue = CorpusQueue.once(corpus, transition -> transition.move().injected() && transition.judged());
+    }
+
+    /** A job has one program, since an injected failure hits its place again only in the first. */
+    @Override
+    public @Nullable Job next() {
+        return LeakCheck.of(queue.next(1), kernel);
+    }
+
+    @Override
+    public Map<String, Long> leftOut() {
+        return Map.of("leak checks of error paths", queue.waiting());
+    }
+}

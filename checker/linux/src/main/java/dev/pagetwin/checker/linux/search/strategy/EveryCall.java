@@ -1,0 +1,87 @@
+package dev.pagetwin.checker.linux.search.strategy;
+
+import dev.pagetwin.checker.linux.search.Job;
+import dev.pagetwin.checker.linux.search.JobResult;
+import dev.pagetwin.checker.linux.search.Transition;
+import dev.pagetwin.checker.linux.search.Visit.Checks;
+import dev.pagetwin.checker.linux.search.Visit.Plan;
+import dev.pagetwin.checker.linux.state.Alphabet;
+import dev.pagetwin.checker.linux.state.Move;
+import dev.pagetwin.checker.linux.state.StartState;
+import dev.pagetwin.checker.linux.state.State;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** The breadth-first search of {@code explore}: makes every call after up to {@code depth - 1} calls that build states. */
+final class EveryCall extends VisitSource {
+    /** States with the same start and the same {@link JobResult.Made#key} count as one. */
+    private record StateKey(StartState start, String observed) {}
+
+    private final int depth;
+    private final Deque<State> frontier;
+    private final Set<StateKey> reached = new HashSet<>();
+
+    EveryCall(VisitPlanner planner, List<StartState> starts, int depth) {
+        super(planner);
+        this.depth = depth;
+        this.frontier = new ArrayDeque<>(starts.stream().map(State::new).toList());
+    }
+
+    @Override
+    List<Plan> plans() {
+        State state = frontier.poll();
+        if (state == null) {
+            return List.of();
+        }
+        Alphabet alphabet = planner.alphabet(state);
+        // Only a full comparison gives the key of the state that a move leads to.
+        List<Move> needKey = new ArrayList<>();
+        if (state.depth() == 0) {
+            needKey.add(Move.IDLE);
+        }
+        if (state.depth() < depth - 1) {
+            needKey.addAll(alphabet.builders());
+        }
+        List<Move> rest = new ArrayList<>(alphabet.all());
+        rest.removeAll(needKey);
+        return List.of(
+                new Plan(state, needKey, Checks.COMPARE),
+                new Plan(state, rest, corpus.kernels().directed() ? Checks.COMPARE_DIRECTED : Checks.COMPARE));
+    }
+
+    @Override
+    long stepsPerJob() {
+        return Long.MAX_VALUE;
+    }
+
+    @Override
+    public void learn(Job job, JobResult result) {
+        super.learn(job, result);
+        for (JobResult.Made made : result.transitions()) {
+            Transition transition = made.transition();
+            if (buildsState(transition)) {
+                boolean isNew = reached.add(new StateKey(transition.from().start(), made.key()));
+                if (isNew && !transition.idle()) {
+                    frontier.add(transition.after());
+                }
+            }
+        }
+    }
+
+    private boolean buildsState(Transition transition) {
+        return !transition.failed()
+                && transition.after().depth() < depth
+                && (transition.idle()
+                        || planner.alphabet(transition.from()).builders().contains(transition.move()));
+    }
+
+    @Override
+    public Map<String, Long> leftOut() {
+        return Map.of("states", (long) frontier.size());
+    }
+}

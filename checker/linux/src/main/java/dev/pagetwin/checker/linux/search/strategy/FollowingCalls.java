@@ -1,0 +1,73 @@
+package dev.pagetwin.checker.linux.search.strategy;
+
+import dev.pagetwin.checker.linux.search.CorpusQueue;
+import dev.pagetwin.checker.linux.search.Transition;
+import dev.pagetwin.checker.linux.search.TryCounts;
+import dev.pagetwin.checker.linux.search.Visit.Checks;
+import dev.pagetwin.checker.linux.search.Visit.Plan;
+import dev.pagetwin.checker.linux.state.Alphabet;
+import dev.pagetwin.checker.linux.state.Move;
+import dev.pagetwin.checker.linux.state.State;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** Takes a transition of the corpus, makes similar calls in its place, and makes further calls after it. */
+final class FollowingCalls extends VisitSource {
+    private final CorpusQueue queue;
+    private final Map<Integer, TryCounts<Move>> triedBuildersByPath = new HashMap<>();
+
+    FollowingCalls(VisitPlanner planner) {
+        super(planner);
+        this.queue = CorpusQueue.repeating(planner.corpus(), Transition::plain);
+    }
+
+    @Override
+    List<Plan> plans() {
+        Transition transition = queue.poll();
+        return transition == null ? List.of() : List.of(callsInstead(transition), callsAfter(transition));
+    }
+
+    private Plan callsInstead(Transition transition) {
+        List<Move> moves = new ArrayList<>(similarMoves(transition));
+        moves.addAll(planner.movesReachingPatch(transition.from(), FEW_CALLS));
+        return planner.plan(transition.from(), moves, Checks.DIRECTED);
+    }
+
+    private List<Move> similarMoves(Transition transition) {
+        List<Move> offered = planner.offer(planner.alphabet(transition.from()).all());
+        if (!transition.idle()) {
+            return offered.stream()
+                    .filter(move -> move.type() == transition.move().type())
+                    .limit(SEVERAL_CALLS)
+                    .toList();
+        }
+        // Any call of an idle transition's program may have reached the patch, so each type gets one move.
+        Set<CallType> typesLeft = new HashSet<>(
+                transition.program().calls().stream().map(Call::type).toList());
+        List<Move> moves = new ArrayList<>();
+        for (Move move : offered) {
+            if (typesLeft.remove(move.type())) {
+                moves.add(move);
+            }
+        }
+        return moves;
+    }
+
+    private Plan callsAfter(Transition transition) {
+        State after = transition.after();
+        Alphabet alphabet = planner.alphabet(after);
+        TryCounts<Move> tries =
+                triedBuildersByPath.computeIfAbsent(transition.reach().path(), absent -> new TryCounts<>());
+        List<Move> moves = new ArrayList<>(List.of(transition.move()));
+        moves.addAll(planner.movesReachingPatch(after, SEVERAL_CALLS));
+        moves.addAll(tries.takeLeastTried(planner.offer(alphabet.builders()), SEVERAL_CALLS));
+        moves.addAll(planner.offer(alphabet.all(), MANY_CALLS));
+        return planner.plan(after, moves, transition.ranPatch() ? Checks.READ_BACK : Checks.DIRECTED);
+    }
+}

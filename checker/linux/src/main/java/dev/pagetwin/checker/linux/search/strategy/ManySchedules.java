@@ -1,0 +1,111 @@
+package dev.pagetwin.checker.linux.search.strategy;
+
+import dev.pagetwin.checker.linux.search.CorpusQueue;
+import dev.pagetwin.checker.linux.search.Job;
+import dev.pagetwin.checker.linux.search.JobResult;
+import dev.pagetwin.checker.linux.search.SearchBudget;
+import dev.pagetwin.checker.linux.search.Source;
+import dev.pagetwin.checker.linux.search.Transition;
+import dev.pagetwin.checker.linux.search.Worker;
+import dev.pagetwin.checker.linux.state.AddressSpace;
+import dev.pagetwin.checker.linux.state.Dice;
+import dev.pagetwin.checker.linux.state.Move;
+import dev.pagetwin.checker.linux.state.Race;
+import dev.pagetwin.checker.linux.state.State;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import java.util.ArrayList;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Races a transition of the corpus against other calls, with several schedules each: in both roles, with one preemption or two,
+ * and on one CPU or two.
+ */
+final class ManySchedules implements Source {
+    private static final int SCHEDULES_PER_PARTNER = 4;
+
+    private final RacePlanner planner;
+    private final CorpusQueue queue;
+    private int jobs;
+    private long possible;
+
+    ManySchedules(RacePlanner planner) {
+        this.planner = planner;
+        this.queue = CorpusQueue.repeating(planner.corpus(), RacePlanner::mayRace);
+    }
+
+    @Override
+    public @Nullable Job next() {
+        Transition transition = queue.poll();
+        if (transition == null) {
+            return null;
+        }
+        Dice dice = planner.dice();
+        List<Move> partners = new ArrayList<>(planner.partners(this, transition, transition.from()));
+        partners.add(transition.move());
+        partners.add(dice.oneIn(3) ? transition.move() : Move.IDLE);
+        jobs++;
+        int cpus = SearchBudget.cpus(jobs, planner.corpus().kernels().features());
+        // A job in a costly state ends before its last partner, so their order is random.
+        return new Sample(transition.from(), transition.move(), dice.shuffled(partners), cpus, dice.seed());
+    }
+
+    @Override
+    public void learn(Job job, JobResult result) {
+        planner.learn(result);
+        possible += RacePlanner.possibleSchedules(result);
+    }
+
+    @Override
+    public long possible() {
+        return possible;
+    }
+
+    /**
+     * A few schedules of a call against each partner. {@link Move#IDLE} stands for the call that has led to the state: if that is
+     * interrupted, the changed code finds its work half done.
+     */
+    record Sample(State from, Move move, List<Move> partners, int cpus, long seed) implements Job {
+        @Override
+        public void run(Worker worker) {
+            AddressSpace space = AddressSpace.of(worker.kernels().features(), from);
+            if (space == null) {
+                return;
+            }
+            Dice dice = new Dice(seed);
+            RaceRunner runner = new RaceRunner(worker, from, dice);
+            for (Move partner : partners) {
+                for (int i = 0; i < SCHEDULES_PER_PARTNER && !worker.spent(RaceRunner.JOB_STEPS); i++) {
+                    Race race = drawRace(space, partner, dice);
+                    // A failure ends the job, since a bug of the base would fail in many schedules.
+                    if (race != null && !runner.runRandomSchedule(race)) {
+                        return;
+                    }
+                }
+            }
+        }
+
+        /** Gives the calls their roles. Returns null if the executor cannot run that race. */
+        private @Nullable Race drawRace(AddressSpace space, Move partner, Dice dice) {
+            List<Call> path = space.program().calls();
+            Call own = RaceRunner.forThread(space.place(move), 0);
+            Call previous = RaceRunner.forThread(path.get(path.size() - 1), 1);
+            if (partner.equals(Move.IDLE)) {
+                AddressSpace earlier = space.replaying(space.program().setup(), path.subList(0, path.size() - 1));
+                if (earlier != null) {
+                    return Race.of(earlier, cpus, List.of(previous, own));
+                }
+            }
+            Call other = RaceRunner.forThread(space.place(partner), 1);
+            if (dice.oneIn(3)) {
+                return Race.of(space, cpus, List.of(other, own));
+            }
+            if (dice.oneIn(6)) {
+                // ABA: the page changes, and returns to the state in which the first call found it.
+                return Race.of(space, cpus, List.of(own, other, previous.with(Arg.MM, other.mm())));
+            }
+            return Race.of(space, cpus, List.of(own, other));
+        }
+    }
+}

@@ -1,0 +1,171 @@
+package dev.pagetwin.checker.linux.search.strategy;
+
+import dev.pagetwin.checker.linux.search.Corpus;
+import dev.pagetwin.checker.linux.search.Corpus.Distance;
+import dev.pagetwin.checker.linux.search.Job;
+import dev.pagetwin.checker.linux.search.JobResult;
+import dev.pagetwin.checker.linux.search.SearchBudget;
+import dev.pagetwin.checker.linux.search.Source;
+import dev.pagetwin.checker.linux.search.Transition;
+import dev.pagetwin.checker.linux.search.TryCounts;
+import dev.pagetwin.checker.linux.search.Worker;
+import dev.pagetwin.checker.linux.state.AddressSpace;
+import dev.pagetwin.checker.linux.state.Dice;
+import dev.pagetwin.checker.linux.state.Dimension;
+import dev.pagetwin.checker.linux.state.Dimension.Value;
+import dev.pagetwin.checker.linux.state.Move;
+import dev.pagetwin.checker.linux.state.Race;
+import dev.pagetwin.checker.linux.state.StartState;
+import dev.pagetwin.checker.linux.state.State;
+import dev.pagetwin.spec.syscall.Call;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Races in many states, with one schedule for each partner: a race is missed more often for want of the state than of the schedule.
+ * Each combination of call, backing and folio size gets equal turns. A turn takes a state of the corpus, and changes one dimension.
+ */
+final class ManyStates implements Source {
+    private static final int STATES_PER_JOB = 3;
+
+    /** With each degree of distance from the patch, a group gets this many times fewer turns. */
+    private static final int DISTANCE_FACTOR = 4;
+
+    private record GroupKey(CallOnFolio call, Distance distance) {}
+
+    /** The transitions of the corpus that have one key. */
+    private static final class Group {
+        final Distance distance;
+        final List<Transition> transitions = new ArrayList<>();
+        int turns;
+
+        Group(Distance distance) {
+            this.distance = distance;
+        }
+
+        double load() {
+            return (turns + 1) * StrictMath.pow(DISTANCE_FACTOR, distance.ordinal());
+        }
+    }
+
+    private final RacePlanner planner;
+    private final Corpus corpus;
+    private final Dice dice;
+    private final Map<GroupKey, Group> groups = new LinkedHashMap<>();
+    private final TryCounts<Value> triedValues = new TryCounts<>();
+    private int entriesRead;
+    private long possible;
+
+    ManyStates(RacePlanner planner) {
+        this.planner = planner;
+        this.corpus = planner.corpus();
+        this.dice = planner.dice();
+    }
+
+    @Override
+    public @Nullable Job next() {
+        readNewEntries();
+        Distance limit = corpus.maxUsefulDistance();
+        List<Group> useful = groups.values().stream()
+                .filter(group -> group.distance.compareTo(limit) <= 0)
+                .toList();
+        if (useful.isEmpty()) {
+            return null;
+        }
+        List<Target> targets = new ArrayList<>();
+        for (int i = 0; i < STATES_PER_JOB; i++) {
+            targets.add(takeTurn(Collections.min(useful, Comparator.comparingDouble(Group::load))));
+        }
+        return new Batch(targets, planner.mayUseTwoCpus() ? 2 : 1, dice.seed());
+    }
+
+    private void readNewEntries() {
+        while (entriesRead < corpus.entries().size()) {
+            Corpus.Entry entry = corpus.entries().get(entriesRead++);
+            if (RacePlanner.mayRace(entry.transition())) {
+                GroupKey key = new GroupKey(CallOnFolio.of(entry.transition()), entry.distance());
+                groups.computeIfAbsent(key, absent -> new Group(entry.distance()))
+                        .transitions
+                        .add(entry.transition());
+            }
+        }
+    }
+
+    private Target takeTurn(Group group) {
+        group.turns++;
+        // Unusual values mask each other, so the simpler of two states is taken.
+        Transition first = dice.of(group.transitions);
+        Transition second = dice.of(group.transitions);
+        Transition transition = first.size() <= second.size() ? first : second;
+        State state =
+                new State(changeOneDimension(transition), transition.from().moves());
+        return new Target(state, transition.move(), dice.shuffled(planner.partners(this, transition, state)));
+    }
+
+    /** Gives a transition's start state the least tried value that keeps its backing and folio size, and likely its path. */
+    private StartState changeOneDimension(Transition transition) {
+        StartState start = transition.from().start();
+        CallOnFolio call = CallOnFolio.of(transition);
+        List<Value> candidates = dice.shuffled(Dimension.VALUES);
+        candidates.removeAll(start.values());
+        candidates.removeIf(value -> dice.below(100) >= 100 * corpus.keepsPath(transition, value));
+        while (!candidates.isEmpty()) {
+            Value value = triedValues.takeLeastTried(candidates, 1).get(0);
+            StartState varied = corpus.valid().vary(start, List.of(call.backing(), call.folio(), value));
+            if (varied != null) {
+                return varied;
+            }
+            candidates.remove(value);
+        }
+        return start;
+    }
+
+    @Override
+    public void learn(Job job, JobResult result) {
+        planner.learn(result);
+        possible += RacePlanner.possibleSchedules(result);
+    }
+
+    @Override
+    public long possible() {
+        return possible;
+    }
+
+    /** A call in a state, and the calls to race against it. */
+    record Target(State state, Move move, List<Move> partners) {}
+
+    /** One schedule for each partner of each target. A costly state ends early, so that it does not take the steps of many. */
+    record Batch(List<Target> targets, int cpus, long seed) implements Job {
+        @Override
+        public void run(Worker worker) {
+            Dice dice = new Dice(seed);
+            for (Target target : targets) {
+                AddressSpace space = AddressSpace.of(worker.kernels().features(), target.state);
+                if (space != null) {
+                    raceIn(space, target, worker, dice);
+                }
+            }
+        }
+
+        private void raceIn(AddressSpace space, Target target, Worker worker, Dice dice) {
+            long limit = worker.steps() + SearchBudget.JOB;
+            RaceRunner runner = new RaceRunner(worker, target.state, dice);
+            Call own = RaceRunner.forThread(space.place(target.move), 0);
+            for (Move partner : target.partners) {
+                if (worker.spent(limit)) {
+                    return;
+                }
+                Call other = RaceRunner.forThread(space.place(partner), 1);
+                Race race = Race.of(space, cpus, dice.oneIn(3) ? List.of(other, own) : List.of(own, other));
+                if (race != null && !runner.runRandomSchedule(race)) {
+                    return;
+                }
+            }
+        }
+    }
+}

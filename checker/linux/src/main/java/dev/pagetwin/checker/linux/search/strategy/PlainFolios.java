@@ -1,0 +1,68 @@
+package dev.pagetwin.checker.linux.search.strategy;
+
+import dev.pagetwin.checker.linux.search.CorpusQueue;
+import dev.pagetwin.checker.linux.search.SearchBudget;
+import dev.pagetwin.checker.linux.search.Transition;
+import dev.pagetwin.checker.linux.search.Visit.Checks;
+import dev.pagetwin.checker.linux.search.Visit.Plan;
+import dev.pagetwin.checker.linux.state.Move;
+import dev.pagetwin.checker.linux.state.StartState;
+import dev.pagetwin.checker.linux.state.State;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Makes a call of the corpus with each flag and on each part of a plain folio, with tags and without. Most memory is in such a
+ * state, but hardly any covering start state is, and so few programs of the index are.
+ */
+final class PlainFolios extends VisitSource {
+    private static final List<StartState> PLAIN_STATES = List.of(StartState.DEFAULT, StartState.parse("tags=none"));
+
+    private final CorpusQueue queue;
+
+    PlainFolios(VisitPlanner planner) {
+        super(planner);
+        Set<CallOnFolio> queued = new HashSet<>();
+        this.queue = CorpusQueue.once(
+                planner.corpus(),
+                transition -> transition.plain()
+                        && transition.judged()
+                        && !transition.idle()
+                        && queued.add(CallOnFolio.of(transition)));
+    }
+
+    @Override
+    List<Plan> plans() {
+        Transition transition = queue.poll();
+        if (transition == null) {
+            return List.of();
+        }
+        CallOnFolio call = CallOnFolio.of(transition);
+        List<Plan> plans = new ArrayList<>();
+        for (State state : plainStates(call)) {
+            List<Move> moves = planner.leastTriedMoves(state, move -> move.type() == call.type(), MANY_CALLS);
+            plans.add(planner.plan(state, moves, Checks.DIRECTED));
+        }
+        return plans;
+    }
+
+    private Set<State> plainStates(CallOnFolio call) {
+        Set<State> states = new LinkedHashSet<>();
+        for (StartState plain : PLAIN_STATES) {
+            StartState start = corpus.valid().vary(plain, List.of(call.backing(), call.folio()));
+            if (start != null) {
+                states.add(new State(start));
+            }
+        }
+        return states;
+    }
+
+    /** Each call gets only one job, which should get through its flags. */
+    @Override
+    long stepsPerJob() {
+        return 4 * SearchBudget.JOB;
+    }
+}

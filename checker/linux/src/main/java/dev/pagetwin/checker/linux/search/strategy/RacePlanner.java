@@ -1,0 +1,235 @@
+package dev.pagetwin.checker.linux.search.strategy;
+
+import dev.pagetwin.checker.linux.calls.CallRow;
+import dev.pagetwin.checker.linux.calls.CallTable;
+import dev.pagetwin.checker.linux.calls.CallTable.Part;
+import dev.pagetwin.checker.linux.calls.Feature;
+import dev.pagetwin.checker.linux.compare.RaceComparison;
+import dev.pagetwin.checker.linux.search.Corpus;
+import dev.pagetwin.checker.linux.search.Corpus.Distance;
+import dev.pagetwin.checker.linux.search.Job;
+import dev.pagetwin.checker.linux.search.JobResult;
+import dev.pagetwin.checker.linux.search.JobResult.Schedule;
+import dev.pagetwin.checker.linux.search.LeakCheck;
+import dev.pagetwin.checker.linux.search.SearchBudget;
+import dev.pagetwin.checker.linux.search.Source;
+import dev.pagetwin.checker.linux.search.Transition;
+import dev.pagetwin.checker.linux.search.TryCounts;
+import dev.pagetwin.checker.linux.state.Alphabet;
+import dev.pagetwin.checker.linux.state.Dice;
+import dev.pagetwin.checker.linux.state.Move;
+import dev.pagetwin.checker.linux.state.State;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Collection;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Chooses racing calls for the sources of races, and follows up on their results. Code that only a race reaches retries or backs
+ * out, which is where references get lost. So a new path gets a leak check and a comparison with the base.
+ */
+final class RacePlanner {
+    /** A leak shows only if its schedule hits the window in each repetition, so several schedules are checked. */
+    private static final int LEAK_CHECKS_FOR_NEW_CODE = 4;
+
+    private static final Set<CallType> WITHOUT_MMAP_LOCK =
+            EnumSet.of(CallType.RECLAIM, CallType.PUNCH, CallType.TRUNCATE);
+
+    /** Why a call is worth racing against. */
+    private enum Role {
+        CONTENDS_FOR_PAGES,
+        REMOVES_PAGES_WITHOUT_MMAP_LOCK,
+        RUNS_PATCH,
+        CHANGES_PAGES,
+        ANY
+    }
+
+    /** The choices of one source for a role on one path through the patch. */
+    private record Choice(Source source, Role role, int path) {}
+
+    /** A {@link Reach#context} on one guest. The guest with two CPUs counts no kmalloc objects, so each needs its own leak check. */
+    private record ContextOnGuest(int context, int cpus) {}
+
+    private final Corpus corpus;
+    private final Dice dice;
+    private final QueuedJobs leakChecks = new QueuedJobs("leak checks of races");
+    private final QueuedJobs comparisons = new QueuedJobs("comparisons of races");
+    private final Map<Choice, TryCounts<CallType>> triedPartners = new HashMap<>();
+    private final Set<ContextOnGuest> knownContexts = new HashSet<>();
+    private final Set<Integer> knownSites = new HashSet<>();
+    private final BitSet knownCode = new BitSet();
+    private final Set<Integer> comparedOutcomes = new HashSet<>();
+    private final Map<Integer, Integer> leakChecksLeftByContext = new HashMap<>();
+    private final Set<Integer> uncomparedContexts = new HashSet<>();
+    private int entriesRead;
+    private int finishedJobs;
+
+    RacePlanner(Corpus corpus, Dice dice) {
+        this.corpus = corpus;
+        this.dice = dice;
+    }
+
+    Corpus corpus() {
+        return corpus;
+    }
+
+    Dice dice() {
+        return dice;
+    }
+
+    /** The source that checks schedules with a new path for leaks. */
+    Source leakChecks() {
+        return leakChecks;
+    }
+
+    /** The source that looks for new outcomes of races on the base. */
+    Source comparisons() {
+        return comparisons;
+    }
+
+    /** Whether the search has gone on long enough to boot the guest with two CPUs, and QEMU allows that. */
+    boolean mayUseTwoCpus() {
+        return finishedJobs >= SearchBudget.JOBS_BEFORE_TWO_CPUS
+                && corpus.kernels().features().has(Feature.TWO_CPUS);
+    }
+
+    static boolean mayRace(Transition transition) {
+        return !transition.idle() && !transition.call().has(Arg.ERROR) && mayRace(transition.move());
+    }
+
+    private static boolean mayRace(Move move) {
+        return !move.injected() && !move.has(CallRow.Flag.RARE);
+    }
+
+    /** Chooses calls to race against a transition's call in a state: for each role, the type that the source has tried least. */
+    List<Move> partners(Source source, Transition transition, State state) {
+        List<Move> candidates = movesOnSamePages(transition.move(), state);
+        List<Move> partners = new ArrayList<>();
+        for (Role role : Role.values()) {
+            List<Move> moves =
+                    candidates.stream().filter(move -> plays(move, role)).toList();
+            List<CallType> types = moves.stream().map(Move::type).toList();
+            TryCounts<CallType> tries = triedPartners.computeIfAbsent(
+                    new Choice(source, role, transition.reach().path()), absent -> new TryCounts<>());
+            for (CallType type : tries.takeLeastTried(types, 1)) {
+                partners.add(moves.get(types.indexOf(type)));
+            }
+        }
+        return partners;
+    }
+
+    private List<Move> movesOnSamePages(Move own, State state) {
+        Part samePart = own.part() == Part.WHOLE || own.part() == Part.GIVEN ? Part.HEAD : own.part();
+        List<Move> moves = new ArrayList<>();
+        for (Move move :
+                dice.shuffled(Alphabet.of(corpus.kernels().features(), state).all())) {
+            boolean overlaps = move.part() == samePart
+                    || move.part() == Part.WHOLE && !move.type().access();
+            if (overlaps && mayRace(move) && (!move.has(CallRow.Flag.SLOW) || dice.oneIn(4))) {
+                moves.add(move);
+            }
+        }
+        return moves;
+    }
+
+    private boolean plays(Move move, Role role) {
+        return switch (role) {
+            case CONTENDS_FOR_PAGES -> move.has(CallRow.Flag.CONTENDS);
+            case REMOVES_PAGES_WITHOUT_MMAP_LOCK -> WITHOUT_MMAP_LOCK.contains(move.type());
+            case RUNS_PATCH -> corpus.distance(move) == Distance.HIT;
+            case CHANGES_PAGES ->
+                move.has(CallRow.Flag.DESTRUCTIVE)
+                        || !CallTable.row(move.type()).family().isEmpty();
+            case ANY -> true;
+        };
+    }
+
+    /** Queues the leak checks and comparisons that the schedules of a job call for. */
+    void learn(JobResult result) {
+        finishedJobs++;
+        readNewEntries();
+        knownCode.or(corpus.ranByCalls());
+        for (List<Schedule> schedules : byRace(result)) {
+            boolean timingMatters =
+                    schedules.stream().map(Schedule::outcome).distinct().count() > 1;
+            for (Schedule schedule : schedules) {
+                boolean newSite = knownSites.addAll(schedule.reach().sites());
+                boolean newCode = schedule.code().addTo(knownCode) || newSite;
+                queueLeakCheck(schedule, newCode);
+                queueComparison(schedule, newCode, timingMatters);
+            }
+        }
+    }
+
+    /** Counts one schedule for each instruction of the interrupted call, in each race that a job has tried. */
+    static long possibleSchedules(JobResult result) {
+        return byRace(result).stream()
+                .mapToLong(schedules -> schedules.get(0).points())
+                .sum();
+    }
+
+    private static Collection<List<Schedule>> byRace(JobResult result) {
+        record CallsInState(State state, List<CallType> types) {}
+        Map<CallsInState, List<Schedule>> byRace = new LinkedHashMap<>();
+        for (Schedule schedule : result.schedules()) {
+            List<CallType> types =
+                    schedule.race().calls().stream().map(Call::type).toList();
+            byRace.computeIfAbsent(new CallsInState(schedule.from(), types), absent -> new ArrayList<>())
+                    .add(schedule);
+        }
+        return byRace.values();
+    }
+
+    /** Notes the paths that calls take without a race. */
+    private void readNewEntries() {
+        while (entriesRead < corpus.entries().size()) {
+            Transition transition = corpus.entries().get(entriesRead++).transition();
+            if (transition.plain()) {
+                knownContexts.add(new ContextOnGuest(transition.reach().context(), 1));
+                knownSites.addAll(transition.reach().sites());
+            }
+        }
+    }
+
+    private void queueLeakCheck(Schedule schedule, boolean newCode) {
+        int context = schedule.reach().context();
+        boolean newContext =
+                knownContexts.add(new ContextOnGuest(context, schedule.race().cpus()));
+        int checksLeft = newCode ? LEAK_CHECKS_FOR_NEW_CODE : leakChecksLeftByContext.getOrDefault(context, 0);
+        Job check = new LeakCheck(List.of(schedule.race().program()), List.of());
+        if (checksLeft > 0) {
+            leakChecksLeftByContext.put(context, checksLeft - 1);
+            leakChecks.addFirst(check);
+        } else if (newContext) {
+            leakChecks.addLast(check);
+        }
+    }
+
+    /** Only some races can be compared, so code is new until one of them has run it. */
+    private void queueComparison(Schedule schedule, boolean newCode, boolean timingMatters) {
+        int context = schedule.reach().context();
+        if (newCode) {
+            uncomparedContexts.add(context);
+        }
+        if (schedule.reach().path() == 0
+                || !corpus.kernels().compared()
+                || !RaceComparison.applies(schedule.from(), schedule.race())) {
+            return;
+        }
+        Job comparison = new RaceComparison(schedule.from(), schedule.race());
+        if (uncomparedContexts.remove(context)) {
+            comparisons.addFirst(comparison);
+        } else if (timingMatters && comparedOutcomes.add(schedule.outcome())) {
+            comparisons.addLast(comparison);
+        }
+    }
+}

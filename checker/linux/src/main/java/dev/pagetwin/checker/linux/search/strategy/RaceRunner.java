@@ -1,0 +1,105 @@
+package dev.pagetwin.checker.linux.search.strategy;
+
+import dev.pagetwin.checker.linux.compare.RaceComparison;
+import dev.pagetwin.checker.linux.oracle.Outcome;
+import dev.pagetwin.checker.linux.search.Counter;
+import dev.pagetwin.checker.linux.search.CounterGroup;
+import dev.pagetwin.checker.linux.search.JobResult.Schedule;
+import dev.pagetwin.checker.linux.search.Patch;
+import dev.pagetwin.checker.linux.search.Profile;
+import dev.pagetwin.checker.linux.search.Reach;
+import dev.pagetwin.checker.linux.search.SearchBudget;
+import dev.pagetwin.checker.linux.search.Worker;
+import dev.pagetwin.checker.linux.state.Dice;
+import dev.pagetwin.checker.linux.state.Race;
+import dev.pagetwin.checker.linux.state.State;
+import dev.pagetwin.checker.linux.vm.Code;
+import dev.pagetwin.checker.linux.vm.Trace;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Runs schedules in one state, and adds them to the result of a job. */
+record RaceRunner(Worker worker, State state, Dice dice) {
+    /** A job of races starts no further schedule after this many steps. */
+    static final int JOB_STEPS = 2 * SearchBudget.JOB;
+
+    /** Reclaim needs several passes before it takes a page that was just written. */
+    private static final int RECLAIM_MICROSECONDS = 800;
+
+    /**
+     * Adapts a call to thread 0 or 1 of a race. The specification orders only accesses of one instruction, so each thread accesses
+     * one granule of its own.
+     */
+    static Call forThread(Call call, int thread) {
+        if (call.type() == CallType.RECLAIM) {
+            return call.with(Arg.WAIT, RECLAIM_MICROSECONDS);
+        }
+        if (!call.type().access()) {
+            return call;
+        }
+        return call.as(call.type() == CallType.READ ? CallType.LOAD : call.type())
+                .with(Arg.LEN, 1)
+                .with(Arg.GRANULES, 1)
+                .with(Arg.GRANULE, thread);
+    }
+
+    /** Runs a race with one random preemption, or on one CPU at times with two. Returns whether it has passed. */
+    boolean runRandomSchedule(Race race) {
+        int latency = worker.latency(race.cpus());
+        Profile first = worker.profile(race.path(), race.calls().get(0));
+        int delay = first == null ? 0 : first.draw(dice) - latency;
+        int resume = 0;
+        if (race.cpus() == 1 && dice.oneIn(3)) {
+            Profile second = worker.profile(race.path(), race.calls().get(1));
+            if (second != null && (second.runsPatch() || dice.oneIn(4))) {
+                resume = Math.max(1, second.draw(dice) - latency);
+            }
+        }
+        return run(race.at(delay, resume), first);
+    }
+
+    /**
+     * Runs one schedule, and returns whether it has passed.
+     *
+     * @param interrupted the profile of the first call, or null if that does not return when it runs alone
+     */
+    boolean run(Race race, @Nullable Profile interrupted) {
+        Outcome outcome = worker.tested().run(race.path(), race.program());
+        worker.report(List.of(), outcome, null);
+        worker.count(Counter.SCHEDULES, 1);
+        worker.count(CounterGroup.RACING, race.calls().get(1).type().text(), 1);
+        if (race.cpus() > 1) {
+            worker.count(Counter.ON_TWO_CPUS, 1);
+        }
+        Trace.Completion first = outcome.trace().completion(race.first());
+        Trace.Completion second = outcome.trace().completion(race.first() + 1);
+        if (outcome.paused() && first != null && second != null && interrupted != null) {
+            countOverlap(race, first, second);
+            addSchedule(race, outcome, interrupted);
+        }
+        return outcome.failure() == null;
+    }
+
+    private void countOverlap(Race race, Trace.Completion first, Trace.Completion second) {
+        if (first.overlaps(second)) {
+            worker.count(Counter.OVERLAPPED, 1);
+            if (race.calls().get(1).has(Arg.RESUME) && first.end() < second.end()) {
+                worker.count(Counter.PREEMPTED_TWICE, 1);
+            }
+        }
+    }
+
+    private void addSchedule(Race race, Outcome outcome, Profile interrupted) {
+        int last = race.first() + race.calls().size() - 1;
+        Patch patch = worker.kernels().patch();
+        Code code = outcome.trace().code(race.first(), last);
+        Reach reach = Reach.of(patch, code, outcome.trace().branches(race.first(), last));
+        Code relevant = worker.kernels().directed() ? code.within(patch.functions()) : code;
+        int outcomeHash =
+                List.copyOf(RaceComparison.outcome(race, outcome).values()).hashCode();
+        worker.result().schedules().add(new Schedule(state, race, reach, relevant, outcomeHash, interrupted.length()));
+    }
+}

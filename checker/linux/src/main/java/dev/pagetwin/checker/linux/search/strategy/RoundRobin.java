@@ -1,0 +1,96 @@
+package dev.pagetwin.checker.linux.search.strategy;
+
+import dev.pagetwin.checker.linux.search.Job;
+import dev.pagetwin.checker.linux.search.JobResult;
+import dev.pagetwin.checker.linux.search.Source;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Sources that take turns, one job at a time, in proportion to their weights. The turns of each are spread evenly. */
+final class RoundRobin implements Source {
+    private static final class Member {
+        final int weight;
+        final Source source;
+
+        /** Grows by the weight in each turn. The member with the most credit gets the turn, and pays for it. */
+        int credit;
+
+        Member(int weight, Source source) {
+            this.weight = weight;
+            this.source = source;
+        }
+    }
+
+    private final List<Member> members = new ArrayList<>();
+
+    /** The source of each job whose result has yet to come, oldest first. */
+    private final Deque<Source> awaitingResult = new ArrayDeque<>();
+
+    private @Nullable Source fallback;
+    private int totalWeight;
+
+    /** Adds a source that gets {@code weight} turns in each round. */
+    RoundRobin add(int weight, Source source) {
+        members.add(new Member(weight, source));
+        totalWeight += weight;
+        return this;
+    }
+
+    /** Adds a source that also gets each turn for which another has no job. Without a fallback such a turn is skipped. */
+    RoundRobin addFallback(int weight, Source source) {
+        fallback = source;
+        return add(weight, source);
+    }
+
+    @Override
+    public @Nullable Job next() {
+        Source substitute = fallback;
+        for (int turn = 0; turn < totalWeight; turn++) {
+            Source source = takeTurn();
+            Job job = source.next();
+            if (job == null && substitute != null) {
+                source = substitute;
+                job = source.next();
+            }
+            if (job != null) {
+                awaitingResult.add(source);
+                return job;
+            }
+        }
+        return null;
+    }
+
+    private Source takeTurn() {
+        Member richest = members.get(0);
+        for (Member member : members) {
+            member.credit += member.weight;
+            if (member.credit > richest.credit) {
+                richest = member;
+            }
+        }
+        richest.credit -= totalWeight;
+        return richest.source;
+    }
+
+    @Override
+    public void learn(Job job, JobResult result) {
+        awaitingResult.remove().learn(job, result);
+    }
+
+    @Override
+    public long possible() {
+        return members.stream().mapToLong(member -> member.source.possible()).sum();
+    }
+
+    @Override
+    public Map<String, Long> leftOut() {
+        Map<String, Long> leftOut = new LinkedHashMap<>();
+        members.forEach(member -> leftOut.putAll(member.source.leftOut()));
+        return leftOut;
+    }
+}

@@ -1,0 +1,118 @@
+package dev.pagetwin.checker.linux.search.strategy;
+
+import dev.pagetwin.checker.linux.calls.Promise;
+import dev.pagetwin.checker.linux.replay.KernelInput;
+import dev.pagetwin.checker.linux.search.Corpus;
+import dev.pagetwin.checker.linux.search.Scheduler.Share;
+import dev.pagetwin.checker.linux.search.Source;
+import dev.pagetwin.checker.linux.search.Strategy;
+import dev.pagetwin.checker.linux.state.Dice;
+import dev.pagetwin.checker.linux.state.StartState;
+import dev.pagetwin.checker.linux.state.State;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * The table of weights: which sources a search has, and how much each gets. The weight of a {@link Share} divides the budget's
+ * steps. Within a share, the weights of a {@link RoundRobin} divide the jobs.
+ *
+ * @param starts the covering start states
+ * @param seeds transitions that are known to enter a changed function, each as the state after its call
+ * @param counterexamples the files to replay
+ */
+public record SearchPlan(
+        Corpus corpus, List<StartState> starts, List<State> seeds, List<KernelInput> counterexamples, Dice dice) {
+    /** These strategies start from transitions that the directed search has found. */
+    private static final Set<Strategy> NEED_TRANSITIONS =
+            Set.of(Strategy.RACES, Strategy.FAULT_INJECTION, Strategy.SLOW_PATHS);
+
+    /**
+     * The sources of {@code check}. Their weights add up to 100, without the slow paths, which seldom have a job.
+     *
+     * @param redundant the names of the counterexamples to leave out
+     * @param changedFiles the files of the patch, relative to the tree
+     */
+    public List<Share> forCheck(Set<Strategy> chosen, Set<String> redundant, List<String> changedFiles) {
+        VisitPlanner visits = new VisitPlanner(corpus, dice.split());
+        RacePlanner races = new RacePlanner(corpus, dice.split());
+        Source flushRaces = new FlushRaces(races);
+        boolean chosenByUser = chosen.size() < Strategy.values().length;
+
+        Source directed = new RoundRobin()
+                .add(3, new SeedTransitions(visits, seeds))
+                .add(4, new VariedStates(visits))
+                .add(2, new DistantStates(visits, starts))
+                .add(1, new FollowingCalls(visits))
+                .add(2, new BaseComparisons(visits))
+                .add(2, new ChangeEffects(visits))
+                .add(1, new PlainFolios(visits))
+                .add(1, TransitionLeakChecks.limited(visits));
+        Source seedsOnly = new RoundRobin()
+                .add(1, new SeedTransitions(visits, seeds))
+                .addFallback(0, DistantStates.untilPatchRuns(visits, starts));
+        Source replay = new RoundRobin()
+                .add(1, new SavedPrograms(counterexamples, redundant, dice.split()))
+                .add(1, new PromisePrograms(Promise.ALL));
+        Source manySchedules = new RoundRobin()
+                .addFallback(1, new ManySchedules(races))
+                .add(2, races.leakChecks())
+                .add(3, races.comparisons())
+                .add(1, flushRaces);
+        Source manyStates = new RoundRobin()
+                .addFallback(4, new ManyStates(races))
+                .add(2, races.leakChecks())
+                .add(1, flushRaces);
+        List<Share> shares = List.of(
+                new Share(Strategy.DIRECTED, 48, chosen.contains(Strategy.DIRECTED) ? directed : seedsOnly),
+                new Share(Strategy.REPLAY, 12, replay),
+                new Share(Strategy.FAULT_INJECTION, 10, faultInjection()),
+                new Share(Strategy.RACES, 10, manySchedules),
+                new Share(Strategy.RACES, 10, manyStates),
+                new Share(Strategy.RANDOM, 10, new RandomPrograms(corpus, starts, dice.split())),
+                new Share(Strategy.SLOW_PATHS, 48, new SlowPaths(corpus, changedFiles, chosenByUser)));
+
+        return shares.stream().filter(share -> runs(share.strategy(), chosen)).toList();
+    }
+
+    /** The sources that build the index of a base, which needs only the code that each call runs. */
+    public List<Share> forIndex() {
+        VisitPlanner visits = new VisitPlanner(corpus, dice.split());
+        Source directed = new RoundRobin()
+                .add(4, new DistantStates(visits, starts))
+                .add(1, new FollowingCalls(visits))
+                .add(1, new VariedStates(visits));
+        return List.of(
+                new Share(Strategy.DIRECTED, 48, directed),
+                new Share(Strategy.REPLAY, 12, new SavedPrograms(counterexamples, Set.of(), dice.split())),
+                new Share(Strategy.FAULT_INJECTION, 10, faultInjection()),
+                new Share(Strategy.RANDOM, 10, new RandomPrograms(corpus, starts, dice.split())));
+    }
+
+    /** The sources of {@code explore}. With a patch, failures are injected into the calls that reach it. */
+    public List<Share> forExplore(int depth) {
+        VisitPlanner visits = new VisitPlanner(corpus, dice.split());
+        Source everyCall = new RoundRobin()
+                .add(1, new EveryCall(visits, starts, depth))
+                .add(1, TransitionLeakChecks.unlimited(visits));
+        List<Share> shares = new ArrayList<>();
+        shares.add(new Share(Strategy.DIRECTED, 48, everyCall));
+        if (corpus.kernels().directed()) {
+            shares.add(new Share(Strategy.FAULT_INJECTION, 10, faultInjection()));
+        }
+        return shares;
+    }
+
+    private Source faultInjection() {
+        return new RoundRobin()
+                .add(1, new FaultInjection(corpus, seeds, dice.split()))
+                .add(2, new ErrorPathLeakChecks(corpus));
+    }
+
+    /** Whether a strategy runs in a check: it is chosen, or it finds the transitions for one that is. */
+    public static boolean runs(Strategy strategy, Set<Strategy> chosen) {
+        return chosen.contains(strategy)
+                || strategy == Strategy.DIRECTED && !Collections.disjoint(chosen, NEED_TRANSITIONS);
+    }
+}

@@ -1,0 +1,37 @@
+package dev.pagetwin.checker.linux.search.strategy;
+
+import dev.pagetwin.checker.linux.search.Visit.Checks;
+import dev.pagetwin.checker.linux.search.Visit.Plan;
+import dev.pagetwin.checker.linux.state.State;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+
+/** Makes the transitions that are known to enter a changed function, most of them from the base's index. */
+final class SeedTransitions extends VisitSource {
+    private final Deque<State> waiting;
+
+    /** The last move of each seed is its call. Seeds with an injected failure are left to {@link FaultInjection}. */
+    SeedTransitions(VisitPlanner planner, List<State> seeds) {
+        super(planner);
+        this.waiting = new ArrayDeque<>(seeds);
+        this.waiting.removeIf(seed -> seed.last().injected());
+    }
+
+    @Override
+    List<Plan> plans() {
+        List<Plan> plans = new ArrayList<>();
+        while (plans.size() < STATES_PER_JOB && !waiting.isEmpty()) {
+            State seed = waiting.remove();
+            plans.add(planner.plan(seed.before(), List.of(seed.last()), Checks.DIRECTED));
+        }
+        return plans;
+    }
+
+    @Override
+    public Map<String, Long> leftOut() {
+        return Map.of("programs of the index", (long) waiting.size());
+    }
+}

@@ -1,0 +1,44 @@
+package dev.pagetwin.checker.linux.search.strategy;
+
+import dev.pagetwin.checker.linux.search.CorpusQueue;
+import dev.pagetwin.checker.linux.search.Transition;
+import dev.pagetwin.checker.linux.search.TryCounts;
+import dev.pagetwin.checker.linux.search.Visit.Plan;
+import dev.pagetwin.checker.linux.state.Dimension.Value;
+import dev.pagetwin.spec.syscall.CallType;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Repeats transitions of the corpus with one dimension of their start state changed. */
+final class VariedStates extends VisitSource {
+    private static final int TRANSITIONS_PER_JOB = 2;
+
+    /** A type of call on one path through the patch. Each should meet every value. */
+    private record CallOnPath(CallType type, int path) {}
+
+    private final CorpusQueue queue;
+    private final Map<CallOnPath, TryCounts<Value>> triedValues = new HashMap<>();
+
+    VariedStates(VisitPlanner planner) {
+        super(planner);
+        // A patch that only injected failures reach needs other states too.
+        this.queue = CorpusQueue.repeating(
+                planner.corpus(),
+                transition -> transition.plain()
+                        || transition.ranPatch() && !planner.corpus().hit());
+    }
+
+    @Override
+    List<Plan> plans() {
+        List<Plan> plans = new ArrayList<>();
+        for (Transition transition : queue.next(TRANSITIONS_PER_JOB)) {
+            CallOnPath call =
+                    new CallOnPath(transition.move().type(), transition.reach().path());
+            TryCounts<Value> tries = triedValues.computeIfAbsent(call, absent -> new TryCounts<>());
+            plans.addAll(planner.variations(transition, tries, STATES_PER_JOB / TRANSITIONS_PER_JOB));
+        }
+        return plans;
+    }
+}

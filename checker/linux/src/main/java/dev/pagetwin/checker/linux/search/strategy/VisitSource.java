@@ -1,0 +1,63 @@
+package dev.pagetwin.checker.linux.search.strategy;
+
+import dev.pagetwin.checker.linux.search.Corpus;
+import dev.pagetwin.checker.linux.search.Job;
+import dev.pagetwin.checker.linux.search.JobResult;
+import dev.pagetwin.checker.linux.search.SearchBudget;
+import dev.pagetwin.checker.linux.search.Source;
+import dev.pagetwin.checker.linux.search.Visit;
+import dev.pagetwin.checker.linux.search.Visit.Plan;
+import dev.pagetwin.checker.linux.state.Dice;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** A source whose jobs make single calls in saved states. A subclass says which calls, and in which states. */
+abstract class VisitSource implements Source {
+    /** How many states a job visits. */
+    static final int STATES_PER_JOB = 6;
+
+    /** How many calls to plan in a state. Entering a state costs as much as a few calls; many calls fill a job. */
+    static final int FEW_CALLS = 2, SEVERAL_CALLS = 6, MANY_CALLS = 48;
+
+    final VisitPlanner planner;
+    final Corpus corpus;
+    final Dice dice;
+    private long possible;
+
+    VisitSource(VisitPlanner planner) {
+        this.planner = planner;
+        this.corpus = planner.corpus();
+        this.dice = planner.dice();
+    }
+
+    /** Plans the visits of the next job. Returns none if there is no work for now. */
+    abstract List<Plan> plans();
+
+    /** The steps that the visits of one job share. */
+    long stepsPerJob() {
+        return SearchBudget.JOB;
+    }
+
+    @Override
+    public final @Nullable Job next() {
+        List<Plan> plans =
+                plans().stream().filter(plan -> !plan.moves().isEmpty()).toList();
+        for (Plan plan : plans) {
+            if (planner.markVisited(plan.state())) {
+                possible += planner.alphabet(plan.state()).all().size();
+            }
+        }
+        return plans.isEmpty() ? null : new Visit.Batch(plans, stepsPerJob());
+    }
+
+    @Override
+    public void learn(Job job, JobResult result) {
+        planner.addSpent(result.steps());
+    }
+
+    /** The number of calls in the states that this source was the first to visit. */
+    @Override
+    public long possible() {
+        return possible;
+    }
+}
