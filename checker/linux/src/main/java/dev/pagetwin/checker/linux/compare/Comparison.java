@@ -43,10 +43,6 @@ public record Comparison(List<Change> changes, List<CostChange> costs, int timed
     /** So many transitions that are due are compared after the search, each with another path or type of call. */
     private static final int LATE_COMPARISONS = 32;
 
-    /** A difference must outlast each of these. */
-    public static final List<Disturbance> DISTURBANCES =
-            List.of(new Disturbance(300, 3), new Disturbance(1700, 17), new Disturbance(2900, 60));
-
     private static final Pattern NUMBER = Pattern.compile("[+-]?\\d{1,18}");
 
     /** Confirms and groups what a search has seen. After a stop it confirms nothing more. */
@@ -128,10 +124,10 @@ public record Comparison(List<Change> changes, List<CostChange> costs, int timed
 
         List<Difference> lasting(Transition transition) {
             List<Difference> lasting = new ArrayList<>(transition.differences());
-            for (int i = 0; i < DISTURBANCES.size() && !lasting.isEmpty(); i++) {
+            for (int i = 0; i < Disturbance.FEW.size() && !lasting.isEmpty(); i++) {
                 Program whole = Visit.compared(transition.space(kernel));
-                Subject.Observed now = repeat(tested, transition, whole, DISTURBANCES.get(i));
-                Subject.Observed was = repeat(base, transition, whole, DISTURBANCES.get(i));
+                Subject.Observed now = repeat(tested, transition, whole, Disturbance.FEW.get(i));
+                Subject.Observed was = repeat(base, transition, whole, Disturbance.FEW.get(i));
                 lasting.removeIf(one -> now.outcome().failure() != null
                         || was.outcome().failure() != null
                         || !Comparison.lasts(
@@ -148,7 +144,7 @@ public record Comparison(List<Change> changes, List<CostChange> costs, int timed
          */
         boolean lasts(Transition transition, Costs.Metric metric) {
             if (metric.isExemption()) {
-                return DISTURBANCES.stream()
+                return Disturbance.FEW.stream()
                         .allMatch(
                                 one -> needs(tested, transition, metric, one) && !needs(base, transition, metric, one));
             }
@@ -161,7 +157,7 @@ public record Comparison(List<Change> changes, List<CostChange> costs, int timed
             int index = parkKhugepaged(transition.program()).size()
                     + transition.program().calls().size()
                     + 1;
-            return DISTURBANCES.stream().allMatch(disturbance -> {
+            return Disturbance.FEW.stream().allMatch(disturbance -> {
                 Trace.Cost now = repeat(tested, transition, transition.program(), disturbance)
                         .outcome()
                         .trace()

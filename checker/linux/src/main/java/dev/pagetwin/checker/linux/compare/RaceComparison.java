@@ -116,7 +116,7 @@ public record RaceComparison(State from, Race race) implements Job {
         int flush = race.calls().get(1).get(Arg.RESUME_FLUSH);
         boolean decided =
                 drop(unseen, worker, worker.tested(), race.inFlush(Arg.RESUME_FLUSH.max()), IntStream.of(delay));
-        for (Disturbance disturbance : Comparison.DISTURBANCES) {
+        for (Disturbance disturbance : Disturbance.FEW) {
             Race later = race.later(disturbance.micros());
             decided = decided && drop(unseen, worker, base, later, IntStream.of(delay));
             unseen.entrySet().retainAll((unseen.isEmpty() ? unseen : run(worker, worker.tested(), later)).entrySet());

@@ -5,7 +5,6 @@ import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.linux.calls.Capabilities;
 import dev.pagetwin.checker.linux.calls.Feature;
-import dev.pagetwin.checker.linux.compare.Comparison;
 import dev.pagetwin.checker.linux.observe.Answer;
 import dev.pagetwin.checker.linux.oracle.Outcome;
 import dev.pagetwin.checker.linux.oracle.Runner;
@@ -18,6 +17,7 @@ import dev.pagetwin.checker.linux.search.LeakCheck;
 import dev.pagetwin.checker.linux.search.PreemptionPoints;
 import dev.pagetwin.checker.linux.search.Statistics;
 import dev.pagetwin.checker.linux.search.Worker;
+import dev.pagetwin.checker.linux.triage.Disturbance;
 import dev.pagetwin.checker.linux.triage.ProgramSlice;
 import dev.pagetwin.checker.linux.vm.GuestException;
 import dev.pagetwin.checker.linux.vm.Trace;
@@ -285,7 +285,7 @@ public final class Sweep {
     private Set<String> unsteady(Litmus.Case one) {
         Program plain = Variant.inSequence(one.program().map(call -> call.with(Arg.FAIL_NTH, 0)));
         List<Outcome> outcomes = new ArrayList<>(List.of(runner.run(plain)));
-        Comparison.DISTURBANCES.forEach(
+        Disturbance.FEW.forEach(
                 by -> outcomes.add(runner.run(List.of(by.earlier(plain.setup())), by.delay(plain), false)));
         outcomes.removeIf(outcome -> outcome.failure() != null || outcome.abandoned() != null);
         List<Map<String, List<String>>> seen = new ArrayList<>();

@@ -70,7 +70,7 @@ record KernelFailures(KernelTarget target, Capabilities kernel, RunContext conte
 
     /** The rules for this bug: one that is confirmed, and that the base does not have, is in no released kernel. */
     KernelFailures of(Bug bug) {
-        return new KernelFailures(target, kernel, context, target.base() != null && bug.isNew());
+        return new KernelFailures(target, kernel, context, target.base() != null && bug.isBaseCleared());
     }
 
     TestResult replayed(String name, Bug bug) {
@@ -114,6 +114,8 @@ record KernelFailures(KernelTarget target, Capabilities kernel, RunContext conte
                     + unconfirmed.why().text();
             // Without a base the kernel has failed in any case. With one, nothing shows that the patch is the cause.
             verdict = target.base() == null ? Verdict.FAIL : Verdict.INCONCLUSIVE;
+        } else if (!bug.isBaseCleared()) {
+            note = "; the base has a bug with this title, and the budget ended before it had run all nearby programs";
         }
         TestResult test = Redaction.result(name, verdict, bug, note, unreleased);
         return bug.known() ? test.asKnown() : test;

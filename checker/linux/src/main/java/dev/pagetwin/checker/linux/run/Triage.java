@@ -146,6 +146,7 @@ final class Triage implements Scheduler.Listener {
     }
 
     void failsOnBase(Finding finding) {
+        run.judge().failsOnBase(finding);
         ofBase.putIfAbsent(finding.failure().title(), finding);
     }
 

@@ -17,7 +17,7 @@ public final class Bugs {
     private final Listener listener;
 
     private final List<Bug> bugs = new ArrayList<>();
-    /** Of the failures that were judged although they look like an earlier bug. */
+    /** The signatures of the failures that were judged although they look like an earlier bug. */
     private final Set<Signature> doubted = new HashSet<>();
 
     /** Follows the work on failures. */

@@ -14,10 +14,14 @@ import java.util.stream.IntStream;
  * Changes when a program runs and which page frames it gets, as any harmless patch does.
  *
  * @param micros moves a program against the timer tick, and lets reclaim go on longer
- * @param pages so many are allocated and freed before it
+ * @param pages the number of pages that are allocated and freed before the program
  */
 public record Disturbance(int micros, int pages) {
-    /** They span a timer tick, and a batch of the per-CPU page lists. */
+    /** Three that lie far apart, for differences that fail no run. */
+    public static final List<Disturbance> FEW =
+            List.of(new Disturbance(300, 3), new Disturbance(1700, 17), new Disturbance(2900, 60));
+
+    /** For failures: these span a timer tick, and a batch of the per-CPU page lists. */
     static final List<Disturbance> SWEEP = IntStream.rangeClosed(1, 24)
             .mapToObj(i -> new Disturbance(170 * i, 3 * i))
             .toList();

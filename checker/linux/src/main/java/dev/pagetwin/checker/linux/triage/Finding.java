@@ -5,6 +5,8 @@ import dev.pagetwin.checker.linux.oracle.Outcome;
 import dev.pagetwin.checker.linux.oracle.Regression;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.spec.syscall.Program;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -32,7 +34,7 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
         return Signature.of(failure, programs());
     }
 
-    /** To try whether another program fails alike. */
+    /** This failure, expected of another program. */
     Finding with(Program other) {
         return new Finding(earlier, other, failure);
     }
@@ -42,16 +44,14 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
         return new Finding(earlier.subList(0, last), programs().get(last), failure);
     }
 
-    /** With other programs in place of the first ones. */
+    /** This finding with other programs in place of the first ones. */
     Finding startingWith(Finding start) {
-        List<Program> all = Stream.concat(
-                        start.programs().stream(),
-                        programs().stream().skip(start.programs().size()))
-                .toList();
-        return new Finding(all.subList(0, earlier.size()), all.get(earlier.size()), failure);
+        List<Program> programs = new ArrayList<>(programs());
+        Collections.copy(programs, start.programs());
+        return new Finding(programs.subList(0, earlier.size()), programs.get(earlier.size()), failure);
     }
 
-    /** Without the calls after the failure. They cannot have caused it, unless a crash has followed. */
+    /** This finding without the calls after the failure. They cannot have caused it, unless a crash has followed. */
     Finding cut() {
         return failure.call() == 0 || failure.crashed() ? this : with(ProgramSlice.through(program, failure.call()));
     }
@@ -64,23 +64,23 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
         if (same == null || same.failure.crashed()) {
             return null;
         }
-        List<Failure> all = tested.run(earlier, program, false).failures();
-        return all.size() < 2 ? null : new Finding(earlier, program, all.get(1));
+        List<Failure> failures = tested.run(earlier, program, false).failures();
+        return failures.size() < 2 ? null : new Finding(earlier, program, failures.get(1));
     }
 
-    /** To try whether the program fails without the earlier ones. */
+    /** This failure, expected without the earlier programs. */
     Finding alone() {
         return new Finding(program, failure);
     }
 
-    /** With which a variant can be tried. A crash that a kernel reports during the calls needs none, which is far cheaper. */
+    /** The leak readings that a run of a variant needs. A crash that a kernel reports during the calls needs none, which is far cheaper. */
     int readingsOn(Runner runner) {
         return failure.source().inKernel() && failure.call() == 0 && in(runOn(runner, 0)) != null
                 ? 0
                 : Runner.FEW_LEAK_READINGS;
     }
 
-    /** Runs the programs on a kernel. A leak must grow so many times; with 0, nothing after the calls is looked at. */
+    /** Runs the programs on a kernel. A leak must grow {@code leakReadings} times; with 0, nothing after the calls is looked at. */
     Outcome runOn(Runner runner, int leakReadings) {
         // Only what shows after the calls needs the kernel to settle.
         return failure.call() == 0 && leakReadings > 0
@@ -104,5 +104,18 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
     /** This failure as a kernel shows it on exactly these programs, or null. */
     public @Nullable Finding repeatedOn(Runner runner) {
         return in(runOn(runner, Runner.LEAK_READINGS));
+    }
+
+    /** Whether a kernel has the same failure at the same call. It must leak at least as much: a smaller leak hides nothing. */
+    boolean failsAlikeOn(Runner runner) {
+        return failsAlikeOn(runner, Runner.FEW_LEAK_READINGS);
+    }
+
+    boolean failsAlikeOn(Runner runner, int leakReadings) {
+        Finding same = in(runOn(runner, leakReadings));
+        return same != null
+                && same.failure.call() == failure.call()
+                && same.failure.amount() >= failure.amount()
+                && (same.failure.crashed() || !failure.crashed());
     }
 }

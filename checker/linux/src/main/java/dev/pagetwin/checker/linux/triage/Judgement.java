@@ -7,13 +7,21 @@ public sealed interface Judgement {
     /** The failure, confirmed and shrunk as far as the judgement needed that. */
     Finding finding();
 
-    /** It repeats from the initial state, and no rule makes it known. */
-    record New(Finding finding) implements Judgement {}
+    /**
+     * The failure repeats from the initial state, and no rule makes it known.
+     *
+     * @param baseCleared false if it resembles a bug of the base, and the base has not run all nearby programs. A possible security bug then stays private.
+     */
+    record New(Finding finding, boolean baseCleared) implements Judgement {
+        public New(Finding finding) {
+            this(finding, true);
+        }
+    }
 
-    /** It is a bug of the base, or of the baseline. */
+    /** The failure is a bug of the base, or of the baseline. */
     record Known(Finding finding, Rule rule) implements Judgement {}
 
-    /** It can be neither blamed nor excused. */
+    /** The failure can be neither blamed nor excused. */
     record Unconfirmed(Finding finding, Reason why) implements Judgement {}
 
     /** Every excuse that there is. A report names the rule for each known failure. */
@@ -59,7 +67,9 @@ public sealed interface Judgement {
         BASE_FAILS_OTHERWISE("another oracle fails on the base, so the two cannot be compared"),
         BASE_FAILS_LATER("the base is known to have such a bug, and fails later in this program"),
         MORE_ERROR_PATHS("the base has it too, but for fewer values of fail-nth"),
-        /** It may be the patch's fault or not, and the program must stay private. */
+        /** The patch may only make a bug of the base easier to reach, or add a very similar one. */
+        BASE_FAILS_NEARBY("the base fails in the same way with one call added, dropped or moved"),
+        /** Nearby programs could not rule the base's crash out: they are too costly, or depend on timing. */
         NEW_PATH_TO_KNOWN_CRASH("the base has this crash too, but not on this program");
 
         private final String text;

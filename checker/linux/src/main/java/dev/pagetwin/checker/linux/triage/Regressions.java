@@ -10,6 +10,8 @@ import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Finds, confirms and shrinks a {@link Regression}. Unlike other failures, each run of it needs both kernels. */
@@ -17,7 +19,7 @@ public record Regressions(Runner tested, Runner base, Capabilities kernel, Stop 
     /** Chance hardly ever gives a value so often to one kernel, and never to the other. */
     private static final int REPEATS = Disturbance.SWEEP.size() / 4;
 
-    /** Null if the program has none. The later calls are left out, since they may show a bug of the base. */
+    /** The first regression in a program, or null. The later calls are left out, since they may show a bug of the base. */
     public @Nullable Finding in(List<Program> earlier, Program program) {
         Outcome ours = tested.run(earlier, program, false);
         Failure failure =
@@ -42,25 +44,25 @@ public record Regressions(Runner tested, Runner base, Capabilities kernel, Stop 
 
     private Judgement confirm(Finding finding) {
         List<Finding> repeats = new ArrayList<>();
-        for (Disturbance disturbance : Disturbance.SWEEP) {
-            if (stop.requested()) {
-                return new Judgement.Unconfirmed(finding, Judgement.Reason.INTERRUPTED);
+        Predicate<Finding> repeatsWithPatch = variant -> {
+            Finding repeated = again(variant);
+            if (repeated != null) {
+                repeats.add(repeated);
             }
-            Finding disturbed = disturbance.applyTo(finding);
-            List<Program> earlier = disturbed.earlier();
-            Program program = disturbed.program();
-            Outcome theirs = base.run(earlier, program, false);
-            if (Regression.shownBy(theirs, disturbed.failure())) {
-                return new Judgement.Known(finding, Judgement.Rule.OTHER_FRAMES);
-            }
-            Failure failure =
-                    repeats.size() < REPEATS ? Regression.between(theirs, tested.run(earlier, program, false)) : null;
-            if (failure != null && failure.sameAs(finding.failure())) {
-                repeats.add(new Finding(earlier, program, failure));
-            }
-        }
-        return repeats.size() < REPEATS
-                ? new Judgement.Unconfirmed(finding, Judgement.Reason.DEPENDS_ON_TIMING)
-                : new Judgement.New(Objects.requireNonNullElse(again(finding), repeats.get(0)));
+            return repeated != null;
+        };
+        Stream<Finding> variants = Disturbance.SWEEP.stream().map(disturbance -> disturbance.applyTo(finding));
+        return switch (Noise.decide(variants, this::onBase, repeatsWithPatch, REPEATS, stop)
+                .cause()) {
+            case PATCH -> new Judgement.New(Objects.requireNonNullElse(again(finding), repeats.get(0)));
+            case BASE -> new Judgement.Known(finding, Judgement.Rule.OTHER_FRAMES);
+            case CHANCE -> new Judgement.Unconfirmed(finding, Judgement.Reason.DEPENDS_ON_TIMING);
+            case UNKNOWN -> new Judgement.Unconfirmed(finding, Judgement.Reason.INTERRUPTED);
+        };
+    }
+
+    private Noise.Sighting onBase(Finding variant) {
+        Outcome outcome = base.run(variant.earlier(), variant.program(), false);
+        return Noise.Sighting.of(Regression.shownBy(outcome, variant.failure()));
     }
 }

@@ -3,6 +3,7 @@ package dev.pagetwin.checker.linux.triage;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.linux.oracle.Execution;
 import dev.pagetwin.checker.linux.vm.Signals;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.SortedMap;
@@ -25,49 +26,64 @@ public record TestOutput(SortedMap<Integer, Case> cases, String ending, boolean 
     /** The wait status of {@code KSFT_SKIP}. */
     private static final int SKIP = 4 << 8;
 
-    /** The verdict is PASS, FAIL or SKIP. */
+    /** The bits of a wait status that hold the signal. */
+    private static final int SIGNAL_MASK = 0x7f;
+
+    private static final int NO_PLAN = -1;
+
+    /** One result line. Its verdict is PASS, FAIL or SKIP. */
     public record Case(Verdict verdict, String line) {}
 
+    /** Reads the output and the wait status of a run. Lines that are not KTAP are ignored. */
     public static TestOutput of(Execution run) {
         SortedMap<Integer, Case> cases = new TreeMap<>();
-        int plan = -1;
-        String bailOut = "";
+        int plan = NO_PLAN;
+        boolean bailedOut = false;
         for (String line : run.output().lines().toList()) {
             Matcher result = RESULT.matcher(line);
             Matcher planned = PLAN.matcher(line);
             // Without a plan, a line that merely starts with "ok" is prose.
-            if (result.matches() && (result.group(2) != null || plan >= 0 || line.matches("not.*|ok( -.*)?"))) {
+            if (result.matches() && (result.group(2) != null || plan != NO_PLAN || line.matches("not.*|ok( -.*)?"))) {
                 String number = result.group(2);
-                Verdict verdict = line.matches("(?i).*# *(SKIP|TODO)\\b.*")
-                        ? Verdict.SKIP
-                        : line.startsWith("ok") || line.matches("(?i).*# *XFAIL\\b.*") ? Verdict.PASS : Verdict.FAIL;
                 // A child process repeats its parent's numbers.
                 cases.merge(
                         number == null ? cases.size() + 1 : Integer.parseInt(number),
-                        new Case(verdict, line),
-                        (one, other) -> one.verdict == Verdict.FAIL ? one : other);
+                        new Case(verdict(line), line),
+                        (first, second) -> first.verdict == Verdict.FAIL ? first : second);
             } else if (planned.matches()) {
                 plan = Integer.parseInt(String.valueOf(planned.group(1)));
             } else if (line.startsWith("Bail out!")) {
-                bailOut = "bailed out";
+                bailedOut = true;
             }
         }
         long status = run.waitStatus();
-        boolean failed = cases.values().stream().anyMatch(one -> one.verdict == Verdict.FAIL);
-        String ending = bailOut;
-        if (status < 0) {
-            ending = "";
-        } else if ((status & 0x7f) != 0) {
-            ending = Signals.ending(status);
-        } else if (cases.size() < plan && status != SKIP) {
-            ending = (bailOut.isEmpty() ? "ended" : bailOut) + " after " + cases.size() + " of " + plan + " cases";
-        } else if (failed && plan >= 0) {
-            // Selftests also bail out to sum up their failed cases.
-            ending = "";
-        } else if (bailOut.isEmpty() && !failed && status != 0 && status != SKIP) {
-            ending = Signals.ending(status);
+        return new TestOutput(cases, ending(status, cases.values(), plan, bailedOut), status == SKIP || plan == 0);
+    }
+
+    private static Verdict verdict(String line) {
+        if (line.matches("(?i).*# *(SKIP|TODO)\\b.*")) {
+            return Verdict.SKIP;
         }
-        return new TestOutput(cases, ending, status == SKIP || plan == 0);
+        return line.startsWith("ok") || line.matches("(?i).*# *XFAIL\\b.*") ? Verdict.PASS : Verdict.FAIL;
+    }
+
+    private static String ending(long status, Collection<Case> cases, int plan, boolean bailedOut) {
+        if (status < 0) {
+            // The kernel has failed before the program could end.
+            return "";
+        }
+        if ((status & SIGNAL_MASK) != 0) {
+            return Signals.ending(status);
+        }
+        if (cases.size() < plan && status != SKIP) {
+            return (bailedOut ? "bailed out" : "ended") + " after " + cases.size() + " of " + plan + " cases";
+        }
+        boolean failed = cases.stream().anyMatch(result -> result.verdict == Verdict.FAIL);
+        if (bailedOut) {
+            // Selftests also bail out to sum up their failed cases.
+            return failed && plan != NO_PLAN ? "" : "bailed out";
+        }
+        return failed || status == 0 || status == SKIP ? "" : Signals.ending(status);
     }
 
     /** Whether a case has passed, or without cases the program. */
@@ -78,9 +94,9 @@ public record TestOutput(SortedMap<Integer, Case> cases, String ending, boolean 
     /** What fails here, or is skipped although it passes in {@code reference}: a text for each name. */
     Map<String, String> problems(TestOutput reference) {
         Map<String, String> problems = new LinkedHashMap<>();
-        cases.forEach((number, one) -> {
-            if (one.verdict == Verdict.FAIL) {
-                problems.put("case " + number + " fails", one.line);
+        cases.forEach((number, result) -> {
+            if (result.verdict == Verdict.FAIL) {
+                problems.put("case " + number + " fails", result.line);
             }
         });
         if (!ending.isEmpty()) {
@@ -88,9 +104,9 @@ public record TestOutput(SortedMap<Integer, Case> cases, String ending, boolean 
         } else if (skipped && !reference.skipped && reference.passedAny()) {
             problems.put("skips itself", "the program skips itself");
         } else {
-            reference.cases.forEach((number, one) -> {
+            reference.cases.forEach((number, result) -> {
                 Case own = cases.getOrDefault(number, new Case(Verdict.SKIP, "case " + number + " is missing"));
-                if (one.verdict == Verdict.PASS && own.verdict == Verdict.SKIP) {
+                if (result.verdict == Verdict.PASS && own.verdict == Verdict.SKIP) {
                     problems.put("case " + number + " is skipped", own.line);
                 }
             });
@@ -99,7 +115,9 @@ public record TestOutput(SortedMap<Integer, Case> cases, String ending, boolean 
     }
 
     private long count(Verdict verdict) {
-        return cases.values().stream().filter(one -> one.verdict == verdict).count();
+        return cases.values().stream()
+                .filter(result -> result.verdict == verdict)
+                .count();
     }
 
     /** Such as {@code 3 passed, 0 failed, 1 skipped}, for a program that has ended. */

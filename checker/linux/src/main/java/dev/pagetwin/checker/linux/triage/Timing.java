@@ -12,18 +12,20 @@ import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Optional;
-import java.util.function.Predicate;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The window of a race and the number of an allocation move from build to build. This looks for them again. */
 public final class Timing {
+    /** The number of delays that are spread evenly over a call. */
     private static final int GRID = 200;
+
+    /** The number of delays on each side of the recorded one. Their distances grow with the square. */
     private static final int NEAR = 16;
 
-    /** In calls. It covers the races of a shrunk program, and only the last few of a long one. */
+    /** The work on one kind of variant, in calls. It covers the races of a shrunk program, and only the last few of a long one. */
     static final int BUDGET = 30_000;
 
     /** How far all calls are moved together: in allocations, and in steps of instructions. */
@@ -51,7 +53,7 @@ public final class Timing {
         return replay(runner, finding, Code.NONE);
     }
 
-    /** The same, but with no other timings if the last program runs none of some code. */
+    /** Replays a finding, and tries no other timings if its last program runs none of the {@code wanted} code. */
     public static Replay replay(Runner runner, Finding finding, Code wanted) {
         List<Finding> found = new ArrayList<>();
         for (int i = 0; i < finding.earlier().size(); i++) {
@@ -59,17 +61,17 @@ public final class Timing {
             collect(part, runner.run(part.earlier(), part.program(), false), found);
         }
         Outcome exact = runner.check(finding.earlier(), finding.program(), Runner.LEAK_READINGS);
-        int[] variants = {0};
-        if (!collect(finding, exact, found)
-                && !exact.crashed()
-                && (wanted.isEmpty() || !exact.trace().code().within(wanted).isEmpty())) {
-            vary(runner, finding, variant -> {
-                variants[0]++;
-                return collect(variant, variant.runOn(runner, Runner.LEAK_READINGS), found);
-            });
+        boolean reachesCode =
+                wanted.isEmpty() || !exact.trace().code().within(wanted).isEmpty();
+        long variants = 0;
+        if (!collect(finding, exact, found) && !exact.crashed() && reachesCode) {
+            long misses = variants(runner, finding)
+                    .takeWhile(variant -> !collect(variant, variant.runOn(runner, Runner.LEAK_READINGS), found))
+                    .count();
+            variants = contains(found, finding.failure()) ? misses + 1 : misses;
         }
-        found.sort(Comparator.comparing(one -> !one.failure().sameAs(finding.failure())));
-        return new Replay(exact, found, variants[0]);
+        found.sort(Comparator.comparing(other -> !other.failure().sameAs(finding.failure())));
+        return new Replay(exact, found, (int) variants);
     }
 
     /** Adds the failures that have a new title. Returns whether the recorded one has been found. */
@@ -77,54 +79,72 @@ public final class Timing {
         // An earlier program may have crashed the kernel.
         List<Program> earlier = run.earlier().subList(0, run.programs().lastIndexOf(outcome.program()));
         for (Failure failure : outcome.failures()) {
-            if (found.stream().noneMatch(one -> one.failure().sameAs(failure))) {
+            if (!contains(found, failure)) {
                 found.add(new Finding(earlier, outcome.program(), failure));
             }
         }
-        return found.stream().anyMatch(one -> one.failure().sameAs(run.failure()));
+        return contains(found, run.failure());
     }
 
-    /** The first variant that {@code fails} accepts, or null. In each, calls have another fail-nth or delay. */
-    static @Nullable Finding vary(Runner runner, Finding finding, Predicate<Finding> fails) {
+    private static boolean contains(List<Finding> findings, Failure failure) {
+        return findings.stream().anyMatch(finding -> finding.failure().sameAs(failure));
+    }
+
+    /** Whether a finding has a race or an injected failure, which another build may miss. */
+    static boolean matters(Finding finding) {
+        return finding.programs().stream()
+                .flatMap(program -> program.calls().stream())
+                .anyMatch(Timing::isTimed);
+    }
+
+    private static boolean isTimed(Call call) {
+        return call.has(Arg.FAIL_NTH) || call.has(Arg.DELAY) || call.has(Arg.RESUME);
+    }
+
+    /**
+     * The variants with another fail-nth or delay: in one call at a time from the last, and then in all together. The stream is lazy,
+     * and ends when its consumer has spent the {@link #BUDGET} for each of the two on this runner.
+     */
+    static Stream<Finding> variants(Runner runner, Finding finding) {
         long limit = runner.cost() + BUDGET;
-        for (int at = finding.earlier().size(); at >= 0; at--) {
-            Finding part = finding.through(at);
-            for (int i = part.program().calls().size() - 1; i >= 0 && runner.cost() < limit; i--) {
-                Optional<Finding> failing = Stream.concat(allocations(runner, part, i), delays(runner, part, i))
-                        .map(finding::startingWith)
-                        .takeWhile(any -> runner.cost() < limit)
-                        .filter(fails)
-                        .findFirst();
-                if (failing.isPresent()) {
-                    return failing.get();
-                }
+        List<Supplier<Stream<Finding>>> groups = new ArrayList<>();
+        for (int program = finding.earlier().size(); program >= 0; program--) {
+            Finding part = finding.through(program);
+            for (int call = part.program().calls().size() - 1; call >= 0; call--) {
+                int index = call;
+                groups.add(() -> ofOneCall(runner, part, index, limit).map(finding::startingWith));
             }
         }
-        return together(finding)
-                .takeWhile(any -> runner.cost() < limit + BUDGET)
-                .filter(fails)
-                .findFirst()
-                .orElse(null);
+        groups.add(() -> together(finding).takeWhile(variant -> runner.cost() < limit + BUDGET));
+        return groups.stream().flatMap(Supplier::get);
+    }
+
+    private static Stream<Finding> ofOneCall(Runner runner, Finding finding, int index, long costLimit) {
+        if (runner.cost() >= costLimit) {
+            return Stream.empty();
+        }
+        return Stream.concat(allocations(runner, finding, index), delays(runner, finding, index))
+                .takeWhile(variant -> runner.cost() < costLimit);
     }
 
     /** A patch on a common path moves every call. So all delays move by the same time, and all fail-nth by the same number. */
     private static Stream<Finding> together(Finding finding) {
         List<Call> calls = finding.program().calls();
-        if (calls.stream()
-                        .filter(call -> call.has(Arg.FAIL_NTH) || call.has(Arg.DELAY) || call.has(Arg.RESUME))
-                        .count()
-                < 2) {
+        if (calls.stream().filter(Timing::isTimed).count() < 2) {
             return Stream.empty();
         }
-        int numbers = finding.program().uses(Arg.FAIL_NTH) ? MAX_COMMON_ALLOCATIONS : 0;
-        int times = finding.program().uses(Arg.DELAY) ? MAX_COMMON_DELAY / COMMON_STEP : 0;
-        return outwards(times)
-                .boxed()
-                .flatMap(time -> outwards(numbers)
-                        .mapToObj(number -> finding.program()
-                                .map(call -> moved(moved(call, Arg.FAIL_NTH, number), Arg.DELAY, time * COMMON_STEP))
-                                .map(call -> moved(call, Arg.RESUME, time * COMMON_STEP))))
-                .map(finding::with);
+        int maxAllocations = finding.program().uses(Arg.FAIL_NTH) ? MAX_COMMON_ALLOCATIONS : 0;
+        int maxSteps = finding.program().uses(Arg.DELAY) ? MAX_COMMON_DELAY / COMMON_STEP : 0;
+        List<Finding> variants = new ArrayList<>();
+        for (int steps : outwards(maxSteps).toArray()) {
+            for (int allocations : outwards(maxAllocations).toArray()) {
+                variants.add(finding.with(finding.program()
+                        .map(call -> moved(call, Arg.FAIL_NTH, allocations))
+                        .map(call -> moved(call, Arg.DELAY, steps * COMMON_STEP))
+                        .map(call -> moved(call, Arg.RESUME, steps * COMMON_STEP))));
+            }
+        }
+        return variants.stream();
     }
 
     /** 0, 1, -1, 2, -2 and so on. */
@@ -146,13 +166,13 @@ public final class Timing {
                 .map(finding::startingWith);
     }
 
-    /** Up to the last allocation that the call makes on this kernel. */
+    /** The variants in which each allocation fails that one call makes on this kernel. */
     private static Stream<Finding> allocations(Runner runner, Finding finding, int index) {
         int last = finding.program().calls().get(index).get(Arg.FAIL_NTH);
         while (last > 0 && last < Arg.FAIL_NTH.max() && injects(runner, finding, index, last)) {
             last = Math.min(2 * last, Arg.FAIL_NTH.max());
         }
-        return variants(finding, index, Arg.FAIL_NTH, IntStream.rangeClosed(1, last));
+        return withEach(finding, index, Arg.FAIL_NTH, IntStream.rangeClosed(1, last));
     }
 
     private static boolean injects(Runner runner, Finding finding, int index, int nth) {
@@ -163,12 +183,12 @@ public final class Timing {
         return done == null || done.injected();
     }
 
-    /** Around the recorded delay, at each moment at which the undisturbed call drops a lock, and evenly over the call. */
+    /** The variants of one delay: around its recorded value, at each moment at which the undisturbed call drops a lock, and evenly over the call. */
     private static Stream<Finding> delays(Runner runner, Finding finding, int index) {
         Call call = finding.program().calls().get(index);
         if (!call.has(Arg.RACE) && !call.has(Arg.KILL)) {
             return call.has(Arg.RESUME)
-                    ? variants(
+                    ? withEach(
                             finding,
                             index,
                             Arg.RESUME,
@@ -188,16 +208,16 @@ public final class Timing {
                         around(recorded),
                         trace.points(index + 1).stream().mapToInt(Trace.Point::delay),
                         IntStream.range(0, GRID).map(i -> (int) (Math.min(Arg.DELAY.max(), duration) * i / GRID)))
-                .flatMapToInt(some -> some)
+                .flatMapToInt(Function.identity())
                 .filter(delay -> delay >= 0 && delay <= Arg.DELAY.max());
-        return variants(finding, index, Arg.DELAY, delays.distinct());
+        return withEach(finding, index, Arg.DELAY, delays.distinct());
     }
 
     private static IntStream around(int time) {
         return IntStream.rangeClosed(1, NEAR).flatMap(i -> IntStream.of(time + 4 * i * i, time - 4 * i * i));
     }
 
-    private static Stream<Finding> variants(Finding finding, int index, Arg arg, IntStream values) {
+    private static Stream<Finding> withEach(Finding finding, int index, Arg arg, IntStream values) {
         return values.mapToObj(value -> finding.with(finding.program().with(index, call -> call.with(arg, value))));
     }
 }

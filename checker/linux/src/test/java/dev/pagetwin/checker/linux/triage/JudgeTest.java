@@ -287,15 +287,65 @@ class JudgeTest {
     }
 
     @Test
-    void aNewPathToACrashOfTheBaseIsUnconfirmed() {
+    void aNewRaceToACrashOfTheBaseIsUnconfirmed() {
         String base = "warning f on fork";
-        String patched = base + "; warning f on mlock";
+        String patched = base + "; warning f on madvise.pageout race=1";
+        assertThat(judgement(patched, base)).isInstanceOf(New.class);
         Judge judge = judge(patched, base, Stop.NEVER);
-        Finding raw = finding(patched, PROGRAM);
-        assertThat(judge.judge(raw, true)).isInstanceOf(New.class);
         assertThat(judge.alreadyKnown(finding(base, Program.parse("setup; fork child=B"))))
                 .isNotNull();
-        assertThat(reason(judge.judge(raw, true))).isEqualTo(Reason.NEW_PATH_TO_KNOWN_CRASH);
+        assertThat(reason(judge.judge(finding(patched, PROGRAM), true))).isEqualTo(Reason.NEW_PATH_TO_KNOWN_CRASH);
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @CsvSource(delimiter = '|', textBlock = """
+            a call fewer before a crash | warning f on mlock, munlock         | warning f on mlock, fork, munlock
+            a call fewer before a loss  | lost-data on mlock, read            | lost-data on mlock, madvise.cold, read
+            a call fewer before a leak  | leak pages on mlock unless fork     | leak pages on fork, mlock
+            once and not twice          | panic f on mlock                    | panic f on mlock, mlock
+            no last call                | warning f on mlock                  | warning f on mlock, mremap
+            another order               | warning f on store, mlock, munlock  | warning f on munlock, store, mlock
+            another call before a crash | warning f on store, mlock, munlock  | warning f on store, mlock, fork
+            """)
+    void aPatchThatMakesABugOfTheBaseEasierToReachIsNotBlamed(String needs, String easier, String base) {
+        assertThat(reason(judgement(base + "; " + easier, base))).isEqualTo(Reason.BASE_FAILS_NEARBY);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            warning f on mlock       | warning f on fork
+            lost-data on mlock, read | lost-data on fork, read
+            leak pages on mlock      | leak pages on fork
+            """)
+    void aNewBugWithAKnownTitleIsBlamed(String added, String base) {
+        String patched = base + "; " + added;
+        Judge judge = judge(patched, base, Stop.NEVER);
+        assertThat(judge.alreadyKnown(finding(base, Program.parse("setup; mmap; store data=1; fork child=B; read"))))
+                .isNotNull();
+        Judgement judgement = judge.judge(finding(patched, PROGRAM), true);
+        assertThat(judgement).isEqualTo(new New(judgement.finding(), true));
+    }
+
+    @Test
+    void aDoubledLeakIsNotExcusedByADoubledCall() {
+        assertThat(judgement("leak 2 pages on mlock", "leak pages on mlock")).isInstanceOf(New.class);
+    }
+
+    @Test
+    void aFailingProgramOfTheBaseSuggestsTheCallToAdd() {
+        String base = "warning f on mlock, kswapd";
+        String patched = "warning f on mlock";
+        Judge judge = judge(patched, base, Stop.NEVER);
+        judge.failsOnBase(finding(base, Program.parse("setup; mmap; mlock; kswapd")));
+        assertThat(reason(judge.judge(finding(patched, PROGRAM), true))).isEqualTo(Reason.BASE_FAILS_NEARBY);
+    }
+
+    @Test
+    void theBaseIsNotClearedIfThereAreTooManyNearbyPrograms() {
+        String patched = "warning f on mlock";
+Program program = Program.parse("setup; mmap" + "; load".repeat(100) + "; mlock");
+Judgement judgement = judge(patched, "", Stop.NEVER, "WARNING in f").judge(finding(patched, program), false);
+        assertThat(judgement).isEqualTo(new New(judgement.finding(), false));
     }
 
     /** On the base, munlock hides the bug. On the patched kernel it does not. */
@@ -303,7 +353,7 @@ class JudgeTest {
     @CsvSource({
         "warning f on mlock, MUNLOCK, Known",
         "warning f on mlock, MLOCK, Unconfirmed",
-        "wrong-result on mlock, MUNLOCK, New"
+        "wrong-result on mlock, MUNLOCK, Unconfirmed"
     })
     void aCrashIsTheBasesIfItsShrunkProgramRunsNoChangedLine(String bug, CallType changed, String expected) {
         Judge judge = new Judge(

@@ -1,0 +1,275 @@
+package dev.pagetwin.checker.linux.triage;
+
+import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.linux.calls.Capabilities;
+import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.triage.Judgement.Known;
+import dev.pagetwin.checker.linux.triage.Judgement.New;
+import dev.pagetwin.checker.linux.triage.Judgement.Reason;
+import dev.pagetwin.checker.linux.triage.Judgement.Rule;
+import dev.pagetwin.checker.linux.triage.Judgement.Unconfirmed;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.spec.syscall.Step;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Asks whether the base has a bug, after it has not failed alike on exactly the failing programs. The patch is blamed only if no
+ * variation of them shows the bug on the base.
+ */
+final class BaseInquiry {
+    /** The work on nearby programs for a failure that resembles one of the base's, in calls. See {@link Runner#cost()}. */
+    private static final int NEARBY_BUDGET = 120_000;
+
+    /** The same limit for any other failure. The search may not have met a bug of the base yet. */
+    private static final int SHORT_NEARBY_BUDGET = 12_000;
+
+    private final Runner tested;
+    private final Runner base;
+    private final Capabilities kernel;
+    private final BaseKnowledge known;
+    private final Stop stop;
+    private final Finding finding;
+
+    /** The finding without the calls after its failure. */
+    private final Finding cut;
+
+    /** How often the leak counters are read in a run of a variant. */
+    private final int readings;
+
+    BaseInquiry(Runner tested, Runner base, Capabilities kernel, BaseKnowledge known, Stop stop, Finding finding) {
+        this.tested = tested;
+        this.base = base;
+        this.kernel = kernel;
+        this.known = known;
+        this.stop = stop;
+        this.finding = finding;
+        this.cut = finding.cut();
+        this.readings = cut.readingsOn(tested);
+    }
+
+    /** Asks the questions in order, the cheap ones first, until one has an answer. */
+    Judgement judge() {
+        return lateCrash()
+                .or(this::otherFailure)
+                .or(this::otherTiming)
+                .or(this::otherFrames)
+                .or(this::otherSettings)
+                .or(this::laterFailure)
+                .orElseGet(this::nearbyPrograms);
+    }
+
+    /** A crash may come only while a leak check repeats the calls. The base then gets as many runs. */
+    private Optional<Judgement> lateCrash() {
+        Failure failure = finding.failure();
+        if (!known.covers(finding) || !failure.crashed() || failure.call() != 0 || readings == 0) {
+            return Optional.empty();
+        }
+        Failure onBase = cut.runOn(base, Runner.LEAK_READINGS).failure();
+        if (onBase != null && onBase.sameAs(failure) && onBase.crashed()) {
+            return confirmedOnBase(Rule.SAME_ON_BASE);
+        }
+        if (onBase != null && onBase.kind() == Failure.Kind.LEAK) {
+            return unconfirmed(Reason.BASE_FAILS_OTHERWISE);
+        }
+        return Optional.empty();
+    }
+
+    /** The base may fail on the same programs in another way. */
+    private Optional<Judgement> otherFailure() {
+        Failure onBase = baseFailureExceptLeak(cut);
+        if (onBase == null) {
+            return Optional.empty();
+        }
+        if (baseLacksACall()) {
+            return Optional.of(new New(finding));
+        }
+        if (onBase.crashed() || explains(onBase, finding.failure())) {
+            known.confirm(Signature.of(onBase));
+            return Optional.of(new Known(finding, Rule.BASE_FAILS_TOO));
+        }
+        return onBase.source() == finding.failure().source()
+                ? Optional.empty()
+                : unconfirmed(Reason.BASE_FAILS_OTHERWISE);
+    }
+
+    /** A base that does not have a call fails on it, which says nothing about the patch that adds it. */
+    private boolean baseLacksACall() {
+        Capabilities features = known.features(base);
+        return finding.programs().stream().anyMatch(program -> features.lacks(program) != null);
+    }
+
+    private Optional<Judgement> otherTiming() {
+        Finding retimed = firstOnBase(Timing.variants(base, cut), variant -> showsAgain(base, variant));
+        if (retimed == null) {
+            return Optional.empty();
+        }
+        if (leakingErrorPaths(tested, finding) > leakingErrorPaths(base, retimed)) {
+            return unconfirmed(Reason.MORE_ERROR_PATHS);
+        }
+        return Optional.of(new Known(finding, Rule.OTHER_TIMING));
+    }
+
+    /** Counts the allocations whose failure causes the leak. One that the base has must not hide another. */
+    private long leakingErrorPaths(Runner runner, Finding leak) {
+        if (!isLeak()) {
+            return 0;
+        }
+        return Timing.allocations(runner, leak)
+                .filter(variant -> showsAgain(runner, variant))
+                .count();
+    }
+
+    private Optional<Judgement> otherFrames() {
+        if (isLeak()) {
+            // The added program could fill a cache, which a few readings cannot tell from a leak.
+            return Optional.empty();
+        }
+        long limit = base.cost() + Timing.BUDGET;
+        Stream<Finding> variants = Disturbance.SWEEP.stream()
+                .map(disturbance -> disturbance.applyTo(cut))
+                .takeWhile(variant -> base.cost() < limit);
+        Finding disturbed = firstOnBase(variants, variant -> variant.failsAlikeOn(base, readings));
+        return disturbed == null ? Optional.empty() : confirmedOnBase(Rule.OTHER_FRAMES);
+    }
+
+    private Optional<Judgement> otherSettings() {
+        if (!known.covers(finding)) {
+            return Optional.empty();
+        }
+        Stream<Finding> variants = otherSetups().stream()
+                .map(setup -> new Program(setup, cut.program().calls()))
+                .filter(program -> kernel.lacks(program) == null && program.equals(program.defined()))
+                .map(cut::with);
+        Finding other = firstOnBase(variants, variant -> variant.failsAlikeOn(base) && patchAddsNoLeak(variant));
+        return other == null ? Optional.empty() : confirmedOnBase(Rule.OTHER_SETTINGS);
+    }
+
+    private List<Call> otherSetups() {
+        Call setup = cut.program().setup();
+        List<Call> setups = new ArrayList<>();
+        setups.add(setup.with(Arg.ZSWAP, !setup.has(Arg.ZSWAP)));
+        setups.add(setup.with(Arg.READAHEAD, setup.is(Arg.READAHEAD, "none") ? "vma" : "none"));
+        setups.add(setup.with(Arg.MGLRU, !setup.has(Arg.MGLRU)));
+        // A small device is soon half full, and the kernel then frees slots early.
+        Arg.SWAP.words().forEach(device -> setups.add(setup.with(Arg.SWAP, device)));
+        return setups;
+    }
+
+    private boolean patchAddsNoLeak(Finding variant) {
+        return !isLeak() || showsAgain(base, variant) && showsAgain(tested, variant);
+    }
+
+    /** The base may show a known bug only in the calls after the failure. */
+    private Optional<Judgement> laterFailure() {
+        boolean failsLater = known.covers(finding) && !cut.equals(finding) && baseFailureExceptLeak(finding) != null;
+        return failsLater ? unconfirmed(Reason.BASE_FAILS_LATER) : Optional.empty();
+    }
+
+    /** A harmless patch can make a bug of the base easier to reach, so that the base needs one call more, or another order. */
+    private Judgement nearbyPrograms() {
+        boolean resembles = known.resembles(finding);
+        long limit = base.cost() + (resembles ? NEARBY_BUDGET : SHORT_NEARBY_BUDGET);
+        Stream<Program> programs = NearbyPrograms.of(cut.program(), known.exampleCalls(finding.failure()), kernel);
+        Noise.Decision<Program> decision = Noise.decide(
+                programs,
+                program -> base.cost() < limit ? Noise.Sighting.of(isSameBugOnBase(program)) : Noise.Sighting.UNKNOWN,
+                stop);
+        if (decision.cause() == Noise.Cause.BASE) {
+            return new Unconfirmed(finding, Reason.BASE_FAILS_NEARBY);
+        }
+        // Nearby programs keep the delays and the fail-nth of the patched kernel, which may miss on the base.
+        boolean ruledOut = decision.isReal() && !Timing.matters(cut);
+        if (!ruledOut
+                && known.isConfirmed(finding)
+                && finding.failure().source().inKernel()) {
+            return new Unconfirmed(finding, Reason.NEW_PATH_TO_KNOWN_CRASH);
+        }
+        return new New(finding, decision.isReal() || !resembles);
+    }
+
+    /**
+     * The title alone would let any old bug excuse a new one: the added call may trigger the old bug by itself. So the base must
+     * need the calls that the patched kernel needs. The title of a crash says more, and most of the calls are enough.
+     */
+    private boolean isSameBugOnBase(Program nearby) {
+        if (!failsWith(base, nearby)
+                || !patchAddsNoLeak(cut.with(nearby))
+                || cut.with(nearby).repeatedOn(base) == null) {
+            return false;
+        }
+        List<Step> steps = cut.program().steps();
+        int neededOnlyWithPatch = 0;
+        for (Step step : steps) {
+            if (nearby.steps().contains(step)
+                    && failsWith(base, without(nearby, step))
+                    && !failsWith(tested, without(cut.program(), step))) {
+                neededOnlyWithPatch++;
+            }
+        }
+        return finding.failure().source().inKernel()
+                ? 2 * neededOnlyWithPatch < steps.size()
+                : neededOnlyWithPatch == 0;
+    }
+
+    private static Program without(Program program, Step step) {
+        List<Step> steps = new ArrayList<>(program.steps());
+        steps.remove(step);
+        return Program.of(program.setup(), steps).defined();
+    }
+
+    /** Whether a kernel has a failure with this title, at any call of a program. */
+    private boolean failsWith(Runner runner, Program program) {
+        Finding variant = cut.with(program);
+        return variant.in(variant.runOn(runner, readings)) != null;
+    }
+
+    /** The first variant in which the base shows the bug, or null. */
+    private @Nullable Finding firstOnBase(Stream<Finding> variants, Predicate<Finding> shows) {
+        Noise.Decision<Finding> decision =
+                Noise.decide(variants, variant -> Noise.Sighting.of(shows.test(variant)), stop);
+        return decision.witness();
+    }
+
+    private @Nullable Failure baseFailureExceptLeak(Finding programs) {
+        Failure failure = programs.runOn(base, Runner.FEW_LEAK_READINGS).failure();
+        return failure == null || failure.kind() == Failure.Kind.LEAK ? null : failure;
+    }
+
+    /** Whether a kernel has the failure in a variant. A leak of another size is another leak. */
+    private boolean showsAgain(Runner runner, Finding variant) {
+        Failure expected = variant.failure();
+        List<Failure> failures = variant.runOn(runner, readings).failures();
+        if (isLeak()) {
+            return failures.stream().anyMatch(found -> found.sameAs(expected) && found.amount() == expected.amount());
+        }
+        return failures.stream().anyMatch(found -> explains(found, expected));
+    }
+
+    /** Whether the same oracle fails on the base, and no later. A wrong value does not explain a crash that follows it. */
+    private static boolean explains(Failure onBase, Failure withPatch) {
+        return onBase.source() == withPatch.source()
+                && onBase.call() <= withPatch.call()
+                && (onBase.crashed() || !withPatch.crashed());
+    }
+
+    private boolean isLeak() {
+        return finding.failure().kind() == Failure.Kind.LEAK;
+    }
+
+    private Optional<Judgement> confirmedOnBase(Rule rule) {
+        known.confirm(Signature.of(finding.failure()));
+        return Optional.of(new Known(finding, rule));
+    }
+
+    private Optional<Judgement> unconfirmed(Reason reason) {
+        return Optional.of(new Unconfirmed(finding, reason));
+    }
+}

@@ -1,0 +1,92 @@
+package dev.pagetwin.checker.linux.triage;
+
+import dev.pagetwin.checker.linux.calls.Capabilities;
+import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.oracle.FeatureProbe;
+import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** What is known of the kernel without the patch: the bugs in the baseline, those that it has shown, and its features. */
+final class BaseKnowledge {
+    private final List<Signature> baseline;
+    private final Set<Signature> confirmed = new HashSet<>();
+
+    /** The shortest program with which the base has failed, by the title of the failure. */
+    private final Map<String, Program> examples = new HashMap<>();
+
+    private @Nullable Capabilities features;
+
+    BaseKnowledge(List<Signature> baseline) {
+        this.baseline = baseline;
+    }
+
+    /** The features of the base, which is probed at the first call. */
+    Capabilities features(Runner base) {
+        Capabilities probed = features;
+        if (probed == null) {
+            probed = FeatureProbe.features(base);
+            features = probed;
+        }
+        return probed;
+    }
+
+    /** Records a bug that the judge has seen on the base. */
+    void confirm(Signature signature) {
+        confirmed.add(signature);
+    }
+
+    /** Records a program with which the base has failed. */
+    void addExample(Finding finding) {
+        examples.merge(
+                finding.failure().title(),
+                finding.program(),
+                (old, added) -> added.calls().size() < old.calls().size() ? added : old);
+    }
+
+    /** The calls of a program with which the base has this failure; empty if none is known. */
+    List<Call> exampleCalls(Failure failure) {
+        Program example = examples.get(failure.title());
+        return example == null ? List.of() : example.calls();
+    }
+
+    /** Whether the baseline accepts this title with any program. */
+    boolean listsTitle(Failure failure) {
+        return baseline.contains(Signature.of(failure));
+    }
+
+    boolean isListed(Finding finding) {
+        return baseline.stream().anyMatch(known -> known.covers(finding.signature()));
+    }
+
+    boolean isConfirmed(Finding finding) {
+        return confirmed.stream().anyMatch(known -> known.covers(finding.signature()));
+    }
+
+    /** Whether a listed or confirmed bug has this title, and needs no trait that the program lacks. */
+    boolean covers(Finding finding) {
+        return isListed(finding) || isConfirmed(finding);
+    }
+
+    /** Whether the base has failed with this title, or a listed bug needs at most one trait more than the program has. */
+    boolean resembles(Finding finding) {
+        Signature signature = finding.signature();
+        return covers(finding)
+                || examples.containsKey(signature.title())
+                || baseline.stream()
+                        .anyMatch(known ->
+                                known.title().equals(signature.title()) && missingTraits(known, signature) <= 1);
+    }
+
+    private static long missingTraits(Signature needed, Signature present) {
+        return needed.traits().stream()
+                .filter(trait -> !present.traits().contains(trait))
+                .count();
+    }
+}

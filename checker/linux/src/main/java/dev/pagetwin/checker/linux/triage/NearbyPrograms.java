@@ -1,0 +1,127 @@
+package dev.pagetwin.checker.linux.triage;
+
+import dev.pagetwin.checker.linux.calls.CallRow;
+import dev.pagetwin.checker.linux.calls.CallTable;
+import dev.pagetwin.checker.linux.calls.Capabilities;
+import dev.pagetwin.checker.linux.state.AddressSpace;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.spec.syscall.Range;
+import dev.pagetwin.spec.syscall.Step;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/** The programs that differ from one program by a call that is dropped, moved or added. A race counts as one call. */
+final class NearbyPrograms {
+    /** What an added call stores. Shrunk programs store 1. */
+    private static final int STORED_VALUE = 2;
+
+    private final Program program;
+    private final List<Step> steps;
+
+    private NearbyPrograms(Program program) {
+        this.program = program;
+        this.steps = program.steps();
+    }
+
+    /**
+     * Lists the nearby programs that the specification defines and the kernel can run, the likeliest first.
+     *
+     * @param suspects the calls to add first. Every other type of call follows, unless it is slow.
+     */
+    static Stream<Program> of(Program program, List<Call> suspects, Capabilities kernel) {
+        NearbyPrograms nearby = new NearbyPrograms(program);
+        List<Supplier<List<Program>>> edits = new ArrayList<>();
+        edits.add(nearby::dropped);
+        suspects.forEach(call -> edits.add(() -> nearby.added(call)));
+        edits.add(nearby::moved);
+        nearby.callsToAdd().forEach(call -> edits.add(() -> nearby.added(call)));
+        return edits.stream()
+                .flatMap(edit -> edit.get().stream())
+                .distinct()
+                .filter(edited -> !edited.calls().isEmpty() && !edited.equals(program))
+                .filter(edited -> kernel.lacks(edited) == null && edited.equals(edited.defined()));
+    }
+
+    private List<Program> dropped() {
+        List<Program> programs = new ArrayList<>();
+        for (int index = 0; index < steps.size(); index++) {
+            List<Step> edited = new ArrayList<>(steps);
+            edited.remove(index);
+            programs.add(Program.of(program.setup(), edited));
+        }
+        return programs;
+    }
+
+    private List<Program> moved() {
+        List<Program> programs = new ArrayList<>();
+        for (int from = 0; from < steps.size(); from++) {
+            for (int to = 0; to < steps.size(); to++) {
+                List<Step> edited = new ArrayList<>(steps);
+                edited.add(to, edited.remove(from));
+                programs.add(Program.of(program.setup(), edited));
+            }
+        }
+        return programs;
+    }
+
+    /** The program's own calls, then the calls that change the state of pages, then the rest. */
+    private Set<Call> callsToAdd() {
+        Set<Call> calls = new LinkedHashSet<>(program.calls());
+        CallTable.builders().forEach(builder -> calls.add(builder.call()));
+        CallTable.rows().forEach(row -> calls.add(Call.of(row.type())));
+        calls.removeIf(call ->
+                call.type() == CallType.SETUP || CallTable.row(call.type()).has(CallRow.Flag.SLOW));
+        return calls;
+    }
+
+    private List<Program> added(Call call) {
+        List<Program> programs = new ArrayList<>();
+        for (int position = steps.size(); position >= 0; position--) {
+            for (Range pages : pagesAround(position)) {
+                Call placed = place(call, pages);
+                int size = Math.max(
+                        program.setup().get(Arg.PAGES), placed.destination().end());
+                if (size <= Arg.PAGES.max()) {
+                    List<Step> edited = new ArrayList<>(steps);
+                    edited.add(position, new Step(placed));
+                    programs.add(Program.of(program.setup().with(Arg.PAGES, size), edited));
+                }
+            }
+        }
+        return programs;
+    }
+
+    /** The pages of the calls before and after a position, and of the first call, which mostly maps them all. */
+    private Set<Range> pagesAround(int position) {
+        Set<Range> ranges = new LinkedHashSet<>();
+        for (int index : List.of(position - 1, position, 0)) {
+            if (index >= 0 && index < steps.size()) {
+                ranges.add(steps.get(index).first().range());
+            }
+        }
+        return ranges;
+    }
+
+    /** Fits a call into this program. It forks to an unused process, and moves pages behind all others. */
+    private Call place(Call call, Range pages) {
+        boolean forks = program.calls().stream().anyMatch(other -> other.type() == CallType.FORK);
+        boolean migrates = program.uses(Arg.NODE);
+        return AddressSpace.on(call, pages)
+                .with(Arg.RACE, 0)
+                .with(Arg.DELAY, 0)
+                .with(Arg.RESUME, 0)
+                .with(Arg.CHILD, forks ? 2 : 1)
+                .with(Arg.TO, program.setup().get(Arg.PAGES))
+                .with(Arg.NODE, !migrates)
+                .with(Arg.SWAP, program.setup().get(Arg.SWAP))
+                .with(Arg.DATA, STORED_VALUE)
+                .with(Arg.TAG, STORED_VALUE);
+    }
+}

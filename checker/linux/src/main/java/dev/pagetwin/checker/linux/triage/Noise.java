@@ -1,0 +1,97 @@
+package dev.pagetwin.checker.linux.triage;
+
+import dev.pagetwin.checker.common.stop.Stop;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Decides whether a difference between two kernels is noise. Failures, regressions, behaviour changes, costs, outcomes of races and
+ * results of the user's tests are all decided here.
+ *
+ * <p>Any patch moves timer ticks, race windows and page frames. So the test is run again in variants that move them too. A
+ * difference is the patch's only if the base shows it in no variant, and the patched kernel in enough of them.
+ */
+public final class Noise {
+    private Noise() {}
+
+    /** Whether one run of the base shows what the patched kernel has shown. */
+    public enum Sighting {
+        SHOWN,
+        ABSENT,
+        /** The run did not get far enough to tell. */
+        UNKNOWN;
+
+        public static Sighting of(boolean shown) {
+            return shown ? SHOWN : ABSENT;
+        }
+    }
+
+    /** What explains a difference. */
+    public enum Cause {
+        /** The difference is real. */
+        PATCH,
+        /** The base shows the same in a variant. */
+        BASE,
+        /** The patched kernel shows it in too few variants. */
+        CHANCE,
+        /** The base could not be asked, or the run was interrupted. */
+        UNKNOWN
+    }
+
+    /**
+     * The result of {@link #decide}.
+     *
+     * @param witness the variant in which the base has shown the difference; null unless the cause is {@link Cause#BASE}
+     */
+    public record Decision<V extends Object>(
+            Cause cause, @Nullable V witness) {
+        public boolean isReal() {
+            return cause == Cause.PATCH;
+        }
+    }
+
+    /**
+     * Tries the variants on the base, and then on the patched kernel. It runs no more of them than the decision needs.
+     *
+     * @param variants consumed one at a time, so the stream may end by what the runs have cost
+     * @param repeats in how many variants the patched kernel must show the difference
+     */
+    public static <V extends Object> Decision<V> decide(
+            Stream<V> variants, Function<V, Sighting> onBase, Predicate<V> onPatched, int repeats, Stop stop) {
+        List<V> tried = new ArrayList<>();
+        Sighting sighting = variants.map(variant -> {
+                    tried.add(variant);
+                    return stop.requested() ? Sighting.UNKNOWN : onBase.apply(variant);
+                })
+                .filter(answer -> answer != Sighting.ABSENT)
+                .findFirst()
+                .orElse(Sighting.ABSENT);
+        return switch (sighting) {
+            case SHOWN -> new Decision<V>(Cause.BASE, tried.get(tried.size() - 1));
+            case UNKNOWN -> new Decision<V>(Cause.UNKNOWN, null);
+            case ABSENT -> new Decision<V>(repeat(tried, onPatched, repeats, stop), null);
+        };
+    }
+
+    /** Decides a difference that need not repeat in any variant, such as a crash: a correct kernel never has one. */
+    public static <V extends Object> Decision<V> decide(Stream<V> variants, Function<V, Sighting> onBase, Stop stop) {
+        return decide(variants, onBase, variant -> true, 0, stop);
+    }
+
+    private static <V extends Object> Cause repeat(List<V> variants, Predicate<V> onPatched, int repeats, Stop stop) {
+        int missing = repeats;
+        for (int next = 0; missing > 0 && missing <= variants.size() - next; next++) {
+            if (stop.requested()) {
+                return Cause.UNKNOWN;
+            }
+            if (onPatched.test(variants.get(next))) {
+                missing--;
+            }
+        }
+        return missing == 0 ? Cause.PATCH : Cause.CHANCE;
+    }
+}
