@@ -187,7 +187,7 @@ class FeatureSeriesTest {
                 @@ -6,2 +6,6 @@
                  repair();
                 +%s
-                +unlock();
+                +count();
                 +/* instruction %d */
                 +rarely();
                  }

@@ -1,4 +1,5 @@
 package dev.pagetwin.checker.bench.kbuild;
+import dev.pagetwin.checker.linux.kbuild.DebugOptions;
 
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.stop.Stop;
@@ -22,7 +23,7 @@ final class Rebuild {
         Series series = SeriesReader.read(tree, arguments.length > 2 ? arguments[2] : null, System.in);
         long start = System.nanoTime();
         Progress log = (what, done, all) -> System.err.printf("%.1f s: %s%n", (System.nanoTime() - start) / 1e9, what);
-        KernelBuilder builder = new KernelBuilder(tree, null, false, cache.root(), tools, log, Stop.NEVER);
+        KernelBuilder builder = new KernelBuilder(tree, null, DebugOptions.NONE, cache.root(), tools, log, Stop.NEVER);
         builder.compileChanged(series);
         Build base = builder.build(series, series.base());
         Build patched = builder.build(series, series.patched());

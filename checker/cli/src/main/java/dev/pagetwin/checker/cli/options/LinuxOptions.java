@@ -1,4 +1,5 @@
 package dev.pagetwin.checker.cli.options;
+import dev.pagetwin.checker.linux.kbuild.DebugOptions;
 
 import dev.pagetwin.checker.common.host.Subprocess;
 import dev.pagetwin.checker.common.result.BadInput;
@@ -11,7 +12,7 @@ import picocli.CommandLine.Option;
 
 /** The options that only apply to a kernel built from {@code --linux}. */
 public final class LinuxOptions {
-    public static final String[] OPTIONS = {"--config", "--debug", "--fail-under", "--lcov", "--no-functional-change"};
+    public static final String[] OPTIONS = {"--config", "--debug", "--lockdep", "--no-lockdep", "--fail-under", "--lcov", "--no-functional-change"};
 
     @Option(names = "--config", paramLabel = "FILE", description = "A config fragment or a full config for --linux.")
     private @Nullable Path config;
@@ -19,11 +20,17 @@ public final class LinuxOptions {
     @Option(names = "--debug", description = "Build --linux with KASAN and lockdep.")
     private boolean debug;
 
+@Option(names = "--lockdep", description = "Build --linux with lockdep. By default, check adds a search with it if the series changes locking.")
+private boolean lockdep;
+
+@Option(names = "--no-lockdep", description = "Leave that search out, and the second build that it needs.")
+private boolean noLockdep;
+
     @Option(
             names = "--fail-under",
             paramLabel = "PERCENT",
             description =
-                    "Exit 3 if fewer of the changed lines ran (default: 75, but 0 in run and review). 0 accepts any untested code.")
+                    "Exit 3 if fewer of the changed lines ran (default: 75, but 0 in run, replay and review). 0 accepts any untested code.")
     private int failUnder = 75;
 
     @Option(names = "--lcov", paramLabel = "FILE", description = "Write the coverage of the changed lines as lcov.")
@@ -54,16 +61,16 @@ public final class LinuxOptions {
             throw new BadInput("--fail-under: found " + failUnder + ", expected 0 to 100");
         }
         Output.checkFile("--lcov", lcov);
-        String words = KernelOptions.word("--linux", tree)
+        DebugOptions debugOptions = debugOptions();
+String words = KernelOptions.word("--linux", tree)
                 + KernelOptions.word("--patch", patch)
                 + KernelOptions.word("--config", config)
-                + (debug ? " --debug " : " ")
+                + (debugOptions == DebugOptions.NONE ? " " : " --" + debugOptions.label() + " ")
                 + kernel.words();
         return new LinuxTarget.Request(
                 tree,
                 patch == null ? null : patch.toString(),
-                config,
-                debug,
+                config, debugOptions, !noLockdep,
                 kernel.append(),
                 kernel.settings(),
                 words.strip(),
@@ -73,4 +80,10 @@ public final class LinuxOptions {
                 kernel.failFast(),
                 noFunctionalChange);
     }
+
+private DebugOptions debugOptions() {
+ if (noLockdep && (debug || lockdep)) { throw new BadInput("--no-lockdep: found " + (debug ? "--debug" : "--lockdep") + " too, expected only one of them"); }
+ if (debug) { return DebugOptions.KASAN_AND_LOCKDEP; }
+ return lockdep ? DebugOptions.LOCKDEP : DebugOptions.NONE;
+}
 }

@@ -109,4 +109,7 @@ public final class DeletedLines {
                         .toList(),
                 List.of());
     }
+
+/** Whether no deleted line counts towards the coverage. */
+public boolean isEmpty() { return counted.isEmpty(); }
 }

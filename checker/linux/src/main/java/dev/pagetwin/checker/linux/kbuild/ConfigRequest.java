@@ -23,11 +23,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param needed those that are switched on besides, for the changed code
  */
-record ConfigRequest(String origin, Map<String, String> user, boolean full, boolean debug, List<String> needed) {
+record ConfigRequest(String origin, Map<String, String> user, boolean full, DebugOptions debug, List<String> needed) {
     private static final Pattern SET = Pattern.compile("CONFIG_\\w+=([\\w-]*|\".*\")");
     private static final Pattern UNSET = Pattern.compile("# CONFIG_\\w+ is not set");
-    private static final List<String> DEBUG =
-            options("DEBUG_KERNEL KASAN KASAN_GENERIC PROVE_LOCKING DEBUG_ATOMIC_SLEEP");
+
     /** What a full config gets besides the required options: their dependencies, /proc files and swap devices. */
     private static final List<String> BASICS = options(
             "ARM64_PAN MULTIUSER SYSCTL PROC_SYSCTL PROC_PAGE_MONITOR ZSMALLOC ZRAM CRYPTO CRYPTO_LZO BLK_DEV_RAM BLK_DEV_LOOP");
@@ -36,7 +35,7 @@ record ConfigRequest(String origin, Map<String, String> user, boolean full, bool
         return Stream.of(names.split(" ")).map(name -> "CONFIG_" + name).toList();
     }
 
-    static ConfigRequest read(@Nullable Path file, boolean debug) {
+    static ConfigRequest read(@Nullable Path file, DebugOptions debug) {
         if (file == null) {
             return new ConfigRequest("default config", Map.of(), false, debug, List.of());
         }
@@ -98,9 +97,7 @@ record ConfigRequest(String origin, Map<String, String> user, boolean full, bool
 
     List<String> required() {
         List<String> required = new ArrayList<>(KernelConfig.required());
-        if (debug) {
-            required.addAll(DEBUG);
-        }
+        required.addAll(debug.options());
         return required;
     }
 

@@ -34,12 +34,12 @@ public final class KernelBuilder implements AutoCloseable {
 
     /**
      * @param config a fragment on top of the default config, or a full config
-     * @param debug adds KASAN and lockdep
+     * @param debug what is switched on besides
      */
     public KernelBuilder(
             Path tree,
             @Nullable Path config,
-            boolean debug,
+            DebugOptions debug,
             Path cacheDirectory,
             Toolchain tools,
             Progress progress,

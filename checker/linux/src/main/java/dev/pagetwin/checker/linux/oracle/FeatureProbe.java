@@ -1,4 +1,5 @@
 package dev.pagetwin.checker.linux.oracle;
+import java.util.List;
 
 import dev.pagetwin.checker.linux.calls.CallTable;
 import dev.pagetwin.checker.linux.calls.Capabilities;
@@ -48,7 +49,12 @@ public final class FeatureProbe {
         return found;
     }
 
-    private static Program program(Capabilities kernel, Feature feature) {
+    /** The probes that work on a kernel. Together they use each of its features. */
+public static List<Program> programs(Capabilities kernel) {
+ return CallTable.features().stream().filter(kernel::has).map(feature -> program(kernel, feature)).filter(program -> !program.calls().isEmpty()).toList();
+}
+
+private static Program program(Capabilities kernel, Feature feature) {
         Program probe = Program.parse(kernel.resolve(feature.probe()));
         return feature.probe().contains("swap=")
                 ? probe

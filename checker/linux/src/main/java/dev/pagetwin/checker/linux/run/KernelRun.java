@@ -1,4 +1,5 @@
 package dev.pagetwin.checker.linux.run;
+import dev.pagetwin.checker.linux.state.State;
 
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Baseline;
@@ -28,7 +29,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * What all commands on a booted {@link KernelTarget} share. Results accumulate, so that a failure of QEMU loses none.
  *
  * @param regressions the new failures, by the name of their test
- * @param samples programs that stand for the searches: the failing ones, and some for each path through the patch
+ * @param samples programs that stand for the searches: the failing ones, and a few for each path through the patch
+ * @param hits the transitions of the searches that ran changed code
+ * @param ranOnBase the instructions of the base that count towards the coverage of deleted lines
  */
 record KernelRun(
         KernelTarget target,
@@ -41,7 +44,7 @@ record KernelRun(
         Judge judge,
         List<Bug> reported,
         Map<String, Finding> regressions,
-        List<Program> samples) {
+        List<Program> samples, List<State> hits, BitSet ranOnBase) {
     /** The name of the test that fails if the kernel crashes with no program running. */
     static final String BOOT = "boot";
 
@@ -81,7 +84,7 @@ record KernelRun(
                     judge,
                     new ArrayList<>(),
                     new LinkedHashMap<>(),
-                    new ArrayList<>());
+                    new ArrayList<>(), new ArrayList<>(), new BitSet());
             if (summary.testable(kernel)) {
                 summary.unmonitored(target.vm());
                 command.accept(run);
@@ -155,7 +158,10 @@ record KernelRun(
         }
     }
 
-    /** The threads of a search take over the VMs that are booted already. */
+    /** Counts all that the base has run towards the coverage, after a command that has given it the user's programs. */
+void countBaseCoverage() { if (base != null) { ranOnBase.or(base.coverage()); } }
+
+/** The threads of a search take over the VMs that are booted already. */
     void releaseVms() {
         runner.close();
         if (base != null) {

@@ -1,4 +1,5 @@
 package dev.pagetwin.checker.linux.run;
+import java.util.Comparator;
 
 import dev.pagetwin.checker.common.host.Digest;
 import dev.pagetwin.checker.common.result.RunContext;
@@ -182,7 +183,7 @@ final class KernelSearch {
     }
 
     private List<State> hits() {
-        return corpus.entries().stream()
+        return corpus.entries().stream().sorted(Comparator.comparingInt(Corpus.Entry::rank))
                 .map(Corpus.Entry::transition)
                 .filter(Transition::ranPatch)
                 .map(transition -> transition.from().then(transition.move()))

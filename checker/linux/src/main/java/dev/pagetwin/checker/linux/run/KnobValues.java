@@ -13,13 +13,15 @@ import java.util.stream.Stream;
 record KnobValues(List<Setting> files, List<String> parameters) {
     static final KnobValues NONE = new KnobValues(List.of(), List.of());
 
-    KnobValues and(KnobValues other) {
+    boolean isEmpty() { return equals(NONE); }
+
+KnobValues and(KnobValues other) {
         return new KnobValues(
                 Stream.concat(files.stream(), other.files.stream()).toList(),
                 Stream.concat(parameters.stream(), other.parameters.stream()).toList());
     }
 
-    /** Each as NAME=VALUE. */
+    /** The values, each as NAME=VALUE. */
     List<String> assignments() {
         return Stream.concat(files.stream().map(Setting::toString), parameters.stream())
                 .toList();
@@ -39,20 +41,24 @@ record KnobValues(List<Setting> files, List<String> parameters) {
                 baseline.recording());
     }
 
-    VmConfig in(VmConfig vm) {
-        KnobValues all = new KnobValues(vm.settings(), List.of(vm.parameters())).and(this);
-        return vm.withSettings(all.files).withParameters(String.join(" ", all.parameters));
+    /** A guest with these values added. */
+VmConfig in(VmConfig vm) {
+        KnobValues combined = new KnobValues(vm.settings(), List.of(vm.parameters())).and(this);
+        return vm.withSettings(combined.files).withParameters(String.join(" ", combined.parameters));
     }
 
-    /** The options of a replay command, given the user's, and the value of their {@code --append}. */
+    /** The options that set these values, each after a space. */
+String options() { return options("", ""); }
+
+/** The options of a replay command, given the user's, and the value of their {@code --append}. */
     String options(String given, String append) {
         String options =
                 given + files.stream().map(file -> " --set '" + file + "'").collect(Collectors.joining());
         if (parameters.isEmpty()) {
             return options;
         }
-        String all = Output.oneLine(append + " " + String.join(" ", parameters)).strip();
-        return options.replaceFirst(" --append ('[^']*'|\\\\.|\\S)+", "") + " --append '" + all.replace("'", "'\\''")
+        String combined = Output.oneLine(append + " " + String.join(" ", parameters)).strip();
+        return options.replaceFirst(" --append ('[^']*'|\\\\.|\\S)+", "") + " --append '" + combined.replace("'", "'\\''")
                 + "'";
     }
 }

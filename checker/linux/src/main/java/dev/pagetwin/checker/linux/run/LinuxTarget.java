@@ -1,4 +1,7 @@
 package dev.pagetwin.checker.linux.run;
+import java.util.stream.Stream;
+import dev.pagetwin.checker.linux.kbuild.DebugOptions;
+import dev.pagetwin.checker.linux.coverage.CoverageGate;
 
 import dev.pagetwin.checker.common.host.SetupException;
 import dev.pagetwin.checker.common.result.BadInput;
@@ -31,14 +34,15 @@ public record LinuxTarget(Request request, Setup setup, SearchSettings search, L
      * The user's options.
      *
      * @param patch null for the tree's uncommitted changes
-     * @param words the options that select this kernel, for the replay command
+     * @param addLockdep whether a series that changes locking is also checked on kernels with lockdep
+ * @param words the options that select this kernel, for the replay command
      * @param noFunctionalChange whether a behaviour change is a failure
      */
     public record Request(
             Path tree,
             @Nullable String patch,
             @Nullable Path config,
-            boolean debug,
+            DebugOptions debug, boolean addLockdep,
             String append,
             List<Setting> settings,
             String words,
@@ -46,7 +50,22 @@ public record LinuxTarget(Request request, Setup setup, SearchSettings search, L
             @Nullable Path lcov,
             boolean verbose,
             boolean failFast,
-            boolean noFunctionalChange) {}
+            boolean noFunctionalChange) {
+ CoverageGate gate() { return new CoverageGate(failUnder); }
+
+ /** The paths of {@code --set} and the words of {@code --append}. */
+ List<String> setNames() { return Stream.concat(settings.stream().map(Setting::path), Stream.of(append.split("\\s+"))).toList(); }
+
+ /** Behaviour changes are left to the search without lockdep. */
+ private Request withLockdep() { return new Request(tree, patch, config, DebugOptions.LOCKDEP, false, append, settings, words + " --lockdep", failUnder, lcov, verbose, failFast, false); }
+}
+
+/** The same tree and series, built with lockdep. */
+LinuxTarget withLockdep() { return new LinuxTarget(request.withLockdep(), setup, search, regressions); }
+
+KernelBuilder builder(RunContext context) {
+ return new KernelBuilder(request.tree, request.config, request.debug, search.cache().root(), setup.toolchain(), context.progress(), context.stop());
+}
 
     @Override
     public RunResult check(UserTests tests, RunContext context) {
@@ -99,23 +118,14 @@ public record LinuxTarget(Request request, Setup setup, SearchSettings search, L
         try {
             setup.checkHost();
             Series series = series(summary);
-            try (KernelBuilder builder = new KernelBuilder(
-                    request.tree,
-                    request.config,
-                    request.debug,
-                    search.cache().root(),
-                    setup.toolchain(),
-                    context.progress(),
-                    context.stop())) {
+            try (KernelBuilder builder = builder(context); Guests guests = new Guests()) {
                 BiFunction<Overlay, UserProgram, byte[]> build =
-                        (version, one) -> programs(version, context).build(one);
+                        (version, program) -> programs(version, context).build(program);
                 List<CompiledProgram> more =
                         selftests ? Selftests.of(request.tree, series, named.programs(), build, summary) : List.of();
                 UserTests tests = named.compile(programs(series.patched(), context), series.changes(), more);
-                try (LinuxRun run =
-                        LinuxRun.of(BuiltSeries.of(this, series, builder, context, summary), context, summary)) {
-                    return command.apply(run, tests);
-                }
+                BuiltSeries kernels = BuiltSeries.of(this, series, builder, context, summary);
+return command.apply(new LinuxRun(Session.first(kernels, context, summary), guests), tests);
             }
         } catch (SetupException e) {
             throw context.stop().requested()

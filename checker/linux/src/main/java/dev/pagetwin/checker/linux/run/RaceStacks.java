@@ -47,7 +47,7 @@ final class RaceStacks {
         }
         Failure failure = finding.failure().withDetail(String.join("\n", detail));
         Finding explained = new Finding(finding.earlier(), finding.program(), failure);
-        return new Bug(bug.signature(), new Judgement.New(explained), bug.count());
+        return new Bug(bug.signature(), new Judgement.New(explained, bug.isBaseCleared()), bug.count());
     }
 
     /** The first calls of a program's last races, counted from 1. */

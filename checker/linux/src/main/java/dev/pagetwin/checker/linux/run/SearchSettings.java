@@ -47,4 +47,7 @@ public record SearchSettings(
         Integer given = context.threads();
         return given != null ? given : remote == null ? Runtime.getRuntime().availableProcessors() : remote.cores();
     }
+
+/** These settings without {@code --resume}. */
+SearchSettings unsaved() { return new SearchSettings(cache, mirror, seeded, strategies, null, cluster); }
 }

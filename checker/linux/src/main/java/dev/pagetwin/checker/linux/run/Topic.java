@@ -29,7 +29,7 @@ enum Topic {
     KERNEL,
     BASELINE,
     RESUMED,
-    COVERAGE,
+    COVERAGE, LOCKDEP,
     TESTED,
     SHRUNK,
     LEFT_OUT,
@@ -42,7 +42,7 @@ enum Topic {
     STATES,
     PROMISES,
     REPLAYED,
-    /** It has no label and is not wrapped, since its texts have paths. */
+    /** Written files. The row has no label and is not wrapped, since its texts have paths. */
     FILE;
 
     String label() {

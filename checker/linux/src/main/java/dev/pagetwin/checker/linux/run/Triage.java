@@ -54,7 +54,7 @@ final class Triage implements Scheduler.Listener {
      * Runs the search, and reports its bugs even if QEMU fails.
      *
      * @param saved counts the steps that a journal had
-     * @return null if it has {@link #endedEarly}: nobody then waits for the rest
+     * @return the differences from the base, or null if the search has {@link #endedEarly}: nobody then waits for the rest
      */
     @Nullable
     Comparison run(Corpus corpus, Scheduler scheduler, Engine engine, SearchBudget budget, LongSupplier saved) {
@@ -65,7 +65,7 @@ final class Triage implements Scheduler.Listener {
             scheduler.run(engine, budget, this);
             context.progress().at("confirming differences", 0, 0);
             Comparison comparison = endedEarly() ? null : Comparison.of(corpus, context.stop());
-            Stream.ofNullable(comparison).forEach(found -> judge(Strategy.DIRECTED.toString(), found.failures()));
+            if (comparison != null) { judge(Strategy.DIRECTED.toString(), comparison.failures()); }
             whole = true;
             // An interrupt leaves differences unconfirmed, which must not read as none.
             return context.stop().requested() ? null : comparison;
@@ -83,7 +83,7 @@ final class Triage implements Scheduler.Listener {
         files.end(whole).forEach(run.summary()::unshrunk);
     }
 
-    /** The first that fails the run, or null. */
+    /** The first bug that fails the run, or null. */
     @Nullable
     Bug newBug() {
         return bugs.all().stream()
@@ -99,12 +99,12 @@ final class Triage implements Scheduler.Listener {
         return judge(strategy.toString(), result.failures());
     }
 
-    /** Returns the steps that this has cost. */
+    /** Judges the failures of a job, and returns the steps that this has cost. */
     long judge(String strategy, List<JobResult.Failed> failures) {
         long before = run.cost();
         for (JobResult.Failed failure : failures) {
             if (failure.ours().isEmpty()) {
-                Stream.ofNullable(failure.theirs()).forEach(this::failsOnBase);
+                Finding onBase = failure.theirs(); if (onBase != null) { failsOnBase(onBase); }
             } else if (!endedEarly() && !isRepeat(failure)) {
                 showJudging(failure.ours().get(0));
                 bugs.add(failure.earlier(), failure.program(), failure.ours());

@@ -114,7 +114,7 @@ class RebuildTest {
         Toolchain tools = new Toolchain("", Sandbox.NONE);
         Progress shown = (what, done, all) -> progress.add(what);
         try (KernelBuilder builder =
-                new KernelBuilder(directory.resolve("linux"), config, false, directory, tools, shown, Stop.NEVER)) {
+                new KernelBuilder(directory.resolve("linux"), config, DebugOptions.NONE, directory, tools, shown, Stop.NEVER)) {
             return work.apply(builder);
         }
     }

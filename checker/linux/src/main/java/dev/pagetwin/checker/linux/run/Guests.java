@@ -1,0 +1,36 @@
+package dev.pagetwin.checker.linux.run;
+import java.util.HashMap;
+import dev.pagetwin.checker.linux.vm.VmPool;
+import dev.pagetwin.checker.linux.oracle.Runner;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.Map;
+import dev.pagetwin.checker.linux.vm.VmConfig;
+
+
+/** Makes runners whose guests stay booted until {@link #close}. */
+final class Guests implements AutoCloseable {
+    private final Map<Runner, VmPool> pools = new HashMap<>();
+    private final ExecutorService background = Executors.newSingleThreadExecutor();
+
+    /** A new runner, which boots when it is first used. */
+    Runner runner(VmConfig vm) {
+        VmPool pool = new VmPool(vm);
+        Runner runner = new Runner(pool);
+        pools.put(runner, pool);
+        return runner;
+    }
+
+    /** Boots guests for one of these runners on another thread. */
+    void bootAhead(Runner runner, int count) {
+        VmPool pool = pools.get(runner);
+        if (pool == null) { throw new IllegalArgumentException("the runner belongs to other guests"); }
+        for (int i = 0; i < count; i++) { pool.bootAhead(background); }
+    }
+
+    @Override public void close() {
+        background.shutdown();
+        pools.keySet().forEach(Runner::close);
+        pools.values().forEach(VmPool::close);
+    }
+}

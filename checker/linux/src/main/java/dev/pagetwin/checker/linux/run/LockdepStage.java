@@ -1,0 +1,90 @@
+package dev.pagetwin.checker.linux.run;
+import java.util.List;
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.linux.kbuild.CompileError;
+import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.linux.patch.Series;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.RunContext;
+import dev.pagetwin.checker.linux.coverage.CoverageReport;
+import dev.pagetwin.checker.linux.kbuild.Build;
+import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.linux.kbuild.KernelBuilder;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+
+/**
+ * Tests a series that changes locking on a second pair of kernels, with lockdep. That makes a kernel several times slower, so the first
+ * search runs without it, and this one starts from the calls that are known to reach the patch.
+ */
+final class LockdepStage {
+    private static final String NAME = "with lockdep";
+
+    private final Session session;
+
+    /** Null if the series changes no locking, or its kernels have lockdep anyway. */
+    private final @Nullable LockChange change;
+
+    LockdepStage(Session session) {
+        this.session = session;
+        this.change = session.kernels().provesLocking() ? null : LockChange.firstIn(session.series().changes());
+    }
+
+    boolean isPlanned() { return change != null && session.request().addLockdep(); }
+
+    /** Says that lock order was not checked, if the series changes locking and has not failed. */
+    void skip(SeriesResults results, String reason) {
+        if (change != null && session.isUndecided(results)) {
+            session.summary().line(Topic.SKIPPED, "lockdep, although the series changes " + change + ": " + reason);
+            session.summary().caveat("lock order was not checked");
+        }
+    }
+
+    /** Builds both kernels with lockdep, and adds the failures of the user's tests and of a short search. */
+    SeriesResults run(SeriesResults earlier, UserTests tests, Budgets budgets) {
+        if (!isPlanned() || !session.isUndecided(earlier)) {
+            skip(earlier, "--no-lockdep was given");
+            return earlier;
+        }
+        Session further = session.further(NAME, budgets.forKnownCode(Budgets.Purpose.LOCKDEP, 1));
+        LinuxTarget target = session.kernels().target().withLockdep();
+        try (KernelBuilder builder = target.builder(further.context()); Guests guests = new Guests()) {
+            BuiltSeries kernels = build(target, builder, further.context(), earlier);
+            if (kernels == null) { return earlier; }
+            KernelPair pair = KernelPair.bootForSearch(further.withKernels(kernels), kernels.coverage(), guests);
+            if (pair.base() == null) {
+                skip(earlier, "the base does not boot with it");
+                return earlier;
+            }
+            return earlier.plusTests(test(pair, tests, earlier));
+        } catch (CompileError e) {
+            return earlier.plusTests(List.of(TestResult.of("lockdep", Verdict.FAIL, "does not build with CONFIG_PROVE_LOCKING").withDetail(String.join("\n", e.lines()))));
+        } catch (Unsupported e) {
+            return earlier.plusTests(List.of(TestResult.of("lockdep", Verdict.INCONCLUSIVE, "the build with lockdep did not finish").withDetail(String.valueOf(e.getMessage()))));
+        }
+    }
+
+    /** Returns null if the base does not build with lockdep, which is no fault of the series. */
+    private @Nullable BuiltSeries build(LinuxTarget target, KernelBuilder builder, RunContext context, SeriesResults earlier) {
+        Series series = session.series();
+        OverallProgress.stage(context, 0.5);
+        Build base;
+        try { base = builder.build(series, series.base());
+        } catch (BadInput e) {
+            skip(earlier, "the base does not build with it, " + e.lines().get(0));
+            return null;
+        }
+        return new BuiltSeries(target, series, builder, base, builder.build(series, series.patched()));
+    }
+
+    private List<TestResult> test(KernelPair pair, UserTests tests, SeriesResults earlier) {
+        SeriesResults found = pair.test(run -> tests.before(run, pair.forUserTests(run), () -> {
+            new LockOrder(run).check(earlier.samples());
+            if (run.regressions().isEmpty()) { pair.search(run, null, SeriesResults.NONE, earlier.hits()); }
+        }));
+        CoverageReport coverage = pair.coverage().measure(found.ran());
+        session.summary().line(Topic.LOCKDEP, "ran because of " + change + "; with it, " + coverage.linesRan());
+        session.summary().addFurther(pair.session().summary(), NAME, List.of());
+        return found.problems().stream().map(test -> test.withDetail("with --lockdep\n" + test.detail())).toList();
+    }
+}
