@@ -59,7 +59,8 @@ final class ReplayCommand extends Command {
 
     @Override
     public Integer call() {
-        target.validate(this); target.acceptAnyCoverage(this);
+        target.validate(this);
+        target.acceptAnyCoverage(this);
         List<Path> all = CexFiles.files(files);
         if (target.wholeKernel()) {
             StepFileRunner.rejectOnKernel(all);

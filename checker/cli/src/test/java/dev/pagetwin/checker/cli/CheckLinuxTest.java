@@ -245,8 +245,7 @@ class CheckLinuxTest {
         return linux.run(
                 directory,
                 "replay",
-                Stream.concat(Stream.of("--patch=series.mbox"), Stream.of(more))
-                        .toArray());
+                Stream.concat(Stream.of("--patch=series.mbox"), Stream.of(more)).toArray());
     }
 
     @Test
@@ -419,48 +418,64 @@ class CheckLinuxTest {
                 .endsWith("INCONCLUSIVE: the changed function do_unused() never ran");
     }
 
-@Test void aCounterexamplePassesWithACorrectedSeriesThatItDoesNotCover() {
- Output.write(directory.resolve("series.mbox"), patch("mm: count nothing", "unused", HARMLESS));
- Ran ran = replay(directory.resolve("old/a.cex"));
- assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.PASS);
- assertThat(ran.words()).contains("0 of 1 changed line ran");
- assertThat(replay("--fail-under=75", directory.resolve("old/a.cex")).code()).isEqualTo(ExitCode.INCONCLUSIVE);
-}
+    @Test
+    void aCounterexamplePassesWithACorrectedSeriesThatItDoesNotCover() {
+        Output.write(directory.resolve("series.mbox"), patch("mm: count nothing", "unused", HARMLESS));
+        Ran ran = replay(directory.resolve("old/a.cex"));
+        assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.PASS);
+        assertThat(ran.words()).contains("0 of 1 changed line ran");
+        assertThat(replay("--fail-under=75", directory.resolve("old/a.cex")).code())
+                .isEqualTo(ExitCode.INCONCLUSIVE);
+    }
 
-@Test void aBugOfTheBaseThatNeedsOneCallFewerIsInNoOutput() {
- Output.write(directory.resolve("series.mbox"), patch("mm: lock early", "mmap", seed("warning old_bug on mremap")));
- Ran ran = explore("--html=new/html", "--sarif=" + directory.resolve("sarif"), "--verbose");
- assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.INCONCLUSIVE);
- assertThat(ran.words()).contains("with one call added, dropped or moved", "may be a security bug").doesNotContain("mremap mm", "reproducer");
- assertThat(directory.resolve("sarif")).content().doesNotContain("mremap mm");
- assertThat(Directories.files(directory.resolve("new"))).isNotEmpty().allSatisfy(file -> assertThat(file).content().doesNotContain("mremap mm"));
-}
+    @Test
+    void aBugOfTheBaseThatNeedsOneCallFewerIsInNoOutput() {
+        Output.write(
+                directory.resolve("series.mbox"), patch("mm: lock early", "mmap", seed("warning old_bug on mremap")));
+        Ran ran = explore("--html=new/html", "--sarif=" + directory.resolve("sarif"), "--verbose");
+        assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.INCONCLUSIVE);
+        assertThat(ran.words())
+                .contains("with one call added, dropped or moved", "may be a security bug")
+                .doesNotContain("mremap mm", "reproducer");
+        assertThat(directory.resolve("sarif")).content().doesNotContain("mremap mm");
+        assertThat(Directories.files(directory.resolve("new")))
+                .isNotEmpty()
+                .allSatisfy(file -> assertThat(file).content().doesNotContain("mremap mm"));
+    }
 
-@Test void aNewBugWithTheTitleOfAnOldOneFails() {
- Output.write(directory.resolve("series.mbox"), patch("mm: warn", "fork", seed("warning old_bug on fork")));
- Ran ran = checkAgain("--fail-fast");
- assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.FAIL);
- assertThat(written()).hasSize(1);
-}
+    @Test
+    void aNewBugWithTheTitleOfAnOldOneFails() {
+        Output.write(directory.resolve("series.mbox"), patch("mm: warn", "fork", seed("warning old_bug on fork")));
+        Ran ran = checkAgain("--fail-fast");
+        assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.FAIL);
+        assertThat(written()).hasSize(1);
+    }
 
-@Test void aPatchThatChangesLockingAlsoRunsWithLockdep() throws IOException {
- Ran ran = check(patch("mm: invert", "fork", "spin_lock(ptl); splat(\"warning inversion on fork after soft-offline\");"));
- assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.FAIL);
- assertThat(ran.words()).contains("WARNING in inversion", "Found by: lockdep", "because of spin_lock() in mm/fork.c");
- Path cex = written().get(0);
- assertThat(Files.readString(cex)).contains("--lockdep", "soft-offline");
- assertThat(replay("--lockdep", cex).code()).isEqualTo(ExitCode.FAIL);
- for (Ran unchecked : List.of(replay(cex), checkAgain("--no-lockdep"))) {
-  assertThat(unchecked.code()).as("%s", unchecked).isEqualTo(ExitCode.PASS);
-  assertThat(unchecked.words()).endsWith("lock order was not checked");
- }
- assertBadInput(checkAgain("--no-lockdep", "--debug"), "expected only one of them");
-}
+    @Test
+    void aPatchThatChangesLockingAlsoRunsWithLockdep() throws IOException {
+        Ran ran = check(patch(
+                "mm: invert", "fork", "spin_lock(ptl); splat(\"warning inversion on fork after soft-offline\");"));
+        assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.FAIL);
+        assertThat(ran.words())
+                .contains("WARNING in inversion", "Found by: lockdep", "because of spin_lock() in mm/fork.c");
+        Path cex = written().get(0);
+        assertThat(Files.readString(cex)).contains("--lockdep", "soft-offline");
+        assertThat(replay("--lockdep", cex).code()).isEqualTo(ExitCode.FAIL);
+        for (Ran unchecked : List.of(replay(cex), checkAgain("--no-lockdep"))) {
+            assertThat(unchecked.code()).as("%s", unchecked).isEqualTo(ExitCode.PASS);
+            assertThat(unchecked.words()).endsWith("lock order was not checked");
+        }
+        assertBadInput(checkAgain("--no-lockdep", "--debug"), "expected only one of them");
+    }
 
-@Test void correctLockingPassesWithLockdepAndNeedsNoSecondIndex() throws IOException {
- Ran ran = check(patch("mm: lock", "fork", "spin_lock(ptl);"));
- assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.PASS);
- assertThat(ran.words()).contains("with it, 1 of 1 changed line ran").doesNotContain("was not checked");
- assertThat(linux.indexes()).allSatisfy(index -> assertThat(index.getParent().resolveSibling("config")).content().doesNotContain("PROVE_LOCKING"));
-}
+    @Test
+    void correctLockingPassesWithLockdepAndNeedsNoSecondIndex() throws IOException {
+        Ran ran = check(patch("mm: lock", "fork", "spin_lock(ptl);"));
+        assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.PASS);
+        assertThat(ran.words()).contains("with it, 1 of 1 changed line ran").doesNotContain("was not checked");
+        assertThat(linux.indexes())
+                .allSatisfy(index -> assertThat(index.getParent().resolveSibling("config"))
+                        .content()
+                        .doesNotContain("PROVE_LOCKING"));
+    }
 }

@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.cli.options;
-import dev.pagetwin.checker.linux.kbuild.DebugOptions;
 
 import dev.pagetwin.checker.common.host.Subprocess;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.linux.kbuild.DebugOptions;
 import dev.pagetwin.checker.linux.run.LinuxTarget;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -12,7 +12,9 @@ import picocli.CommandLine.Option;
 
 /** The options that only apply to a kernel built from {@code --linux}. */
 public final class LinuxOptions {
-    public static final String[] OPTIONS = {"--config", "--debug", "--lockdep", "--no-lockdep", "--fail-under", "--lcov", "--no-functional-change"};
+    public static final String[] OPTIONS = {
+        "--config", "--debug", "--lockdep", "--no-lockdep", "--fail-under", "--lcov", "--no-functional-change"
+    };
 
     @Option(names = "--config", paramLabel = "FILE", description = "A config fragment or a full config for --linux.")
     private @Nullable Path config;
@@ -20,11 +22,14 @@ public final class LinuxOptions {
     @Option(names = "--debug", description = "Build --linux with KASAN and lockdep.")
     private boolean debug;
 
-@Option(names = "--lockdep", description = "Build --linux with lockdep. By default, check adds a search with it if the series changes locking.")
-private boolean lockdep;
+    @Option(
+            names = "--lockdep",
+            description =
+                    "Build --linux with lockdep. By default, check adds a search with it if the series changes locking.")
+    private boolean lockdep;
 
-@Option(names = "--no-lockdep", description = "Leave that search out, and the second build that it needs.")
-private boolean noLockdep;
+    @Option(names = "--no-lockdep", description = "Leave that search out, and the second build that it needs.")
+    private boolean noLockdep;
 
     @Option(
             names = "--fail-under",
@@ -62,7 +67,7 @@ private boolean noLockdep;
         }
         Output.checkFile("--lcov", lcov);
         DebugOptions debugOptions = debugOptions();
-String words = KernelOptions.word("--linux", tree)
+        String words = KernelOptions.word("--linux", tree)
                 + KernelOptions.word("--patch", patch)
                 + KernelOptions.word("--config", config)
                 + (debugOptions == DebugOptions.NONE ? " " : " --" + debugOptions.label() + " ")
@@ -70,7 +75,9 @@ String words = KernelOptions.word("--linux", tree)
         return new LinuxTarget.Request(
                 tree,
                 patch == null ? null : patch.toString(),
-                config, debugOptions, !noLockdep,
+                config,
+                debugOptions,
+                !noLockdep,
                 kernel.append(),
                 kernel.settings(),
                 words.strip(),
@@ -81,9 +88,14 @@ String words = KernelOptions.word("--linux", tree)
                 noFunctionalChange);
     }
 
-private DebugOptions debugOptions() {
- if (noLockdep && (debug || lockdep)) { throw new BadInput("--no-lockdep: found " + (debug ? "--debug" : "--lockdep") + " too, expected only one of them"); }
- if (debug) { return DebugOptions.KASAN_AND_LOCKDEP; }
- return lockdep ? DebugOptions.LOCKDEP : DebugOptions.NONE;
-}
+    private DebugOptions debugOptions() {
+        if (noLockdep && (debug || lockdep)) {
+            throw new BadInput(
+                    "--no-lockdep: found " + (debug ? "--debug" : "--lockdep") + " too, expected only one of them");
+        }
+        if (debug) {
+            return DebugOptions.KASAN_AND_LOCKDEP;
+        }
+        return lockdep ? DebugOptions.LOCKDEP : DebugOptions.NONE;
+    }
 }

@@ -28,9 +28,13 @@ public record RunContext(
         return new RunContext(budget, seed, threads, out, other, stop, baseline, errors);
     }
 
-    public RunContext withBudget(Budget other) { return new RunContext(other, seed, threads, out, progress, stop, baseline, errors); }
+    public RunContext withBudget(Budget other) {
+        return new RunContext(other, seed, threads, out, progress, stop, baseline, errors);
+    }
 
-public RunContext withBaseline(Baseline other) { return new RunContext(budget, seed, threads, out, progress, stop, other, errors); }
+    public RunContext withBaseline(Baseline other) {
+        return new RunContext(budget, seed, threads, out, progress, stop, other, errors);
+    }
 
     /** Whether a result fails the run: it is a new failure that the baseline does not accept. */
     public boolean fails(TestResult test) {

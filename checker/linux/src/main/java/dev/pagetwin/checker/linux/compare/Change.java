@@ -2,8 +2,6 @@ package dev.pagetwin.checker.linux.compare;
 
 import dev.pagetwin.checker.linux.calls.Capabilities;
 import dev.pagetwin.checker.linux.observe.Behaviour.Difference;
-import dev.pagetwin.checker.linux.observe.Observable;
-import dev.pagetwin.checker.linux.observe.Observable.Category;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.search.JobResult;
@@ -17,25 +15,18 @@ import dev.pagetwin.checker.linux.triage.ProgramSlice;
 import dev.pagetwin.checker.linux.vm.Vm;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Program;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
-import java.util.HashSet;
-import java.util.IdentityHashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
+import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
-import java.util.function.BiFunction;
-import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * A behaviour change: the transitions in which one observable differs from the base.
  *
- * @param state that after the shortest of them whose difference does not depend on timing; of a race, that before it
+ * @param state the state after the example, which is the shortest confirmed transition; of a race, the state before it
  * @param program the calls of that example, without those that observe it
  * @param others the names of the further observables that differ in the example
  */
@@ -54,16 +45,17 @@ public record Change(
 
     static Change of(JobResult.ChangedRace changed) {
         Race race = changed.race();
-        List<Difference> all = changed.differences();
+        List<Difference> differences = changed.differences();
         Difference shown = Collections.min(
-                all, Comparator.comparing(one -> one.observable().category()));
+                differences,
+                Comparator.comparing(difference -> difference.observable().category()));
         return new Change(
                 shown,
                 changed.from(),
                 ProgramSlice.through(race.observed(), race.first()),
                 counterexample(race.observed(), race.first(), shown),
                 List.of(),
-                others(all, shown));
+                others(differences, shown));
     }
 
     private static Finding counterexample(Program whole, int call, Difference shown) {
@@ -72,9 +64,9 @@ public record Change(
                 whole, new Failure(Failure.Kind.CHANGE, shown.observable().toString(), call, message, "", null, 0));
     }
 
-    private static SortedSet<String> others(List<Difference> all, Difference shown) {
+    private static SortedSet<String> others(List<Difference> differences, Difference shown) {
         SortedSet<String> others = new TreeSet<>();
-        all.forEach(one -> others.add(one.observable().name()));
+        differences.forEach(difference -> others.add(difference.observable().name()));
         others.remove(shown.observable().name());
         return others;
     }
@@ -105,107 +97,24 @@ public record Change(
         return "behaviour change" + (inRace() ? " in a race: " : ": ") + String.join(", ", names());
     }
 
-    /**
-     * Covers the transitions that differ with few changes. One cause moves many observables, so a transition is mostly in
-     * one change only: that of its result or data if these differ, else that of its most widespread observable.
-     *
-     * @param transitions shortest first
-     * @param simplified gives a simpler transition in which the named observable differs too, or the same
-     * @param lasting gives the differences of a transition that do not depend on timing. It is slow.
-     */
-    static List<Change> group(
+    /** The change of one observable, with an example that has these differences. */
+    static Change of(
             Capabilities kernel,
-            List<Transition> transitions,
-            BiFunction<Transition, String, Transition> simplified,
-            Function<Transition, List<Difference>> lasting) {
-        List<Transition> left = new ArrayList<>(transitions);
-        Map<Transition, List<Difference>> confirmed = new IdentityHashMap<>();
-        Set<String> explained = new HashSet<>();
-        Function<Transition, List<Difference>> differences =
-                one -> confirmed.getOrDefault(one, one.differences()).stream()
-                        .filter(difference ->
-                                !explained.contains(difference.observable().name()))
-                        .toList();
-        List<Change> changes = new ArrayList<>();
-        while (true) {
-            left.removeIf(one -> differences.apply(one).isEmpty());
-            if (left.isEmpty()) {
-                break;
-            }
-            String name = next(left, differences);
-            List<Transition> members = new ArrayList<>();
-            for (Transition one : left) {
-                // Once one has shown that the observable can differ for good, the others are believed.
-                if (members.isEmpty() && has(differences.apply(one), name)) {
-                    confirmed.computeIfAbsent(one, lasting);
-                }
-                if (has(differences.apply(one), name)) {
-                    members.add(one);
-                }
-            }
-            if (!members.isEmpty()) {
-                Transition simpler = simplified.apply(members.get(0), name);
-                Transition example = has(confirmed.computeIfAbsent(simpler, lasting), name) ? simpler : members.get(0);
-                Change change = of(kernel, name, example, members, differences);
-                changes.add(change);
-                // A counter that differs everywhere must not stand for what happens to the pages.
-                boolean whole = concernsPages(differences.apply(example));
-                left.removeIf(
-                        one -> has(differences.apply(one), name) && (whole || !concernsPages(differences.apply(one))));
-                explained.addAll(whole ? Set.of() : change.names());
-            }
-        }
-
-        return changes;
-    }
-
-    private static Change of(
-            Capabilities kernel,
-            String name,
+            String observable,
             Transition example,
-            List<Transition> members,
-            Function<Transition, List<Difference>> differences) {
-        Difference shown = differences.apply(example).stream()
-                .filter(one -> one.observable().name().equals(name))
-                .findFirst()
-                .orElseThrow();
+            List<Difference> differences,
+            List<Transition> members) {
+        Difference shown = find(differences, observable).orElseThrow();
+        Finding counterexample = counterexample(
+                Visit.compared(example.space(kernel)), example.program().calls().size(), shown);
         return new Change(
-                shown,
-                example.after(),
-                example.program(),
-                counterexample(
-                        Visit.compared(example.space(kernel)),
-                        example.program().calls().size(),
-                        shown),
-                members,
-                others(differences.apply(example), shown));
+                shown, example.after(), example.program(), counterexample, members, others(differences, shown));
     }
 
-    private static String next(List<Transition> left, Function<Transition, List<Difference>> differences) {
-        Map<Observable, Integer> counts = new LinkedHashMap<>();
-        for (Transition transition : left) {
-            differences.apply(transition).stream()
-                    .map(one -> new Observable(
-                            one.observable().category(), one.observable().name(), ""))
-                    .distinct()
-                    .forEach(anywhere -> counts.merge(anywhere, 1, Integer::sum));
-        }
-        return counts.keySet().stream()
-                .min(Comparator.comparing(
-                                (Observable one) -> Math.min(one.category().ordinal(), Category.PROCESS.ordinal()))
-                        .thenComparing(one -> -counts.getOrDefault(one, 0))
-                        .thenComparing(Observable::category))
-                .orElseThrow()
-                .name();
-    }
-
-    private static boolean concernsPages(List<Difference> differences) {
+    /** The first difference in an observable of this name. */
+    static Optional<Difference> find(List<Difference> differences, String observable) {
         return differences.stream()
-                .map(one -> one.observable().category())
-                .anyMatch(category -> category == Category.PAGE_STATE || category.compareTo(Category.DATA) <= 0);
-    }
-
-    static boolean has(List<Difference> differences, String name) {
-        return differences.stream().anyMatch(one -> one.observable().name().equals(name));
+                .filter(difference -> difference.observable().name().equals(observable))
+                .findFirst();
     }
 }

@@ -3,8 +3,10 @@ package dev.pagetwin.checker.linux.compare;
 import dev.pagetwin.checker.linux.observe.Costs;
 import dev.pagetwin.checker.linux.observe.Costs.Metric;
 import dev.pagetwin.checker.linux.search.Transition;
+import dev.pagetwin.checker.linux.state.Dimension;
 import dev.pagetwin.checker.linux.state.StartState;
 import dev.pagetwin.spec.syscall.CallType;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -14,10 +16,10 @@ import java.util.function.BiPredicate;
 /**
  * A call that costs more or less with a patch. These are counts under QEMU, and no measure of time on hardware.
  *
- * @param transitions those with a backing and a folio size for which the sum has changed by more than {@link #PERCENT}
+ * @param transitions the number of transitions with a backing and a folio size for which the sum has changed by more than {@link #PERCENT}
  * @param now their sum on the kernel under test
  * @param was their sum on the base
- * @param example the one whose count has changed most
+ * @param example the transition whose count has changed most
  */
 public record CostChange(CallType type, Metric metric, int transitions, long now, long was, Transition example) {
     public static final int PERCENT = 10;
@@ -31,43 +33,65 @@ public record CostChange(CallType type, Metric metric, int transitions, long now
         return metric.isExemption() || metric == Metric.INVALIDATIONS && !costsMore();
     }
 
+    /** The transitions that are summed up. A change on one kind of folio must not drown in the others. */
+    private record Group(CallType type, Metric metric, Dimension.Value backing, Dimension.Value folio) {}
+
+    /** The groups that are reported as one change. */
+    private record Row(CallType type, Metric metric, boolean costsMore) {}
+
     /**
-     * The calls that cost more first, and the greatest ratio first.
+     * Finds the changes of cost. The calls that cost more come first, and the greatest ratio first.
      *
-     * @param lasts whether a transition's difference is more than chance. It is slow.
+     * @param confirm whether a transition's difference is more than noise. It is slow.
      */
-    static List<CostChange> of(List<Transition> transitions, BiPredicate<Transition, Metric> lasts) {
-        Map<List<Object>, CostChange> byGroup = new LinkedHashMap<>();
-        for (Transition transition : transitions) {
-            for (Metric metric : Metric.values()) {
-                Costs cost = transition.cost();
-                if (cost != null && transition.ranPatch() && !(cost.interrupted() && metric == Metric.INSTRUCTIONS)) {
-                    StartState start = transition.from().start();
-                    CallType type = transition.call().type();
-                    long now = cost.now().get(metric.ordinal());
-                    long was = cost.was().get(metric.ordinal());
-                    byGroup.merge(
-                            List.of(type, metric, start.get("backing"), start.get("folio")),
-                            new CostChange(type, metric, 1, now, was, transition),
-                            CostChange::plus);
-                }
+    static List<CostChange> of(List<Transition> transitions, BiPredicate<Transition, Metric> confirm) {
+        Map<Row, CostChange> changes = new LinkedHashMap<>();
+        for (CostChange sum : sumByGroup(transitions)) {
+            Row row = new Row(sum.type, sum.metric, sum.costsMore());
+            // Once one group has confirmed the change, the others are believed.
+            if (sum.isNotable() && (changes.containsKey(row) || confirm.test(sum.example, sum.metric))) {
+                changes.merge(row, sum, CostChange::plus);
             }
         }
-        Map<List<Object>, CostChange> changes = new LinkedHashMap<>();
-        byGroup.values().stream()
-                .filter(sum -> 100 * Math.abs(sum.now - sum.was) > PERCENT * sum.was)
-                .filter(sum -> !sum.metric.isExemption() || sum.was == 0)
-                .forEach(sum -> {
-                    List<Object> key = List.of(sum.type, sum.metric, sum.costsMore());
-                    // Once a group has shown that the call changes for good, the others are believed.
-                    if (changes.containsKey(key) || lasts.test(sum.example, sum.metric)) {
-                        changes.merge(key, sum, CostChange::plus);
-                    }
-                });
         return changes.values().stream()
-                .sorted(Comparator.comparing((CostChange change) -> !change.costsMore())
-                        .thenComparingDouble(change -> -Math.abs(Math.log((change.now + 1.0) / (change.was + 1)))))
+                .sorted(Comparator.comparing(CostChange::costsMore)
+                        .thenComparingDouble(CostChange::magnitude)
+                        .reversed())
                 .toList();
+    }
+
+    private static Collection<CostChange> sumByGroup(List<Transition> transitions) {
+        Map<Group, CostChange> sums = new LinkedHashMap<>();
+        for (Transition transition : transitions) {
+            Costs cost = transition.cost();
+            if (cost == null || !transition.ranPatch()) {
+                continue;
+            }
+            StartState start = transition.from().start();
+            CallType type = transition.call().type();
+            for (Metric metric : Metric.values()) {
+                if (metric == Metric.INSTRUCTIONS && cost.interrupted()) {
+                    continue;
+                }
+                long now = cost.now().get(metric.ordinal());
+                long was = cost.was().get(metric.ordinal());
+                sums.merge(
+                        new Group(type, metric, start.get("backing"), start.get("folio")),
+                        new CostChange(type, metric, 1, now, was, transition),
+                        CostChange::plus);
+            }
+        }
+        return sums.values();
+    }
+
+    /** An exemption is notable only if the base never needs it. */
+    private boolean isNotable() {
+        return 100 * Math.abs(now - was) > PERCENT * was && (!metric.isExemption() || was == 0);
+    }
+
+    /** Equal for a cost that has doubled and one that has halved. */
+    private double magnitude() {
+        return Math.abs(Math.log((now + 1.0) / (was + 1.0)));
     }
 
     private CostChange plus(CostChange other) {

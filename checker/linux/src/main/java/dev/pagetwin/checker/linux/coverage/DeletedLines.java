@@ -110,6 +110,8 @@ public final class DeletedLines {
                 List.of());
     }
 
-/** Whether no deleted line counts towards the coverage. */
-public boolean isEmpty() { return counted.isEmpty(); }
+    /** Whether no deleted line counts towards the coverage. */
+    public boolean isEmpty() {
+        return counted.isEmpty();
+    }
 }

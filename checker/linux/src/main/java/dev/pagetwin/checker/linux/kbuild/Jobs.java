@@ -91,7 +91,9 @@ record Jobs(Path tree, Snapshot disk, String release, Series series, ConfigReque
         String key = Digest.of(sources.digest(), request.text(List.of()), lineage, builder);
         String name = "Linux " + release + " from " + tree
                 + (lineage.isEmpty() ? "" : " with " + series.description()) + ", " + config.origin()
-                + (config.debug() == DebugOptions.NONE ? "" : ", " + config.debug().label());
+                + (config.debug() == DebugOptions.NONE
+                        ? ""
+                        : ", " + config.debug().label());
         return new Job(sources, request, strict, added, name, key);
     }
 }

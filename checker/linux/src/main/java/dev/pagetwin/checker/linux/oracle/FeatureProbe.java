@@ -1,5 +1,4 @@
 package dev.pagetwin.checker.linux.oracle;
-import java.util.List;
 
 import dev.pagetwin.checker.linux.calls.CallTable;
 import dev.pagetwin.checker.linux.calls.Capabilities;
@@ -14,6 +13,7 @@ import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Errno;
 import dev.pagetwin.spec.syscall.Observation;
 import dev.pagetwin.spec.syscall.Program;
+import java.util.List;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -50,11 +50,15 @@ public final class FeatureProbe {
     }
 
     /** The probes that work on a kernel. Together they use each of its features. */
-public static List<Program> programs(Capabilities kernel) {
- return CallTable.features().stream().filter(kernel::has).map(feature -> program(kernel, feature)).filter(program -> !program.calls().isEmpty()).toList();
-}
+    public static List<Program> programs(Capabilities kernel) {
+        return CallTable.features().stream()
+                .filter(kernel::has)
+                .map(feature -> program(kernel, feature))
+                .filter(program -> !program.calls().isEmpty())
+                .toList();
+    }
 
-private static Program program(Capabilities kernel, Feature feature) {
+    private static Program program(Capabilities kernel, Feature feature) {
         Program probe = Program.parse(kernel.resolve(feature.probe()));
         return feature.probe().contains("swap=")
                 ? probe

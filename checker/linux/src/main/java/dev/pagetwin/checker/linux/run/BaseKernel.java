@@ -1,20 +1,20 @@
 package dev.pagetwin.checker.linux.run;
-import dev.pagetwin.checker.linux.kbuild.Build;
-import java.util.BitSet;
-import dev.pagetwin.checker.linux.coverage.Stacks;
-import dev.pagetwin.checker.linux.oracle.FeatureProbe;
-import org.checkerframework.checker.nullness.qual.Nullable;
-import dev.pagetwin.checker.common.result.TestResult;
-import dev.pagetwin.checker.linux.vm.Setting;
-import dev.pagetwin.checker.linux.coverage.PatchCoverage;
-import dev.pagetwin.checker.linux.calls.Capabilities;
-import dev.pagetwin.checker.linux.vm.GuestException;
-import java.util.Map;
-import dev.pagetwin.checker.linux.vm.VmConfig;
-import dev.pagetwin.checker.linux.coverage.DeletedLines;
-import dev.pagetwin.checker.common.result.Verdict;
-import dev.pagetwin.checker.linux.oracle.Runner;
 
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.linux.calls.Capabilities;
+import dev.pagetwin.checker.linux.coverage.DeletedLines;
+import dev.pagetwin.checker.linux.coverage.PatchCoverage;
+import dev.pagetwin.checker.linux.coverage.Stacks;
+import dev.pagetwin.checker.linux.kbuild.Build;
+import dev.pagetwin.checker.linux.oracle.FeatureProbe;
+import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.vm.GuestException;
+import dev.pagetwin.checker.linux.vm.Setting;
+import dev.pagetwin.checker.linux.vm.VmConfig;
+import java.util.BitSet;
+import java.util.Map;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The kernel without the series, booted. Its changed code is the lines that the series deletes or rewrites. */
 final class BaseKernel {
@@ -25,13 +25,19 @@ final class BaseKernel {
     /** Null until the base was probed. */
     private @Nullable Capabilities features;
 
-    private BaseKernel(VmConfig vm, Runner runner, DeletedLines deletedLines) { this.vm = vm; this.runner = runner; this.deletedLines = deletedLines; }
+    private BaseKernel(VmConfig vm, Runner runner, DeletedLines deletedLines) {
+        this.vm = vm;
+        this.runner = runner;
+        this.deletedLines = deletedLines;
+    }
 
     /** Boots the base. Returns null if it does not build or boot, and the summary then says so. */
     static @Nullable BaseKernel boot(Session session, PatchCoverage coverage, Guests guests) {
         BuiltSeries kernels = session.kernels();
         Build build = kernels.base();
-        if (build == null) { return null; }
+        if (build == null) {
+            return null;
+        }
         PatchCoverage reversed = kernels.coverage(kernels.series().reversed(), build);
         BitSet oldCode = reversed.added();
         oldCode.or(reversed.branches(new Stacks(build, kernels.target().setup().toolchain())));
@@ -40,10 +46,13 @@ final class BaseKernel {
         Runner runner = guests.runner(vm);
         try {
             Map<Setting, String> refused = vm.refusedSettings(runner.vm());
-            refused.forEach((setting, error) -> session.summary().line(Topic.BASE, "runs without --set " + setting + ": " + error));
+            refused.forEach((setting, error) ->
+                    session.summary().line(Topic.BASE, "runs without --set " + setting + ": " + error));
             if (!refused.isEmpty()) {
                 // A failure must come from the same VM in every runner.
-                vm = vm.withSettings(vm.settings().stream().filter(setting -> !refused.containsKey(setting)).toList());
+                vm = vm.withSettings(vm.settings().stream()
+                        .filter(setting -> !refused.containsKey(setting))
+                        .toList());
                 runner = guests.runner(vm);
             }
             return new BaseKernel(vm, runner, new DeletedLines(coverage, reversed));
@@ -53,16 +62,25 @@ final class BaseKernel {
         }
     }
 
-    VmConfig vm() { return vm; }
+    VmConfig vm() {
+        return vm;
+    }
 
-    Runner runner() { return runner; }
+    Runner runner() {
+        return runner;
+    }
 
-    DeletedLines deletedLines() { return deletedLines; }
+    DeletedLines deletedLines() {
+        return deletedLines;
+    }
 
     /** The features of the base. If it cannot be probed, the run is INCONCLUSIVE, and those of the patched kernel stand in. */
     Capabilities features(Capabilities patched, KernelSummary summary) {
         Capabilities probed = features;
-        if (probed == null) { probed = probe(patched, summary); features = probed; }
+        if (probed == null) {
+            probed = probe(patched, summary);
+            features = probed;
+        }
         return probed;
     }
 

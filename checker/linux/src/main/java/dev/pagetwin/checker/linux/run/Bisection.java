@@ -1,20 +1,20 @@
 package dev.pagetwin.checker.linux.run;
-import dev.pagetwin.checker.common.result.TestResult;
-import dev.pagetwin.checker.linux.calls.Capabilities;
-import dev.pagetwin.checker.linux.vm.GuestException;
-import dev.pagetwin.checker.common.result.Verdict;
+
 import dev.pagetwin.checker.common.result.BadInput;
-import dev.pagetwin.checker.linux.oracle.Runner;
-import dev.pagetwin.checker.linux.compare.Change;
-import dev.pagetwin.checker.linux.patch.Series;
-import dev.pagetwin.checker.linux.oracle.Regression;
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.stop.Unsupported;
-import java.util.function.Predicate;
+import dev.pagetwin.checker.linux.calls.Capabilities;
+import dev.pagetwin.checker.linux.compare.Change;
 import dev.pagetwin.checker.linux.kbuild.KernelBuilder;
 import dev.pagetwin.checker.linux.oracle.FeatureProbe;
+import dev.pagetwin.checker.linux.oracle.Regression;
+import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.patch.Series;
 import dev.pagetwin.checker.linux.triage.Finding;
 import dev.pagetwin.checker.linux.triage.Timing;
-
+import dev.pagetwin.checker.linux.vm.GuestException;
+import java.util.function.Predicate;
 
 /** Finds the first patch of a series that causes something, by building and booting the kernel after each patch. */
 record Bisection(Session session) {
@@ -23,7 +23,9 @@ record Bisection(Session session) {
         return first(Verdict.SKIP, runner -> {
             // The program may also meet an unrelated bug of the base.
             Timing.Replay replay = Timing.replay(runner, finding);
-            return Regression.shownBy(replay.exact(), finding.failure()) || replay.failures().stream().anyMatch(found -> found.failure().sameAs(finding.failure()));
+            return Regression.shownBy(replay.exact(), finding.failure())
+                    || replay.failures().stream()
+                            .anyMatch(found -> found.failure().sameAs(finding.failure()));
         });
     }
 
@@ -35,12 +37,17 @@ record Bisection(Session session) {
 
     /** The first patch with which the kernel crashes before any test. */
     PatchVerdict.Culprit ofBootCrash() {
-        return first(Verdict.FAIL, runner -> { FeatureProbe.features(runner); return false; });
+        return first(Verdict.FAIL, runner -> {
+            FeatureProbe.features(runner);
+            return false;
+        });
     }
 
     /** The first patch with which a feature differs from the base's. */
     PatchVerdict.Culprit ofFeature(TestResult difference, Capabilities base) {
-        return first(Verdict.SKIP, runner -> PatchVerdict.atBoot(difference, base, FeatureProbe.features(runner)) == Verdict.FAIL);
+        return first(
+                Verdict.SKIP,
+                runner -> PatchVerdict.atBoot(difference, base, FeatureProbe.features(runner)) == Verdict.FAIL);
     }
 
     private PatchVerdict.Culprit first(Verdict ifBootCrashes, Predicate<Runner> fails) {
@@ -49,8 +56,11 @@ record Bisection(Session session) {
         return PatchVerdict.firstFailing(series.patches(), patch -> {
             try (Runner runner = new Runner(session.vm(builder.build(series, patch.after())))) {
                 return fails.test(runner) ? Verdict.FAIL : Verdict.PASS;
-            } catch (Runner.Crash crash) { return ifBootCrashes;
-            } catch (BadInput | Unsupported | GuestException e) { return Verdict.SKIP; }
+            } catch (Runner.Crash crash) {
+                return ifBootCrashes;
+            } catch (BadInput | Unsupported | GuestException e) {
+                return Verdict.SKIP;
+            }
         });
     }
 }

@@ -1,24 +1,24 @@
 package dev.pagetwin.checker.linux.run;
-import dev.pagetwin.checker.linux.coverage.CoverageReport;
-import java.util.HashSet;
-import dev.pagetwin.checker.linux.oracle.Failure;
-import java.util.Set;
-import dev.pagetwin.checker.linux.patch.Overlay;
-import dev.pagetwin.checker.linux.triage.Finding;
-import dev.pagetwin.checker.linux.cex.KernelCex;
-import dev.pagetwin.checker.linux.repro.Reproducers;
-import org.checkerframework.checker.nullness.qual.Nullable;
-import dev.pagetwin.checker.common.result.TestResult;
-import java.util.BitSet;
-import dev.pagetwin.checker.linux.calls.Capabilities;
-import dev.pagetwin.checker.linux.vm.GuestException;
-import java.util.List;
-import java.nio.file.Path;
-import dev.pagetwin.checker.common.result.Verdict;
-import java.util.ArrayList;
-import dev.pagetwin.checker.linux.oracle.Runner;
-import dev.pagetwin.checker.linux.kbuild.ProgramBuilder;
 
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.linux.calls.Capabilities;
+import dev.pagetwin.checker.linux.cex.KernelCex;
+import dev.pagetwin.checker.linux.coverage.CoverageReport;
+import dev.pagetwin.checker.linux.kbuild.ProgramBuilder;
+import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.patch.Overlay;
+import dev.pagetwin.checker.linux.repro.Reproducers;
+import dev.pagetwin.checker.linux.triage.Finding;
+import dev.pagetwin.checker.linux.vm.GuestException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Ties the new failures of one session to the series: each gets its first failing patch, a changed line, and a report to mail. */
 final class Blame {
@@ -33,7 +33,8 @@ final class Blame {
 
     /** @param ran the instructions that the session has run */
     Blame(KernelPair pair, BitSet ran) {
-        this.pair = pair; this.session = pair.session();
+        this.pair = pair;
+        this.session = pair.session();
         this.bisection = new Bisection(session);
         this.report = new PatchReport(session.series(), session.context());
         this.coverage = pair.coverage().lines(ran);
@@ -43,48 +44,80 @@ final class Blame {
     List<TestResult> explain(@Nullable KernelRun run) {
         List<TestResult> results = new ArrayList<>();
         if (run != null) {
-            for (TestResult difference : pair.compareFeatures(run.features())) { results.add(explainFeature(difference, run.features())); }
+            for (TestResult difference : pair.compareFeatures(run.features())) {
+                results.add(explainFeature(difference, run.features()));
+            }
         }
-        for (TestResult test : session.summary().tests()) { results.add(explain(session.kernels().withLines(test), run)); }
+        for (TestResult test : session.summary().tests()) {
+            results.add(explain(session.kernels().withLines(test), run));
+        }
         return results;
     }
 
     private TestResult explainFeature(TestResult difference, Capabilities patched) {
-        if (!session.context().fails(difference) && difference.verdict() != Verdict.INCONCLUSIVE) { return difference; }
+        if (!session.context().fails(difference) && difference.verdict() != Verdict.INCONCLUSIVE) {
+            return difference;
+        }
         return located(report.explainBoot(difference, bisection.ofFeature(difference, pair.baseFeatures(patched))));
     }
 
     private TestResult explain(TestResult test, @Nullable KernelRun run) {
-        if (!session.context().fails(test)) { return test; }
+        if (!session.context().fails(test)) {
+            return test;
+        }
         BaseKernel base = pair.base();
-        if (base == null) { return PatchVerdict.withoutBase(test); }
-        if (run == null) { return located(report.explainBoot(test, bisection.ofBootCrash())); }
+        if (base == null) {
+            return PatchVerdict.withoutBase(test);
+        }
+        if (run == null) {
+            return located(report.explainBoot(test, bisection.ofBootCrash()));
+        }
         Finding finding = run.regressions().get(test.name());
-        if (finding == null) { return located(test); }
+        if (finding == null) {
+            return located(test);
+        }
         boolean firstOfItsTitle = bisected.add(finding.failure().title());
-        return firstOfItsTitle || test.counterexample() != null ? explainProgram(test, finding, run, base) : located(test);
+        return firstOfItsTitle || test.counterexample() != null
+                ? explainProgram(test, finding, run, base)
+                : located(test);
     }
 
     private TestResult explainProgram(TestResult test, Finding finding, KernelRun run, BaseKernel base) {
         BuiltSeries kernels = session.kernels();
         Failure failure = finding.failure();
-        Finding withLines = new Finding(finding.earlier(), finding.program(), failure.withDetail(kernels.stacks().withLines(failure.detail())));
+        Finding withLines = new Finding(
+                finding.earlier(),
+                finding.program(),
+                failure.withDetail(kernels.stacks().withLines(failure.detail())));
         Path file = test.counterexample();
         KernelCex cex = run.failures().cex(withLines, file == null ? Path.of(test.name()) : file);
-        ProgramBuilder builder = new ProgramBuilder(kernels.target().setup(), null, Overlay.NONE, session.context().progress());
-        Reproducers reproducers = new Reproducers(builder, session.vm(kernels.patched()), base.vm(), session.context().stop());
+        ProgramBuilder builder = new ProgramBuilder(
+                kernels.target().setup(), null, Overlay.NONE, session.context().progress());
+        Reproducers reproducers = new Reproducers(
+                builder,
+                session.vm(kernels.patched()),
+                base.vm(),
+                session.context().stop());
         CoverageReport ran = pair.coverage().lines(instructionsOf(finding));
         return report.explain(test, cex, () -> reproducers.of(cex, run.runner()), ran, bisection.ofFailure(finding));
     }
 
     private BitSet instructionsOf(Finding finding) {
-        try { return pair.patched().run(finding.earlier(), finding.program(), false).trace().coverage();
-        } catch (GuestException | Runner.Crash e) { return new BitSet(); }
+        try {
+            return pair.patched()
+                    .run(finding.earlier(), finding.program(), false)
+                    .trace()
+                    .coverage();
+        } catch (GuestException | Runner.Crash e) {
+            return new BitSet();
+        }
     }
 
     /** Points a failure at a changed line, unless it points at a test of the user's. */
     private TestResult located(TestResult test) {
         boolean inUsersTest = test.location() != null && test.counterexample() == null;
-        return test.isNewFailure() && !inUsersTest ? PatchReport.atLine(test, "Divergence", coverage, hunk -> true) : test;
+        return test.isNewFailure() && !inUsersTest
+                ? PatchReport.atLine(test, "Divergence", coverage, hunk -> true)
+                : test;
     }
 }

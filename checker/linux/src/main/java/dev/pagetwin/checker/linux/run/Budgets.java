@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.linux.run;
-import java.util.Set;
-import dev.pagetwin.checker.linux.search.SearchBudget;
-import dev.pagetwin.checker.common.result.Budget;
 
+import dev.pagetwin.checker.common.result.Budget;
+import dev.pagetwin.checker.linux.search.SearchBudget;
+import java.util.Set;
 
 /**
  * Divides the budget among the searches of one check. By default each further search comes on top of the first. With {@code --steps}
@@ -17,11 +17,16 @@ record Budgets(Budget given, Set<Purpose> planned) {
 
     /** What a search is for, with its weight in {@code --steps}. */
     enum Purpose {
-        FIRST(2), KNOBS(2), DELETED_LINES(1), LOCKDEP(1);
+        FIRST(2),
+        KNOBS(2),
+        DELETED_LINES(1),
+        LOCKDEP(1);
 
         private final int weight;
 
-        Purpose(int weight) { this.weight = weight; }
+        Purpose(int weight) {
+            this.weight = weight;
+        }
     }
 
     Budget first() {
@@ -30,7 +35,9 @@ record Budgets(Budget given, Set<Purpose> planned) {
     }
 
     /** The budget for code that no search has run yet. {@code searches} is the number with this purpose. */
-    Budget forNewCode(Purpose purpose, int searches) { return given.steps() == null ? Budget.DEFAULT : forKnownCode(purpose, searches); }
+    Budget forNewCode(Purpose purpose, int searches) {
+        return given.steps() == null ? Budget.DEFAULT : forKnownCode(purpose, searches);
+    }
 
     /** The budget for code that another search has run. {@code searches} is the number with this purpose. */
     Budget forKnownCode(Purpose purpose, int searches) {

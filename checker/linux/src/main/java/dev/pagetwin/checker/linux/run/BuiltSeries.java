@@ -1,17 +1,17 @@
 package dev.pagetwin.checker.linux.run;
-import dev.pagetwin.checker.linux.kbuild.DebugOptions;
-import dev.pagetwin.checker.common.result.TestResult;
-import dev.pagetwin.checker.linux.coverage.PatchCoverage;
 
 import dev.pagetwin.checker.common.host.Digest;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.RunContext;
+import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.linux.coverage.PatchCoverage;
 import dev.pagetwin.checker.linux.coverage.Stacks;
 import dev.pagetwin.checker.linux.kbuild.Build;
 import dev.pagetwin.checker.linux.kbuild.CompileError;
+import dev.pagetwin.checker.linux.kbuild.DebugOptions;
 import dev.pagetwin.checker.linux.kbuild.KernelBuilder;
 import dev.pagetwin.checker.linux.kbuild.MiddlePatch;
 import dev.pagetwin.checker.linux.kbuild.Warning;
@@ -43,12 +43,20 @@ record BuiltSeries(
     /** The default config's image is far smaller. */
     private static final long LARGE_IMAGE = 16 << 20;
 
-BuiltSeries(LinuxTarget target, Series series, KernelBuilder builder, @Nullable Build base, Build patched) { this(target, series, builder, base, patched, new Stacks(patched, target.setup().toolchain())); }
+    BuiltSeries(LinuxTarget target, Series series, KernelBuilder builder, @Nullable Build base, Build patched) {
+        this(
+                target,
+                series,
+                builder,
+                base,
+                patched,
+                new Stacks(patched, target.setup().toolchain()));
+    }
 
     /**
      * Builds both kernels, and adds the compiler's findings to the summary.
- *
- * @throws BadInput if only the series does not build
+     *
+     * @throws BadInput if only the series does not build
      * @throws Unsupported if neither it nor the base does
      */
     static BuiltSeries of(
@@ -89,25 +97,41 @@ BuiltSeries(LinuxTarget target, Series series, KernelBuilder builder, @Nullable 
         int compiled = patched.compiled() + (base == null ? 0 : base.compiled());
         summary.detail(Topic.BUILD, Phrases.count(compiled, "file") + " compiled");
         LinuxTarget.Request request = target.request();
-        String config = Objects.toString(request.config(), "default") + (request.debug() == DebugOptions.NONE ? "" : ", " + request.debug().label());
+        String config = Objects.toString(request.config(), "default")
+                + (request.debug() == DebugOptions.NONE
+                        ? ""
+                        : ", " + request.debug().label());
         summary.line(Topic.CONFIG, patched.notes().stream().reduce(config, (text, note) -> text + "; " + note));
-        
+
         return new BuiltSeries(target, series, builder, base, patched);
     }
 
     /** Maps the changed lines to instructions of the patched kernel. */
-PatchCoverage coverage() { return coverage(series, patched); }
+    PatchCoverage coverage() {
+        return coverage(series, patched);
+    }
 
-/** Maps the lines that a series adds to instructions of a build. */
-PatchCoverage coverage(Series changes, Build build) { return PatchCoverage.of(target.request().tree(), changes, build, target.setup().toolchain(), target.request().setNames()); }
+    /** Maps the lines that a series adds to instructions of a build. */
+    PatchCoverage coverage(Series changes, Build build) {
+        return PatchCoverage.of(
+                target.request().tree(),
+                changes,
+                build,
+                target.setup().toolchain(),
+                target.request().setNames());
+    }
 
-/** Adds files and lines to the stacks in a result of the patched kernel. */
-TestResult withLines(TestResult test) { return test.known() ? test : test.withDetail(stacks.withLines(test.detail())); }
+    /** Adds files and lines to the stacks in a result of the patched kernel. */
+    TestResult withLines(TestResult test) {
+        return test.known() ? test : test.withDetail(stacks.withLines(test.detail()));
+    }
 
-/** Whether lockdep checks the order of locks in the patched kernel. */
-boolean provesLocking() { return Directories.text(patched.config()).contains("CONFIG_PROVE_LOCKING=y"); }
+    /** Whether lockdep checks the order of locks in the patched kernel. */
+    boolean provesLocking() {
+        return Directories.text(patched.config()).contains("CONFIG_PROVE_LOCKING=y");
+    }
 
-List<String> changedFiles() {
+    List<String> changedFiles() {
         return series.changes().stream().map(Series.FileChange::path).toList();
     }
 

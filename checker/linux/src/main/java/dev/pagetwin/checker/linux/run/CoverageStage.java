@@ -1,18 +1,18 @@
 package dev.pagetwin.checker.linux.run;
-import java.util.function.Predicate;
-import dev.pagetwin.checker.linux.state.State;
+
 import dev.pagetwin.checker.common.result.TestResult;
-import java.util.function.UnaryOperator;
-import java.util.BitSet;
+import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.linux.coverage.CoverageReport;
+import dev.pagetwin.checker.linux.coverage.DeletedLines;
+import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.state.State;
 import dev.pagetwin.checker.linux.vm.GuestException;
 import dev.pagetwin.checker.linux.vm.VmConfig;
-import java.util.List;
-import dev.pagetwin.checker.linux.coverage.DeletedLines;
-import dev.pagetwin.checker.common.result.Verdict;
 import java.util.ArrayList;
-import dev.pagetwin.checker.linux.oracle.Runner;
-import dev.pagetwin.checker.linux.coverage.CoverageReport;
-
+import java.util.BitSet;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 
 /** Measures which changed lines have run. Only the base can run a deleted line, so that takes further runs. */
 record CoverageStage(KernelPair pair) {
@@ -20,18 +20,23 @@ record CoverageStage(KernelPair pair) {
     CoverageReport measure(SeriesResults results) {
         CoverageReport added = pair.coverage().measure(results.ran());
         BaseKernel base = pair.base();
-        return base == null ? DeletedLines.withoutBase(added) : base.deletedLines().addTo(added, results.ranOnBase());
+        return base == null
+                ? DeletedLines.withoutBase(added)
+                : base.deletedLines().addTo(added, results.ranOnBase());
     }
 
     /** Runs the samples of the searches on the base, until each deleted line has run. */
     SeriesResults runSamplesOnBase(SeriesResults results) {
         BaseKernel base = pair.base();
-        if (base == null) { return results; }
+        if (base == null) {
+            return results;
+        }
         BitSet ran = (BitSet) results.ranOnBase().clone();
         // What the base's own runner has run depends on whether the index was cached. A new one takes over its guests.
         base.runner().close();
         try (Runner runner = new Runner(base.runner().image())) {
-            base.deletedLines().run(runner, results.samples(), ran, pair.session().context());
+            base.deletedLines()
+                    .run(runner, results.samples(), ran, pair.session().context());
         } catch (GuestException | Runner.Crash e) {
             pair.session().summary().line(Topic.BASE, "has stopped while it ran the deleted lines: " + e.getMessage());
         }
@@ -45,13 +50,19 @@ record CoverageStage(KernelPair pair) {
     SeriesResults searchDeletedLines(SeriesResults earlier, Budgets budgets) {
         Session session = pair.session();
         BaseKernel base = pair.base();
-        if (base == null || !session.isUndecided(earlier)) { return earlier; }
+        if (base == null || !session.isUndecided(earlier)) {
+            return earlier;
+        }
         BitSet missed = base.deletedLines().missed(earlier.ranOnBase());
-        if (missed.isEmpty() || passes(earlier) || !passes(earlier.plusRanOnBase(missed))) { return earlier; }
+        if (missed.isEmpty() || passes(earlier) || !passes(earlier.plusRanOnBase(missed))) {
+            return earlier;
+        }
         session.summary().detail(Topic.BUDGET, "a further search of the base, for deleted lines that had not run");
         SeriesResults ofBase = searchBase(base, missed, earlier, budgets);
         SeriesResults results = earlier.plus(ofBase);
-        if (ofBase.hits().isEmpty() || !session.isUndecided(results)) { return results; }
+        if (ofBase.hits().isEmpty() || !session.isUndecided(results)) {
+            return results;
+        }
         Session further = session.further("for deleted lines", budgets.forKnownCode(Budgets.Purpose.DELETED_LINES, 2));
         SeriesResults found = pair.searchAgain(further, budgets.index(), results, ofBase.hits());
         List<TestResult> changes = further.summary().changes();
@@ -61,17 +72,30 @@ record CoverageStage(KernelPair pair) {
 
     /** The base is compared with itself, so that none of its bugs is new. */
     private SeriesResults searchBase(BaseKernel base, BitSet wanted, SeriesResults earlier, Budgets budgets) {
-        Session further = pair.session().further("for deleted lines", budgets.forNewCode(Budgets.Purpose.DELETED_LINES, 2));
+        Session further =
+                pair.session().further("for deleted lines", budgets.forNewCode(Budgets.Purpose.DELETED_LINES, 2));
         Predicate<BitSet> incomplete = ran -> !passes(earlier.plusRanOnBase(ran));
-        KernelSearch.Tree tree = new KernelSearch.Tree(further.kernels(), budgets.index(), UnaryOperator.identity(), SearchReport.Policy.LENIENT, incomplete, List.of());
+        KernelSearch.Tree tree = new KernelSearch.Tree(
+                further.kernels(),
+                budgets.index(),
+                UnaryOperator.identity(),
+                SearchReport.Policy.LENIENT,
+                incomplete,
+                List.of());
         VmConfig vm = base.vm().withChangedCode(wanted);
         List<State> hits = new ArrayList<>();
         try (Guests guests = new Guests()) {
             Runner runner = guests.runner(vm);
-            further.run(vm, runner, base, run -> hits.addAll(new KernelSearch(run).check(tree).hits()));
+            further.run(
+                    vm,
+                    runner,
+                    base,
+                    run -> hits.addAll(new KernelSearch(run).check(tree).hits()));
             return new SeriesResults(List.of(), new BitSet(), runner.coverage(), List.of(), hits);
         }
     }
 
-    private boolean passes(SeriesResults results) { return pair.session().request().gate().judge(measure(results)).verdict() == Verdict.PASS; }
+    private boolean passes(SeriesResults results) {
+        return pair.session().request().gate().judge(measure(results)).verdict() == Verdict.PASS;
+    }
 }

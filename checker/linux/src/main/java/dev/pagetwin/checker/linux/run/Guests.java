@@ -1,12 +1,12 @@
 package dev.pagetwin.checker.linux.run;
-import java.util.HashMap;
-import dev.pagetwin.checker.linux.vm.VmPool;
+
 import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.vm.VmConfig;
+import dev.pagetwin.checker.linux.vm.VmPool;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.Map;
-import dev.pagetwin.checker.linux.vm.VmConfig;
-
 
 /** Makes runners whose guests stay booted until {@link #close}. */
 final class Guests implements AutoCloseable {
@@ -24,11 +24,16 @@ final class Guests implements AutoCloseable {
     /** Boots guests for one of these runners on another thread. */
     void bootAhead(Runner runner, int count) {
         VmPool pool = pools.get(runner);
-        if (pool == null) { throw new IllegalArgumentException("the runner belongs to other guests"); }
-        for (int i = 0; i < count; i++) { pool.bootAhead(background); }
+        if (pool == null) {
+            throw new IllegalArgumentException("the runner belongs to other guests");
+        }
+        for (int i = 0; i < count; i++) {
+            pool.bootAhead(background);
+        }
     }
 
-    @Override public void close() {
+    @Override
+    public void close() {
         background.shutdown();
         pools.keySet().forEach(Runner::close);
         pools.values().forEach(VmPool::close);

@@ -1,21 +1,21 @@
 package dev.pagetwin.checker.linux.run;
-import dev.pagetwin.checker.linux.coverage.CoverageGate;
-import dev.pagetwin.checker.linux.oracle.Runner;
-import org.checkerframework.checker.nullness.qual.Nullable;
-import dev.pagetwin.checker.linux.search.SearchBudget;
-import java.util.BitSet;
-import java.util.function.Predicate;
-import dev.pagetwin.checker.linux.calls.Capabilities;
-import dev.pagetwin.checker.linux.vm.VmConfig;
-import java.util.function.Consumer;
-import dev.pagetwin.checker.linux.state.State;
-import java.util.ArrayList;
-import dev.pagetwin.checker.common.result.TestResult;
-import dev.pagetwin.checker.linux.coverage.PatchCoverage;
-import java.util.List;
-import dev.pagetwin.checker.common.result.Verdict;
-import dev.pagetwin.checker.common.result.Budget;
 
+import dev.pagetwin.checker.common.result.Budget;
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.linux.calls.Capabilities;
+import dev.pagetwin.checker.linux.coverage.CoverageGate;
+import dev.pagetwin.checker.linux.coverage.PatchCoverage;
+import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.search.SearchBudget;
+import dev.pagetwin.checker.linux.state.State;
+import dev.pagetwin.checker.linux.vm.VmConfig;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The patched kernel and its base in one session.
@@ -24,7 +24,12 @@ import dev.pagetwin.checker.common.result.Budget;
  * @param patched runs programs in that guest
  * @param base null if it does not build or boot
  */
-record KernelPair(Session session, PatchCoverage coverage, VmConfig vm, Runner patched, @Nullable BaseKernel base) {
+record KernelPair(
+        Session session,
+        PatchCoverage coverage,
+        VmConfig vm,
+        Runner patched,
+        @Nullable BaseKernel base) {
     /** Boots the base. The patched kernel boots when it is first used. */
     static KernelPair boot(Session session, PatchCoverage coverage, Guests guests) {
         VmConfig vm = patchedVm(session, coverage);
@@ -33,12 +38,16 @@ record KernelPair(Session session, PatchCoverage coverage, VmConfig vm, Runner p
 
     /** Boots both kernels for a search. Until that starts only one thread has work, so another boots the guests for two. */
     static KernelPair bootForSearch(Session session, PatchCoverage coverage, Guests guests) {
-        if (session.settings().cluster() != null || session.settings().threads(session.context()) == 1) { return boot(session, coverage, guests); }
+        if (session.settings().cluster() != null || session.settings().threads(session.context()) == 1) {
+            return boot(session, coverage, guests);
+        }
         VmConfig vm = patchedVm(session, coverage);
         Runner patched = guests.runner(vm);
         guests.bootAhead(patched, 2);
         BaseKernel base = BaseKernel.boot(session, coverage, guests);
-        if (base != null) { guests.bootAhead(base.runner(), 1); }
+        if (base != null) {
+            guests.bootAhead(base.runner(), 1);
+        }
         return new KernelPair(session, coverage, vm, patched, base);
     }
 
@@ -48,7 +57,9 @@ record KernelPair(Session session, PatchCoverage coverage, VmConfig vm, Runner p
         return session.vm(session.kernels().patched()).withChangedCode(changedCode);
     }
 
-    KernelPair withBudget(Budget budget) { return new KernelPair(session.withBudget(budget), coverage, vm, patched, base); }
+    KernelPair withBudget(Budget budget) {
+        return new KernelPair(session.withBudget(budget), coverage, vm, patched, base);
+    }
 
     /** Runs a command on the patched kernel, and ties its failures to the series. */
     SeriesResults test(Consumer<KernelRun> command) {
@@ -57,22 +68,28 @@ record KernelPair(Session session, PatchCoverage coverage, VmConfig vm, Runner p
         // What the blame runs is no test of the series.
         BitSet ran = (BitSet) patched.coverage().clone();
         List<TestResult> tests = new ArrayList<>(new Blame(this, ran).explain(run));
-        if (tests.stream().allMatch(test -> test.verdict() == Verdict.SKIP)) { tests.add(TestResult.of("run", Verdict.INCONCLUSIVE, "no test ran")); }
-        return run == null ? SeriesResults.NONE.withTests(tests).plusRan(ran) : new SeriesResults(tests, ran, run.ranOnBase(), run.samples(), run.hits());
+        if (tests.stream().allMatch(test -> test.verdict() == Verdict.SKIP)) {
+            tests.add(TestResult.of("run", Verdict.INCONCLUSIVE, "no test ran"));
+        }
+        return run == null
+                ? SeriesResults.NONE.withTests(tests).plusRan(ran)
+                : new SeriesResults(tests, ran, run.ranOnBase(), run.samples(), run.hits());
     }
 
     /**
      * Searches for failures in the changed code.
      *
      * @param index the budget of the base's index, or null to do without one
- * @param earlier what other sessions have run. The default budget grows only for lines that they have missed too.
+     * @param earlier what other sessions have run. The default budget grows only for lines that they have missed too.
      * @param seeds transitions to make before those of the index
      */
     void search(KernelRun run, @Nullable SearchBudget index, SeriesResults earlier, List<State> seeds) {
         CoverageGate gate = session.request().gate();
-        Predicate<BitSet> incomplete = ran -> gate.wantsMoreSearch(coverage.measure(earlier.plusRan(ran).ran()));
-        KernelSearch.Tree tree = new KernelSearch.Tree(session.kernels(), index, this::baseFeatures, policy(), incomplete, seeds);
-run.hits().addAll(new KernelSearch(run).check(tree).hits());
+        Predicate<BitSet> incomplete = ran ->
+                gate.wantsMoreSearch(coverage.measure(earlier.plusRan(ran).ran()));
+        KernelSearch.Tree tree =
+                new KernelSearch.Tree(session.kernels(), index, this::baseFeatures, policy(), incomplete, seeds);
+        run.hits().addAll(new KernelSearch(run).check(tree).hits());
     }
 
     /** Boots the patched kernel anew for a further session, and searches it against the same base. */
@@ -87,24 +104,34 @@ run.hits().addAll(new KernelSearch(run).check(tree).hits());
     /** What a search does with behaviour changes. Other values of the knobs are meant to cause them. */
     SearchReport.Policy policy() {
         boolean strict = session.request().noFunctionalChange();
-        if (strict && base == null) { session.summary().add(TestResult.of("base", Verdict.INCONCLUSIVE, "no working base to compare the behaviour with")); }
-        return new SearchReport.Policy(strict && session.knobs().isEmpty(), change -> new Bisection(session).ofChange(change).text());
+        if (strict && base == null) {
+            session.summary()
+                    .add(TestResult.of("base", Verdict.INCONCLUSIVE, "no working base to compare the behaviour with"));
+        }
+        return new SearchReport.Policy(
+                strict && session.knobs().isEmpty(),
+                change -> new Bisection(session).ofChange(change).text());
     }
 
     /** The features of the base, or without one those of the patched kernel. */
-    Capabilities baseFeatures(Capabilities ofPatched) { return base == null ? ofPatched : base.features(ofPatched, session.summary()); }
+    Capabilities baseFeatures(Capabilities ofPatched) {
+        return base == null ? ofPatched : base.features(ofPatched, session.summary());
+    }
 
     /** A result for each feature in which the two kernels differ. */
     List<TestResult> compareFeatures(Capabilities ofPatched) {
         List<TestResult> results = new ArrayList<>();
         for (TestResult result : PatchVerdict.lostFeatures(baseFeatures(ofPatched), ofPatched)) {
             // To take a call's effect away may be what a knob is for.
-            boolean intended = result.verdict() == Verdict.INCONCLUSIVE && !session.knobs().isEmpty();
+            boolean intended =
+                    result.verdict() == Verdict.INCONCLUSIVE && !session.knobs().isEmpty();
             results.add(intended ? TestResult.of(result.name(), Verdict.SKIP, result.message()) : result);
         }
         return results;
     }
 
     /** What the user's tests need to know of these kernels. */
-    UserTests.Built forUserTests(KernelRun run) { return new UserTests.Built(session.kernels(), coverage, run.ranOnBase()); }
+    UserTests.Built forUserTests(KernelRun run) {
+        return new UserTests.Built(session.kernels(), coverage, run.ranOnBase());
+    }
 }

@@ -1,5 +1,4 @@
 package dev.pagetwin.checker.linux.run;
-import dev.pagetwin.checker.linux.state.State;
 
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Baseline;
@@ -9,6 +8,7 @@ import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.linux.calls.Capabilities;
 import dev.pagetwin.checker.linux.oracle.FeatureProbe;
 import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.state.State;
 import dev.pagetwin.checker.linux.triage.Bug;
 import dev.pagetwin.checker.linux.triage.Finding;
 import dev.pagetwin.checker.linux.triage.Judge;
@@ -44,7 +44,9 @@ record KernelRun(
         Judge judge,
         List<Bug> reported,
         Map<String, Finding> regressions,
-        List<Program> samples, List<State> hits, BitSet ranOnBase) {
+        List<Program> samples,
+        List<State> hits,
+        BitSet ranOnBase) {
     /** The name of the test that fails if the kernel crashes with no program running. */
     static final String BOOT = "boot";
 
@@ -84,7 +86,9 @@ record KernelRun(
                     judge,
                     new ArrayList<>(),
                     new LinkedHashMap<>(),
-                    new ArrayList<>(), new ArrayList<>(), new BitSet());
+                    new ArrayList<>(),
+                    new ArrayList<>(),
+                    new BitSet());
             if (summary.testable(kernel)) {
                 summary.unmonitored(target.vm());
                 command.accept(run);
@@ -159,9 +163,13 @@ record KernelRun(
     }
 
     /** Counts all that the base has run towards the coverage, after a command that has given it the user's programs. */
-void countBaseCoverage() { if (base != null) { ranOnBase.or(base.coverage()); } }
+    void countBaseCoverage() {
+        if (base != null) {
+            ranOnBase.or(base.coverage());
+        }
+    }
 
-/** The threads of a search take over the VMs that are booted already. */
+    /** The threads of a search take over the VMs that are booted already. */
     void releaseVms() {
         runner.close();
         if (base != null) {

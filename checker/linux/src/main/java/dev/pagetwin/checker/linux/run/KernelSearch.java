@@ -1,5 +1,4 @@
 package dev.pagetwin.checker.linux.run;
-import java.util.Comparator;
 
 import dev.pagetwin.checker.common.host.Digest;
 import dev.pagetwin.checker.common.result.RunContext;
@@ -30,6 +29,7 @@ import dev.pagetwin.checker.linux.vm.VmPool;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -183,7 +183,8 @@ final class KernelSearch {
     }
 
     private List<State> hits() {
-        return corpus.entries().stream().sorted(Comparator.comparingInt(Corpus.Entry::rank))
+        return corpus.entries().stream()
+                .sorted(Comparator.comparingInt(Corpus.Entry::rank))
                 .map(Corpus.Entry::transition)
                 .filter(Transition::ranPatch)
                 .map(transition -> transition.from().then(transition.move()))

@@ -72,18 +72,22 @@ final class KernelSummary {
     }
 
     /**
- * Adds what a further search has tested, and its behaviour changes.
- *
- * @param name what sets the search apart, such as {@code with lockdep}
- */
-void addFurther(KernelSummary further, String name, List<TestResult> furtherChanges) {
- KernelReport.Searched search = further.searched;
- if (search != null) { detail(Topic.SEARCHED, name + ": " + search.extent()); }
- // That it has no changes does not show that anything was compared.
- if (!furtherChanges.isEmpty()) { compared(furtherChanges, false); }
-}
+     * Adds what a further search has tested, and its behaviour changes.
+     *
+     * @param name what sets the search apart, such as {@code with lockdep}
+     */
+    void addFurther(KernelSummary further, String name, List<TestResult> furtherChanges) {
+        KernelReport.Searched search = further.searched;
+        if (search != null) {
+            detail(Topic.SEARCHED, name + ": " + search.extent());
+        }
+        // That it has no changes does not show that anything was compared.
+        if (!furtherChanges.isEmpty()) {
+            compared(furtherChanges, false);
+        }
+    }
 
-/** Whether a behaviour change is yet to be reported. From now on it is not. */
+    /** Whether a behaviour change is yet to be reported. From now on it is not. */
     boolean isNewChange(String name, String signature) {
         return changed.add(name) && changed.add(signature);
     }

@@ -13,9 +13,11 @@ import java.util.stream.Stream;
 record KnobValues(List<Setting> files, List<String> parameters) {
     static final KnobValues NONE = new KnobValues(List.of(), List.of());
 
-    boolean isEmpty() { return equals(NONE); }
+    boolean isEmpty() {
+        return equals(NONE);
+    }
 
-KnobValues and(KnobValues other) {
+    KnobValues and(KnobValues other) {
         return new KnobValues(
                 Stream.concat(files.stream(), other.files.stream()).toList(),
                 Stream.concat(parameters.stream(), other.parameters.stream()).toList());
@@ -42,23 +44,26 @@ KnobValues and(KnobValues other) {
     }
 
     /** A guest with these values added. */
-VmConfig in(VmConfig vm) {
+    VmConfig in(VmConfig vm) {
         KnobValues combined = new KnobValues(vm.settings(), List.of(vm.parameters())).and(this);
         return vm.withSettings(combined.files).withParameters(String.join(" ", combined.parameters));
     }
 
     /** The options that set these values, each after a space. */
-String options() { return options("", ""); }
+    String options() {
+        return options("", "");
+    }
 
-/** The options of a replay command, given the user's, and the value of their {@code --append}. */
+    /** The options of a replay command, given the user's, and the value of their {@code --append}. */
     String options(String given, String append) {
         String options =
                 given + files.stream().map(file -> " --set '" + file + "'").collect(Collectors.joining());
         if (parameters.isEmpty()) {
             return options;
         }
-        String combined = Output.oneLine(append + " " + String.join(" ", parameters)).strip();
-        return options.replaceFirst(" --append ('[^']*'|\\\\.|\\S)+", "") + " --append '" + combined.replace("'", "'\\''")
-                + "'";
+        String combined =
+                Output.oneLine(append + " " + String.join(" ", parameters)).strip();
+        return options.replaceFirst(" --append ('[^']*'|\\\\.|\\S)+", "") + " --append '"
+                + combined.replace("'", "'\\''") + "'";
     }
 }

@@ -1,58 +1,20 @@
 package dev.pagetwin.checker.linux.run;
-import java.util.function.UnaryOperator;
-import java.util.EnumSet;
 
-import dev.pagetwin.checker.common.host.Directories;
-import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
-import dev.pagetwin.checker.common.stop.Unsupported;
-import dev.pagetwin.checker.linux.calls.Capabilities;
-import dev.pagetwin.checker.linux.cex.KernelCex;
-import dev.pagetwin.checker.linux.compare.Change;
-import dev.pagetwin.checker.linux.coverage.CoverageGate;
 import dev.pagetwin.checker.linux.coverage.CoverageReport;
-import dev.pagetwin.checker.linux.coverage.DeletedLines;
-import dev.pagetwin.checker.linux.coverage.Knob;
 import dev.pagetwin.checker.linux.coverage.PatchCoverage;
-import dev.pagetwin.checker.linux.coverage.Stacks;
-import dev.pagetwin.checker.linux.kbuild.Build;
-import dev.pagetwin.checker.linux.kbuild.ProgramBuilder;
-import dev.pagetwin.checker.linux.oracle.Failure;
-import dev.pagetwin.checker.linux.oracle.FeatureProbe;
-import dev.pagetwin.checker.linux.oracle.Regression;
-import dev.pagetwin.checker.linux.oracle.Runner;
-import dev.pagetwin.checker.linux.patch.Overlay;
-import dev.pagetwin.checker.linux.patch.Series;
 import dev.pagetwin.checker.linux.replay.KernelInput;
-import dev.pagetwin.checker.linux.repro.Reproducers;
-import dev.pagetwin.checker.linux.search.SearchBudget;
-import dev.pagetwin.checker.linux.setup.Toolchain;
-import dev.pagetwin.checker.linux.state.State;
-import dev.pagetwin.checker.linux.triage.Finding;
-import dev.pagetwin.checker.linux.triage.Timing;
-import dev.pagetwin.checker.linux.vm.GuestException;
-import dev.pagetwin.checker.linux.vm.Setting;
 import dev.pagetwin.checker.linux.vm.VmConfig;
-import dev.pagetwin.checker.linux.vm.VmPool;
-import dev.pagetwin.checker.model.cex.Counterexamples;
-import dev.pagetwin.spec.syscall.Program;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.BitSet;
-import java.util.HashMap;
-import java.util.HashSet;
+import java.util.EnumSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
-import java.util.stream.Stream;
-import org.checkerframework.checker.nullness.qual.Nullable;
+import java.util.function.UnaryOperator;
 
 /**
  * The commands on a series. Each is a pipeline, whose stages hand on {@link SeriesResults}:
@@ -75,12 +37,21 @@ final class LinuxRun {
     private final KernelSummary summary;
     private final Guests guests;
 
-    LinuxRun(Session session, Guests guests) { this.session = session; this.kernels = session.kernels(); this.summary = session.summary(); this.guests = guests; }
+    LinuxRun(Session session, Guests guests) {
+        this.session = session;
+        this.kernels = session.kernels();
+        this.summary = session.summary();
+        this.guests = guests;
+    }
 
     KernelReport check(UserTests tests) {
-        if (!hasSeries()) { return withoutSeries(run -> tests.before(run, forUserTests(run), () -> searchTree(run)), ""); }
+        if (!hasSeries()) {
+            return withoutSeries(run -> tests.before(run, forUserTests(run), () -> searchTree(run)), "");
+        }
         PatchCoverage coverage = readCoverage();
-        if (!isWorthSearching(coverage)) { return tests.isEmpty() ? notBooted(coverage) : run(tests); }
+        if (!isWorthSearching(coverage)) {
+            return tests.isEmpty() ? notBooted(coverage) : run(tests);
+        }
         coverage.layouts().forEach(note -> summary.line(Topic.LAYOUT, note));
 
         KernelPair pair = KernelPair.bootForSearch(session, coverage, guests);
@@ -98,7 +69,9 @@ final class LinuxRun {
     }
 
     KernelReport run(UserTests tests) {
-        if (!hasSeries()) { return withoutSeries(run -> tests.run(run, forUserTests(run), 1), UserTests.PASSED); }
+        if (!hasSeries()) {
+            return withoutSeries(run -> tests.run(run, forUserTests(run), 1), UserTests.PASSED);
+        }
         KernelPair pair = KernelPair.boot(session, readCoverage(), guests);
         return testOnce(pair, run -> {
             // The probes of features are no part of the user's question.
@@ -109,17 +82,22 @@ final class LinuxRun {
     }
 
     KernelReport explore(ExploreRequest request) {
-        if (!hasSeries()) { return withoutSeries(run -> new KernelSearch(run).explore(request, SearchReport.Policy.LENIENT), ""); }
+        if (!hasSeries()) {
+            return withoutSeries(run -> new KernelSearch(run).explore(request, SearchReport.Policy.LENIENT), "");
+        }
         KernelPair pair = KernelPair.bootForSearch(session, readCoverage(), guests);
         return testOnce(pair, run -> new KernelSearch(run).explore(request, pair.policy()));
     }
 
     KernelReport replay(List<KernelInput> inputs, DebugRequest debug) {
         Consumer<KernelRun> command = run -> {
-            new KernelReplay(run).replay(inputs, session.request().noFunctionalChange(), new Debugger(run, debug, kernels));
+            new KernelReplay(run)
+                    .replay(inputs, session.request().noFunctionalChange(), new Debugger(run, debug, kernels));
             run.countBaseCoverage();
         };
-        return hasSeries() ? testOnce(KernelPair.boot(session, readCoverage(), guests), command) : withoutSeries(command, "");
+        return hasSeries()
+                ? testOnce(KernelPair.boot(session, readCoverage(), guests), command)
+                : withoutSeries(command, "");
     }
 
     KernelReport shrink(KernelInput.Calls input, Path file) {
@@ -129,7 +107,9 @@ final class LinuxRun {
         return summary.report(summary.tests(), session.context(), KernelReplay.SHRUNK);
     }
 
-    private boolean hasSeries() { return !kernels.series().patches().isEmpty(); }
+    private boolean hasSeries() {
+        return !kernels.series().patches().isEmpty();
+    }
 
     private PatchCoverage readCoverage() {
         session.context().progress().at("reading line numbers", 0, 0);
@@ -139,32 +119,47 @@ final class LinuxRun {
     /** A search cannot change the verdict if only comments have changed, or if none of the changed code is built. */
     private boolean isWorthSearching(PatchCoverage coverage) {
         CoverageReport lines = coverage.lines(new BitSet());
-        boolean unbuilt = lines.nothingBuilt() && !lines.optimisedAway() && coverage.changedCode().isEmpty();
-        return coverage.changesCode() && (!unbuilt || session.request().gate().judge(lines).verdict() == Verdict.PASS);
+        boolean unbuilt = lines.nothingBuilt()
+                && !lines.optimisedAway()
+                && coverage.changedCode().isEmpty();
+        return coverage.changesCode()
+                && (!unbuilt || session.request().gate().judge(lines).verdict() == Verdict.PASS);
     }
 
     private KernelReport notBooted(PatchCoverage coverage) {
         summary.line(Topic.KERNEL, "Linux " + kernels.patched().release() + ", not booted");
-        return report(List.of(), coverage.lines(new BitSet()), "no code changed; the series builds, and no search was needed");
+        return report(
+                List.of(),
+                coverage.lines(new BitSet()),
+                "no code changed; the series builds, and no search was needed");
     }
 
     private Budgets planBudgets(KernelPair pair, LockdepStage lockdep) {
         Set<Budgets.Purpose> planned = EnumSet.of(Budgets.Purpose.FIRST);
         BaseKernel base = pair.base();
-        if (!pair.coverage().unsetKnobs().isEmpty()) { planned.add(Budgets.Purpose.KNOBS); }
-        if (base != null && !base.deletedLines().isEmpty()) { planned.add(Budgets.Purpose.DELETED_LINES); }
-        if (lockdep.isPlanned()) { planned.add(Budgets.Purpose.LOCKDEP); }
+        if (!pair.coverage().unsetKnobs().isEmpty()) {
+            planned.add(Budgets.Purpose.KNOBS);
+        }
+        if (base != null && !base.deletedLines().isEmpty()) {
+            planned.add(Budgets.Purpose.DELETED_LINES);
+        }
+        if (lockdep.isPlanned()) {
+            planned.add(Budgets.Purpose.LOCKDEP);
+        }
         return new Budgets(session.context().budget(), planned);
     }
 
     private SeriesResults firstSearch(KernelPair pair, UserTests tests, SeriesResults earlier, Budgets budgets) {
         return earlier.plus(pair.test(run -> {
-            if (session.request().failFast() && pair.compareFeatures(run.features()).stream().anyMatch(session.context()::fails)) {
+            if (session.request().failFast()
+                    && pair.compareFeatures(run.features()).stream().anyMatch(session.context()::fails)) {
                 summary.line(Topic.SKIPPED, "the search, because of --fail-fast");
                 return;
             }
             tests.before(run, pair.forUserTests(run), () -> pair.search(run, budgets.index(), earlier, List.of()));
-            if (kernels.provesLocking() && run.regressions().isEmpty()) { new LockOrder(run).check(run.samples()); }
+            if (kernels.provesLocking() && run.regressions().isEmpty()) {
+                new LockOrder(run).check(run.samples());
+            }
         }));
     }
 
@@ -183,7 +178,8 @@ final class LinuxRun {
     private KernelReport report(List<TestResult> results, CoverageReport coverage, String passed) {
         writeLcov(coverage);
         RunContext context = session.context();
-        return summary.report(summary.covered(results, coverage, session.request().gate(), context.stop()), context, passed);
+        return summary.report(
+                summary.covered(results, coverage, session.request().gate(), context.stop()), context, passed);
     }
 
     private KernelReport withoutSeries(Consumer<KernelRun> command, String passed) {
@@ -194,13 +190,19 @@ final class LinuxRun {
     }
 
     private void searchTree(KernelRun run) {
-        new KernelSearch(run).check(new KernelSearch.Tree(kernels, null, UnaryOperator.identity(), SearchReport.Policy.LENIENT, ran -> false, List.of()));
+        new KernelSearch(run)
+                .check(new KernelSearch.Tree(
+                        kernels, null, UnaryOperator.identity(), SearchReport.Policy.LENIENT, ran -> false, List.of()));
     }
 
-    private UserTests.Built forUserTests(KernelRun run) { return new UserTests.Built(kernels, null, run.ranOnBase()); }
+    private UserTests.Built forUserTests(KernelRun run) {
+        return new UserTests.Built(kernels, null, run.ranOnBase());
+    }
 
     private void writeLcov(CoverageReport coverage) {
         Path file = session.request().lcov();
-        if (file != null) { session.context().tryWrite(() -> Output.write(file, coverage.lcov())); }
+        if (file != null) {
+            session.context().tryWrite(() -> Output.write(file, coverage.lcov()));
+        }
     }
 }

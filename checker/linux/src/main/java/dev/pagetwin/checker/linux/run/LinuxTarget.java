@@ -1,13 +1,12 @@
 package dev.pagetwin.checker.linux.run;
-import java.util.stream.Stream;
-import dev.pagetwin.checker.linux.kbuild.DebugOptions;
-import dev.pagetwin.checker.linux.coverage.CoverageGate;
 
 import dev.pagetwin.checker.common.host.SetupException;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.linux.coverage.CoverageGate;
+import dev.pagetwin.checker.linux.kbuild.DebugOptions;
 import dev.pagetwin.checker.linux.kbuild.KernelBuilder;
 import dev.pagetwin.checker.linux.kbuild.ProgramBuilder;
 import dev.pagetwin.checker.linux.kbuild.UserProgram;
@@ -21,6 +20,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -35,14 +35,15 @@ public record LinuxTarget(Request request, Setup setup, SearchSettings search, L
      *
      * @param patch null for the tree's uncommitted changes
      * @param addLockdep whether a series that changes locking is also checked on kernels with lockdep
- * @param words the options that select this kernel, for the replay command
+     * @param words the options that select this kernel, for the replay command
      * @param noFunctionalChange whether a behaviour change is a failure
      */
     public record Request(
             Path tree,
             @Nullable String patch,
             @Nullable Path config,
-            DebugOptions debug, boolean addLockdep,
+            DebugOptions debug,
+            boolean addLockdep,
             String append,
             List<Setting> settings,
             String words,
@@ -51,21 +52,50 @@ public record LinuxTarget(Request request, Setup setup, SearchSettings search, L
             boolean verbose,
             boolean failFast,
             boolean noFunctionalChange) {
- CoverageGate gate() { return new CoverageGate(failUnder); }
+        CoverageGate gate() {
+            return new CoverageGate(failUnder);
+        }
 
- /** The paths of {@code --set} and the words of {@code --append}. */
- List<String> setNames() { return Stream.concat(settings.stream().map(Setting::path), Stream.of(append.split("\\s+"))).toList(); }
+        /** The paths of {@code --set} and the words of {@code --append}. */
+        List<String> setNames() {
+            return Stream.concat(settings.stream().map(Setting::path), Stream.of(append.split("\\s+")))
+                    .toList();
+        }
 
- /** Behaviour changes are left to the search without lockdep. */
- private Request withLockdep() { return new Request(tree, patch, config, DebugOptions.LOCKDEP, false, append, settings, words + " --lockdep", failUnder, lcov, verbose, failFast, false); }
-}
+        /** Behaviour changes are left to the search without lockdep. */
+        private Request withLockdep() {
+            return new Request(
+                    tree,
+                    patch,
+                    config,
+                    DebugOptions.LOCKDEP,
+                    false,
+                    append,
+                    settings,
+                    words + " --lockdep",
+                    failUnder,
+                    lcov,
+                    verbose,
+                    failFast,
+                    false);
+        }
+    }
 
-/** The same tree and series, built with lockdep. */
-LinuxTarget withLockdep() { return new LinuxTarget(request.withLockdep(), setup, search, regressions); }
+    /** The same tree and series, built with lockdep. */
+    LinuxTarget withLockdep() {
+        return new LinuxTarget(request.withLockdep(), setup, search, regressions);
+    }
 
-KernelBuilder builder(RunContext context) {
- return new KernelBuilder(request.tree, request.config, request.debug, search.cache().root(), setup.toolchain(), context.progress(), context.stop());
-}
+    KernelBuilder builder(RunContext context) {
+        return new KernelBuilder(
+                request.tree,
+                request.config,
+                request.debug,
+                search.cache().root(),
+                setup.toolchain(),
+                context.progress(),
+                context.stop());
+    }
 
     @Override
     public RunResult check(UserTests tests, RunContext context) {
@@ -118,14 +148,15 @@ KernelBuilder builder(RunContext context) {
         try {
             setup.checkHost();
             Series series = series(summary);
-            try (KernelBuilder builder = builder(context); Guests guests = new Guests()) {
+            try (KernelBuilder builder = builder(context);
+                    Guests guests = new Guests()) {
                 BiFunction<Overlay, UserProgram, byte[]> build =
                         (version, program) -> programs(version, context).build(program);
                 List<CompiledProgram> more =
                         selftests ? Selftests.of(request.tree, series, named.programs(), build, summary) : List.of();
                 UserTests tests = named.compile(programs(series.patched(), context), series.changes(), more);
                 BuiltSeries kernels = BuiltSeries.of(this, series, builder, context, summary);
-return command.apply(new LinuxRun(Session.first(kernels, context, summary), guests), tests);
+                return command.apply(new LinuxRun(Session.first(kernels, context, summary), guests), tests);
             }
         } catch (SetupException e) {
             throw context.stop().requested()

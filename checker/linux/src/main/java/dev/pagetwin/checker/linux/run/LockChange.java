@@ -1,11 +1,11 @@
 package dev.pagetwin.checker.linux.run;
-import java.util.List;
-import java.util.ArrayList;
-import java.util.regex.Pattern;
-import dev.pagetwin.checker.linux.patch.Series;
-import java.util.regex.Matcher;
-import org.checkerframework.checker.nullness.qual.Nullable;
 
+import dev.pagetwin.checker.linux.patch.Series;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * A line that a series adds or deletes, and that takes, drops or annotates a lock. It is known by the names in its text. A call that is
@@ -14,21 +14,27 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param function the locking function or macro
  */
 record LockChange(String path, String function) {
-    private static final Pattern COMMENT_OR_LITERAL = Pattern.compile("(?s)/\\*.*?\\*/|//[^\n]*|\"(?:[^\"\\\\\n]++|\\\\.)*+\"|'\\\\?.'");
+    private static final Pattern COMMENT_OR_LITERAL =
+            Pattern.compile("(?s)/\\*.*?\\*/|//[^\n]*|\"(?:[^\"\\\\\n]++|\\\\.)*+\"|'\\\\?.'");
     private static final Pattern CALL = Pattern.compile("\\b(\\w+)\\s*\\(");
 
     /** Whole words of a name, so that {@code mlock_folio} and {@code block_size} are none. */
-    private static final Pattern LOCKING = Pattern.compile("(\\w*_)?((un|try|re|seq|sequn)?lock|lockdep|downgrade|(down|up|vma_start|vma_end)_(read|write)"
-        + "|fs_reclaim|memalloc_no(fs|io)|(irq|bh)_(save|restore|enable|disable))(_\\w*)?|(scoped_)?(cond_)?guard");
+    private static final Pattern LOCKING = Pattern.compile(
+            "(\\w*_)?((un|try|re|seq|sequn)?lock|lockdep|downgrade|(down|up|vma_start|vma_end)_(read|write)"
+                    + "|fs_reclaim|memalloc_no(fs|io)|(irq|bh)_(save|restore|enable|disable))(_\\w*)?|(scoped_)?(cond_)?guard");
 
     /** The first such line in C code, or null. */
     static @Nullable LockChange firstIn(List<Series.FileChange> changes) {
         for (Series.FileChange file : changes) {
-            if (file.path().startsWith("tools/") || !file.path().matches(".*\\.[ch]")) { continue; }
+            if (file.path().startsWith("tools/") || !file.path().matches(".*\\.[ch]")) {
+                continue;
+            }
             Matcher call = CALL.matcher(changedCode(file));
             while (call.find()) {
                 String function = String.valueOf(call.group(1));
-                if (LOCKING.matcher(function).matches()) { return new LockChange(file.path(), function); }
+                if (LOCKING.matcher(function).matches()) {
+                    return new LockChange(file.path(), function);
+                }
             }
         }
         return null;
@@ -47,8 +53,15 @@ record LockChange(String path, String function) {
 
     /** The lines of a file without their comments and literals. */
     private static List<String> code(String text) {
-        return COMMENT_OR_LITERAL.matcher(text).replaceAll(match -> match.group().replaceAll("[^\n]", " ")).lines().toList();
+        return COMMENT_OR_LITERAL
+                .matcher(text)
+                .replaceAll(match -> match.group().replaceAll("[^\n]", " "))
+                .lines()
+                .toList();
     }
 
-    @Override public String toString() { return function + "() in " + path; }
+    @Override
+    public String toString() {
+        return function + "() in " + path;
+    }
 }

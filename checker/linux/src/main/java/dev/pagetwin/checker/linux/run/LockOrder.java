@@ -1,16 +1,16 @@
 package dev.pagetwin.checker.linux.run;
-import java.util.List;
-import dev.pagetwin.spec.syscall.CallType;
-import dev.pagetwin.spec.syscall.Program;
-import dev.pagetwin.checker.linux.triage.Bug;
+
+import dev.pagetwin.checker.linux.oracle.FeatureProbe;
+import dev.pagetwin.checker.linux.oracle.Outcome;
 import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.triage.Bug;
 import dev.pagetwin.checker.linux.triage.Bugs;
 import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.checker.linux.oracle.Outcome;
-import java.util.stream.Stream;
-import dev.pagetwin.checker.linux.oracle.FeatureProbe;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
-
+import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * Runs many programs in one boot, for lockdep. It reports an inversion only when it has seen both orders, and each return to a
@@ -25,12 +25,19 @@ final class LockOrder {
     private final KernelRun run;
     private final Runner runner;
 
-    LockOrder(KernelRun run) { this.run = run; this.runner = run.runner(); }
+    LockOrder(KernelRun run) {
+        this.run = run;
+        this.runner = run.runner();
+    }
 
     /** Reports what the kernel complains of while the probes and these programs run in a row. */
     void check(List<Program> samples) {
-        List<Program> programs = Stream.concat(FeatureProbe.programs(run.features()).stream(), samples.stream().distinct().limit(MAX_SAMPLES))
-            .filter(program -> Runner.bootSettings(program.setup()).equals(PLAIN) && run.features().lacks(program) == null).toList();
+        List<Program> programs = Stream.concat(
+                        FeatureProbe.programs(run.features()).stream(),
+                        samples.stream().distinct().limit(MAX_SAMPLES))
+                .filter(program -> Runner.bootSettings(program.setup()).equals(PLAIN)
+                        && run.features().lacks(program) == null)
+                .toList();
         Bugs bugs = new Bugs(run.judge(), new Bugs.Listener() {});
         List<Program> sinceBoot = new ArrayList<>();
         runner.reset(PLAIN);
@@ -38,9 +45,14 @@ final class LockOrder {
             run.context().progress().at("checking lock order", i, programs.size());
             Program program = programs.get(i);
             Outcome outcome = runner.next(program, false);
-            if (!outcome.crashed()) { sinceBoot.add(program); continue; }
+            if (!outcome.crashed()) {
+                sinceBoot.add(program);
+                continue;
+            }
             Bug bug = bugs.add(neededBefore(program, sinceBoot), program, outcome.failures());
-            if (bug != null && !bug.known()) { break; }
+            if (bug != null && !bug.known()) {
+                break;
+            }
             // Lockdep turns itself off after a report, so the row goes on without this program.
             runner.run(sinceBoot, new Program(PLAIN, List.of()), false);
         }
@@ -50,7 +62,9 @@ final class LockOrder {
     /** Mostly one earlier program has taken the locks in the other order. Shrinking the whole row would cost far more. */
     private List<Program> neededBefore(Program failing, List<Program> earlier) {
         for (Program program : earlier) {
-            if (runner.run(List.of(program), failing, false).crashed()) { return List.of(program); }
+            if (runner.run(List.of(program), failing, false).crashed()) {
+                return List.of(program);
+            }
         }
         return earlier;
     }

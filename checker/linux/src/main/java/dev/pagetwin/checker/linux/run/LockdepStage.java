@@ -1,17 +1,17 @@
 package dev.pagetwin.checker.linux.run;
-import java.util.List;
-import dev.pagetwin.checker.common.result.TestResult;
-import dev.pagetwin.checker.linux.kbuild.CompileError;
-import dev.pagetwin.checker.common.result.Verdict;
-import dev.pagetwin.checker.linux.patch.Series;
+
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.RunContext;
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.linux.coverage.CoverageReport;
 import dev.pagetwin.checker.linux.kbuild.Build;
-import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.linux.kbuild.CompileError;
 import dev.pagetwin.checker.linux.kbuild.KernelBuilder;
+import dev.pagetwin.checker.linux.patch.Series;
+import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
-
 
 /**
  * Tests a series that changes locking on a second pair of kernels, with lockdep. That makes a kernel several times slower, so the first
@@ -27,10 +27,14 @@ final class LockdepStage {
 
     LockdepStage(Session session) {
         this.session = session;
-        this.change = session.kernels().provesLocking() ? null : LockChange.firstIn(session.series().changes());
+        this.change = session.kernels().provesLocking()
+                ? null
+                : LockChange.firstIn(session.series().changes());
     }
 
-    boolean isPlanned() { return change != null && session.request().addLockdep(); }
+    boolean isPlanned() {
+        return change != null && session.request().addLockdep();
+    }
 
     /** Says that lock order was not checked, if the series changes locking and has not failed. */
     void skip(SeriesResults results, String reason) {
@@ -48,9 +52,12 @@ final class LockdepStage {
         }
         Session further = session.further(NAME, budgets.forKnownCode(Budgets.Purpose.LOCKDEP, 1));
         LinuxTarget target = session.kernels().target().withLockdep();
-        try (KernelBuilder builder = target.builder(further.context()); Guests guests = new Guests()) {
+        try (KernelBuilder builder = target.builder(further.context());
+                Guests guests = new Guests()) {
             BuiltSeries kernels = build(target, builder, further.context(), earlier);
-            if (kernels == null) { return earlier; }
+            if (kernels == null) {
+                return earlier;
+            }
             KernelPair pair = KernelPair.bootForSearch(further.withKernels(kernels), kernels.coverage(), guests);
             if (pair.base() == null) {
                 skip(earlier, "the base does not boot with it");
@@ -58,18 +65,24 @@ final class LockdepStage {
             }
             return earlier.plusTests(test(pair, tests, earlier));
         } catch (CompileError e) {
-            return earlier.plusTests(List.of(TestResult.of("lockdep", Verdict.FAIL, "does not build with CONFIG_PROVE_LOCKING").withDetail(String.join("\n", e.lines()))));
+            return earlier.plusTests(
+                    List.of(TestResult.of("lockdep", Verdict.FAIL, "does not build with CONFIG_PROVE_LOCKING")
+                            .withDetail(String.join("\n", e.lines()))));
         } catch (Unsupported e) {
-            return earlier.plusTests(List.of(TestResult.of("lockdep", Verdict.INCONCLUSIVE, "the build with lockdep did not finish").withDetail(String.valueOf(e.getMessage()))));
+            return earlier.plusTests(
+                    List.of(TestResult.of("lockdep", Verdict.INCONCLUSIVE, "the build with lockdep did not finish")
+                            .withDetail(String.valueOf(e.getMessage()))));
         }
     }
 
     /** Returns null if the base does not build with lockdep, which is no fault of the series. */
-    private @Nullable BuiltSeries build(LinuxTarget target, KernelBuilder builder, RunContext context, SeriesResults earlier) {
+    private @Nullable BuiltSeries build(
+            LinuxTarget target, KernelBuilder builder, RunContext context, SeriesResults earlier) {
         Series series = session.series();
         OverallProgress.stage(context, 0.5);
         Build base;
-        try { base = builder.build(series, series.base());
+        try {
+            base = builder.build(series, series.base());
         } catch (BadInput e) {
             skip(earlier, "the base does not build with it, " + e.lines().get(0));
             return null;
@@ -80,11 +93,15 @@ final class LockdepStage {
     private List<TestResult> test(KernelPair pair, UserTests tests, SeriesResults earlier) {
         SeriesResults found = pair.test(run -> tests.before(run, pair.forUserTests(run), () -> {
             new LockOrder(run).check(earlier.samples());
-            if (run.regressions().isEmpty()) { pair.search(run, null, SeriesResults.NONE, earlier.hits()); }
+            if (run.regressions().isEmpty()) {
+                pair.search(run, null, SeriesResults.NONE, earlier.hits());
+            }
         }));
         CoverageReport coverage = pair.coverage().measure(found.ran());
         session.summary().line(Topic.LOCKDEP, "ran because of " + change + "; with it, " + coverage.linesRan());
         session.summary().addFurther(pair.session().summary(), NAME, List.of());
-        return found.problems().stream().map(test -> test.withDetail("with --lockdep\n" + test.detail())).toList();
+        return found.problems().stream()
+                .map(test -> test.withDetail("with --lockdep\n" + test.detail()))
+                .toList();
     }
 }

@@ -48,6 +48,8 @@ public record SearchSettings(
         return given != null ? given : remote == null ? Runtime.getRuntime().availableProcessors() : remote.cores();
     }
 
-/** These settings without {@code --resume}. */
-SearchSettings unsaved() { return new SearchSettings(cache, mirror, seeded, strategies, null, cluster); }
+    /** These settings without {@code --resume}. */
+    SearchSettings unsaved() {
+        return new SearchSettings(cache, mirror, seeded, strategies, null, cluster);
+    }
 }

@@ -1,12 +1,12 @@
 package dev.pagetwin.checker.linux.run;
+
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.linux.state.State;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
-import java.util.ArrayList;
-import dev.pagetwin.checker.common.result.TestResult;
-import dev.pagetwin.spec.syscall.Program;
-import dev.pagetwin.checker.common.result.Verdict;
-
 
 /**
  * What the sessions on a series have found and run. Each stage of {@link LinuxRun} takes this value, and returns a larger one.
@@ -20,19 +20,36 @@ record SeriesResults(List<TestResult> tests, BitSet ran, BitSet ranOnBase, List<
     static final SeriesResults NONE = new SeriesResults(List.of(), new BitSet(), new BitSet(), List.of(), List.of());
 
     SeriesResults plus(SeriesResults more) {
-        return new SeriesResults(concat(tests, more.tests), union(ran, more.ran), union(ranOnBase, more.ranOnBase), concat(samples, more.samples), concat(hits, more.hits));
+        return new SeriesResults(
+                concat(tests, more.tests),
+                union(ran, more.ran),
+                union(ranOnBase, more.ranOnBase),
+                concat(samples, more.samples),
+                concat(hits, more.hits));
     }
 
-    SeriesResults withTests(List<TestResult> others) { return new SeriesResults(others, ran, ranOnBase, samples, hits); }
+    SeriesResults withTests(List<TestResult> others) {
+        return new SeriesResults(others, ran, ranOnBase, samples, hits);
+    }
 
-    SeriesResults plusTests(List<TestResult> more) { return withTests(concat(tests, more)); }
+    SeriesResults plusTests(List<TestResult> more) {
+        return withTests(concat(tests, more));
+    }
 
-    SeriesResults plusRan(BitSet more) { return new SeriesResults(tests, union(ran, more), ranOnBase, samples, hits); }
+    SeriesResults plusRan(BitSet more) {
+        return new SeriesResults(tests, union(ran, more), ranOnBase, samples, hits);
+    }
 
-    SeriesResults plusRanOnBase(BitSet more) { return new SeriesResults(tests, ran, union(ranOnBase, more), samples, hits); }
+    SeriesResults plusRanOnBase(BitSet more) {
+        return new SeriesResults(tests, ran, union(ranOnBase, more), samples, hits);
+    }
 
     /** The tests that can change a verdict: new failures, and inconclusive ones. */
-    List<TestResult> problems() { return tests.stream().filter(test -> test.isNewFailure() || test.verdict() == Verdict.INCONCLUSIVE).toList(); }
+    List<TestResult> problems() {
+        return tests.stream()
+                .filter(test -> test.isNewFailure() || test.verdict() == Verdict.INCONCLUSIVE)
+                .toList();
+    }
 
     private static <T> List<T> concat(List<T> first, List<T> second) {
         List<T> both = new ArrayList<>(first);

@@ -1,17 +1,17 @@
 package dev.pagetwin.checker.linux.run;
-import dev.pagetwin.checker.model.cex.Counterexamples;
-import dev.pagetwin.checker.linux.oracle.Runner;
-import java.util.List;
-import java.nio.file.Path;
-import dev.pagetwin.checker.linux.patch.Series;
+
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.result.Budget;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.linux.kbuild.Build;
+import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.patch.Series;
+import dev.pagetwin.checker.linux.vm.VmConfig;
+import dev.pagetwin.checker.model.cex.Counterexamples;
+import java.nio.file.Path;
+import java.util.List;
 import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
-import dev.pagetwin.checker.common.host.Directories;
-import dev.pagetwin.checker.linux.vm.VmConfig;
-import dev.pagetwin.checker.common.result.Budget;
-
 
 /**
  * The settings with which a series' kernels are booted and tested once. A check has one session for its first search, and one for each further search.
@@ -19,7 +19,8 @@ import dev.pagetwin.checker.common.result.Budget;
  * @param summary receives the results and the notes
  * @param knobs the values of the series' new knobs; none, except in a search for them
  */
-record Session(BuiltSeries kernels, RunContext context, SearchSettings settings, KernelSummary summary, KnobValues knobs) {
+record Session(
+        BuiltSeries kernels, RunContext context, SearchSettings settings, KernelSummary summary, KnobValues knobs) {
     /** The session that the user has asked for. */
     static Session first(BuiltSeries kernels, RunContext context, KernelSummary summary) {
         return new Session(kernels, context, kernels.target().search(), summary, KnobValues.NONE);
@@ -31,32 +32,56 @@ record Session(BuiltSeries kernels, RunContext context, SearchSettings settings,
         return new Session(kernels, own, settings.unsaved(), summary.further(), knobs);
     }
 
-    Session withBudget(Budget budget) { return new Session(kernels, context.withBudget(budget), settings, summary, knobs); }
+    Session withBudget(Budget budget) {
+        return new Session(kernels, context.withBudget(budget), settings, summary, knobs);
+    }
 
-    Session withKnobs(KnobValues values) { return new Session(kernels, context.withBaseline(values.in(context.baseline())), settings, summary, values); }
+    Session withKnobs(KnobValues values) {
+        return new Session(kernels, context.withBaseline(values.in(context.baseline())), settings, summary, values);
+    }
 
-    Session withKernels(BuiltSeries others) { return new Session(others, context, settings, summary, knobs); }
+    Session withKernels(BuiltSeries others) {
+        return new Session(others, context, settings, summary, knobs);
+    }
 
-    LinuxTarget.Request request() { return kernels.target().request(); }
+    LinuxTarget.Request request() {
+        return kernels.target().request();
+    }
 
-    Series series() { return kernels.series(); }
+    Series series() {
+        return kernels.series();
+    }
 
     /** The guest for one version of the series. */
-    VmConfig vm(Build build) { return knobs.in(kernels.vm(build)); }
+    VmConfig vm(Build build) {
+        return knobs.in(kernels.vm(build));
+    }
 
     /** Whether more search could change the verdict: nothing has failed, and the user has not interrupted. */
-    boolean isUndecided(SeriesResults results) { return !context.stop().requested() && results.tests().stream().noneMatch(context::fails); }
+    boolean isUndecided(SeriesResults results) {
+        return !context.stop().requested() && results.tests().stream().noneMatch(context::fails);
+    }
 
     /** Boots and probes a kernel, and runs a command on it. Returns null if it does not boot. */
-    @Nullable KernelRun run(VmConfig vm, Runner runner, @Nullable BaseKernel base, Consumer<KernelRun> command) {
+    @Nullable
+    KernelRun run(VmConfig vm, Runner runner, @Nullable BaseKernel base, Consumer<KernelRun> command) {
         LinuxTarget.Request request = request();
-        KernelTarget target = new KernelTarget(vm, base == null ? null : base.vm(), knobs.options(request.words(), request.append()), knownBugs(), settings,
-            kernels.target().regressions(), request.verbose(), request.failFast());
+        KernelTarget target = new KernelTarget(
+                vm,
+                base == null ? null : base.vm(),
+                knobs.options(request.words(), request.append()),
+                knownBugs(),
+                settings,
+                kernels.target().regressions(),
+                request.verbose(),
+                request.failFast());
         return KernelRun.run(target, runner, base == null ? null : base.runner(), context, summary, command);
     }
 
     /** With a series, the lists of known bugs only tell when to ask the base harder. So those of all releases count. */
     private List<Path> knownBugs() {
-        return series().patches().isEmpty() ? KernelTarget.knownIn(kernels.patched().release()) : Directories.files(Counterexamples.directory().resolve("known"));
+        return series().patches().isEmpty()
+                ? KernelTarget.knownIn(kernels.patched().release())
+                : Directories.files(Counterexamples.directory().resolve("known"));
     }
 }

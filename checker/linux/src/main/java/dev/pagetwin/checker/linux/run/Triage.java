@@ -22,7 +22,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Watches a search: it takes each failure to the judge, saves it at once, shows the progress, and says when to end. */
@@ -65,7 +64,9 @@ final class Triage implements Scheduler.Listener {
             scheduler.run(engine, budget, this);
             context.progress().at("confirming differences", 0, 0);
             Comparison comparison = endedEarly() ? null : Comparison.of(corpus, context.stop());
-            if (comparison != null) { judge(Strategy.DIRECTED.toString(), comparison.failures()); }
+            if (comparison != null) {
+                judge(Strategy.DIRECTED.toString(), comparison.failures());
+            }
             whole = true;
             // An interrupt leaves differences unconfirmed, which must not read as none.
             return context.stop().requested() ? null : comparison;
@@ -104,7 +105,10 @@ final class Triage implements Scheduler.Listener {
         long before = run.cost();
         for (JobResult.Failed failure : failures) {
             if (failure.ours().isEmpty()) {
-                Finding onBase = failure.theirs(); if (onBase != null) { failsOnBase(onBase); }
+                Finding onBase = failure.theirs();
+                if (onBase != null) {
+                    failsOnBase(onBase);
+                }
             } else if (!endedEarly() && !isRepeat(failure)) {
                 showJudging(failure.ours().get(0));
                 bugs.add(failure.earlier(), failure.program(), failure.ours());

@@ -1,6 +1,4 @@
 package dev.pagetwin.checker.linux.triage;
-import java.util.function.Predicate;
-import java.util.function.Consumer;
 
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.linux.calls.Capabilities;
@@ -16,6 +14,8 @@ import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -33,7 +33,7 @@ public final class Judge {
     /** The result of each {@link BaseInquiry}. Many failures shrink to one program. */
     private final Map<Finding, Judgement> inquiries = new HashMap<>();
 
-private Consumer<Finding> shrinkWatcher = smallest -> {};
+    private Consumer<Finding> shrinkWatcher = smallest -> {};
 
     /**
      * @param kernel the features of the kernel under test
@@ -57,9 +57,11 @@ private Consumer<Finding> shrinkWatcher = smallest -> {};
     }
 
     /** From now on, {@code watcher} gets each finding that is about to be shrunk, and each smaller one. */
-public void watchShrinking(Consumer<Finding> watcher) { shrinkWatcher = watcher; }
+    public void watchShrinking(Consumer<Finding> watcher) {
+        shrinkWatcher = watcher;
+    }
 
-/** Notes a failure that a search has seen on the base. The base is asked harder about failures with its title. */
+    /** Notes a failure that a search has seen on the base. The base is asked harder about failures with its title. */
     public void failsOnBase(Finding finding) {
         known.addExample(finding);
     }
@@ -137,12 +139,18 @@ public void watchShrinking(Consumer<Finding> watcher) { shrinkWatcher = watcher;
     }
 
     private Finding shrink(Finding start, Predicate<Finding> wanted, Predicate<Finding> looksKnown) {
- shrinkWatcher.accept(start);
- Predicate<Finding> watched = smaller -> { boolean accepted = wanted.test(smaller); if (accepted) { shrinkWatcher.accept(smaller); } return accepted; };
- return Shrinker.shrink(tested, kernel, stop, start, watched, looksKnown);
-}
+        shrinkWatcher.accept(start);
+        Predicate<Finding> watched = smaller -> {
+            boolean accepted = wanted.test(smaller);
+            if (accepted) {
+                shrinkWatcher.accept(smaller);
+            }
+            return accepted;
+        };
+        return Shrinker.shrink(tested, kernel, stop, start, watched, looksKnown);
+    }
 
-private Judgement inquire(Runner unpatched, Finding finding) {
+    private Judgement inquire(Runner unpatched, Finding finding) {
         if (stop.requested()) {
             return new Unconfirmed(finding, Reason.INTERRUPTED);
         }

@@ -122,8 +122,8 @@ class ComparisonTest {
     @Test
     void aCounterMustKeepItsDirection() {
         Difference first = new Difference(new Observable(Observable.Category.COUNTER, "made_up", ""), "+9", "+8");
-        assertThat(Comparison.lasts(first, "+12 kB", "0")).isTrue();
-        assertThat(Comparison.lasts(first, "+9", "+10")).isFalse();
+        assertThat(Reruns.differsAlike(first, "+12 kB", "0")).isTrue();
+        assertThat(Reruns.differsAlike(first, "+9", "+10")).isFalse();
     }
 
     @Test

@@ -119,7 +119,8 @@ class KernelBuilderTest {
     }
 
     private KernelBuilder builder(String prefix) {
-        return new KernelBuilder(tree, config, DebugOptions.NONE, directory, new Toolchain(prefix, sandbox), Progress.NONE, stop);
+        return new KernelBuilder(
+                tree, config, DebugOptions.NONE, directory, new Toolchain(prefix, sandbox), Progress.NONE, stop);
     }
 
     /** As a check does. */

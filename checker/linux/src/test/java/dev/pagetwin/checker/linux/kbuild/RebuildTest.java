@@ -113,8 +113,8 @@ class RebuildTest {
     private <T> T with(Function<KernelBuilder, T> work) {
         Toolchain tools = new Toolchain("", Sandbox.NONE);
         Progress shown = (what, done, all) -> progress.add(what);
-        try (KernelBuilder builder =
-                new KernelBuilder(directory.resolve("linux"), config, DebugOptions.NONE, directory, tools, shown, Stop.NEVER)) {
+        try (KernelBuilder builder = new KernelBuilder(
+                directory.resolve("linux"), config, DebugOptions.NONE, directory, tools, shown, Stop.NEVER)) {
             return work.apply(builder);
         }
     }

@@ -1,20 +1,38 @@
 package dev.pagetwin.checker.linux.run;
-import org.junit.jupiter.api.Test;
+
 import static org.assertj.core.api.Assertions.assertThat;
-import java.util.EnumSet;
+
 import dev.pagetwin.checker.common.result.Budget;
 import dev.pagetwin.checker.linux.run.Budgets.Purpose;
-
+import java.util.EnumSet;
+import org.junit.jupiter.api.Test;
 
 class BudgetsTest {
- @Test void stepsBoundAllSearchesTogether() {
-  Budgets budgets = new Budgets(new Budget(null, 6000L), EnumSet.allOf(Purpose.class));
-  long knobs = budgets.forNewCode(Purpose.KNOBS, 5).steps() + 4 * budgets.forKnownCode(Purpose.KNOBS, 5).steps();
-  long deleted = budgets.forNewCode(Purpose.DELETED_LINES, 2).steps() + budgets.forKnownCode(Purpose.DELETED_LINES, 2).steps();
-  assertThat(budgets.first().steps() + knobs + deleted + budgets.forKnownCode(Purpose.LOCKDEP, 1).steps()).isEqualTo(6000);
- }
+    @Test
+    void stepsBoundAllSearchesTogether() {
+        Budgets budgets = new Budgets(new Budget(null, 6000L), EnumSet.allOf(Purpose.class));
+        long knobs = budgets.forNewCode(Purpose.KNOBS, 5).steps()
+                + 4 * budgets.forKnownCode(Purpose.KNOBS, 5).steps();
+        long deleted = budgets.forNewCode(Purpose.DELETED_LINES, 2).steps()
+                + budgets.forKnownCode(Purpose.DELETED_LINES, 2).steps();
+        assertThat(budgets.first().steps()
+                        + knobs
+                        + deleted
+                        + budgets.forKnownCode(Purpose.LOCKDEP, 1).steps())
+                .isEqualTo(6000);
+    }
 
- @Test void aSingleSearchGetsAllSteps() { assertThat(new Budgets(new Budget(null, 777L), EnumSet.of(Purpose.FIRST)).first().steps()).isEqualTo(777); }
+    @Test
+    void aSingleSearchGetsAllSteps() {
+        assertThat(new Budgets(new Budget(null, 777L), EnumSet.of(Purpose.FIRST))
+                        .first()
+                        .steps())
+                .isEqualTo(777);
+    }
 
- @Test void byDefaultFurtherSearchesTakeNothingFromTheFirst() { assertThat(new Budgets(Budget.DEFAULT, EnumSet.allOf(Purpose.class)).first()).isEqualTo(Budget.DEFAULT); }
+    @Test
+    void byDefaultFurtherSearchesTakeNothingFromTheFirst() {
+        assertThat(new Budgets(Budget.DEFAULT, EnumSet.allOf(Purpose.class)).first())
+                .isEqualTo(Budget.DEFAULT);
+    }
 }

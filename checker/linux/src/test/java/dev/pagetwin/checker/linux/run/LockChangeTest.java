@@ -1,22 +1,50 @@
 package dev.pagetwin.checker.linux.run;
-import static org.assertj.core.api.Assertions.assertThat;
-import dev.pagetwin.checker.linux.patch.Series;
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.params.ParameterizedTest;
-import java.util.List;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.checker.linux.patch.Series;
+import java.util.List;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class LockChangeTest {
- private static LockChange in(String before, String after) {
-  return LockChange.firstIn(List.of(new Series.FileChange("mm/a.c", "spin_lock(a);\n" + before, "spin_lock(a);\n" + after, List.of(new Series.Hunk(2, 1, 2, 1)))));
- }
+    private static LockChange in(String before, String after) {
+        return LockChange.firstIn(List.of(new Series.FileChange(
+                "mm/a.c",
+                "spin_lock(a);\n" + before,
+                "spin_lock(a);\n" + after,
+                List.of(new Series.Hunk(2, 1, 2, 1)))));
+    }
 
- @ParameterizedTest @ValueSource(strings = {"spin_lock_irq(a);", "if (mutex_trylock (a))", "pte_unmap_unlock(a, b);", "down_read(a);", "guard(mutex)(a);", "vma_start_write(a);", "mmap_write_downgrade(a);", "lockdep_assert_held(a);"})
- void findsAddedAndDeletedLocking(String line) {
-  assertThat(in("a++;", line)).isNotNull();
-  assertThat(in(line, "a++;")).isNotNull();
- }
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "spin_lock_irq(a);",
+                "if (mutex_trylock (a))",
+                "pte_unmap_unlock(a, b);",
+                "down_read(a);",
+                "guard(mutex)(a);",
+                "vma_start_write(a);",
+                "mmap_write_downgrade(a);",
+                "lockdep_assert_held(a);"
+            })
+    void findsAddedAndDeletedLocking(String line) {
+        assertThat(in("a++;", line)).isNotNull();
+        assertThat(in(line, "a++;")).isNotNull();
+    }
 
- @ParameterizedTest @ValueSource(strings = {"mlock_folio(a);", "block_size(a);", "folio_test_locked(a);", "is_guard_entry(a);", "/* spin_lock() */", "pr_info(\"spin_lock()\");", "lock = 1;"})
- void ignoresOtherLines(String line) { assertThat(in("a++;", line)).isNull(); }
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "mlock_folio(a);",
+                "block_size(a);",
+                "folio_test_locked(a);",
+                "is_guard_entry(a);",
+                "/* spin_lock() */",
+                "pr_info(\"spin_lock()\");",
+                "lock = 1;"
+            })
+    void ignoresOtherLines(String line) {
+        assertThat(in("a++;", line)).isNull();
+    }
 }

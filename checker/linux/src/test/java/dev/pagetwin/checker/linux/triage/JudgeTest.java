@@ -343,8 +343,8 @@ class JudgeTest {
     @Test
     void theBaseIsNotClearedIfThereAreTooManyNearbyPrograms() {
         String patched = "warning f on mlock";
-Program program = Program.parse("setup; mmap" + "; load".repeat(100) + "; mlock");
-Judgement judgement = judge(patched, "", Stop.NEVER, "WARNING in f").judge(finding(patched, program), false);
+        Program program = Program.parse("setup; mmap" + "; load".repeat(100) + "; mlock");
+        Judgement judgement = judge(patched, "", Stop.NEVER, "WARNING in f").judge(finding(patched, program), false);
         assertThat(judgement).isEqualTo(new New(judgement.finding(), false));
     }
 
