@@ -7,7 +7,6 @@ import java.util.Collections;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.regex.Pattern;
-import java.util.stream.IntStream;
 
 /** Finds the branch instructions of the conditions that a series has changed. */
 final class ChangedConditions {
@@ -16,7 +15,7 @@ final class ChangedConditions {
 
     private final PatchedTree tree;
     private final LineTable table;
-    private final Set<String> places = new HashSet<>();
+    private final Set<SourceLine> conditionLines = new HashSet<>();
     private final BitSet starts = new BitSet();
 
     ChangedConditions(PatchedTree tree, LineTable table) {
@@ -27,21 +26,23 @@ final class ChangedConditions {
     /** Adds a changed line, if it belongs to a condition. */
     void add(String path, int line) {
         SourceFile file = tree.file(path);
-        file.on(line, line)
-                .mapToObj(file.units()::get)
-                .filter(unit -> unit.is(Unit.Kind.CONTROL) || !Collections.disjoint(unit.words(), OPERATORS))
-                .forEach(unit -> {
-                    IntStream.rangeClosed(unit.first(), unit.last()).forEach(one -> places.add(path + ":" + one));
-                    table.instructions(path, unit.first(), unit.last()).forEach(starts::set);
-                });
+        for (int index : file.on(line, line).toArray()) {
+            Unit unit = file.units().get(index);
+            if (unit.is(Unit.Kind.CONTROL) || !Collections.disjoint(unit.words(), OPERATORS)) {
+                for (int number = unit.first(); number <= unit.last(); number++) {
+                    conditionLines.add(new SourceLine(path, number));
+                }
+                table.instructions(path, unit.first(), unit.last()).forEach(starts::set);
+            }
+        }
     }
 
-    /** With those of the functions that are inlined there, but without assertions, which are to go one way only. */
+    /** The branches of the conditions and of the functions inlined there. Assertions are left out, since they go one way only. */
     BitSet branches(Stacks stacks) {
         BitSet branches = new BitSet();
         if (!starts.isEmpty()) {
             stacks.branchesNear(starts).forEach((branch, inlined) -> {
-                if (!Collections.disjoint(inlined, places) && !asserts(inlined.get(0))) {
+                if (!Collections.disjoint(inlined, conditionLines) && !asserts(inlined.get(0))) {
                     branches.set(branch);
                 }
             });
@@ -49,9 +50,9 @@ final class ChangedConditions {
         return branches;
     }
 
-    private boolean asserts(String place) {
-        String path = place.substring(0, place.lastIndexOf(':'));
-        int line = Integer.parseInt(place.substring(path.length() + 1));
+    private boolean asserts(SourceLine place) {
+        String path = place.path();
+        int line = place.number();
         return tree.inputs().contains(path)
                 && tree.file(path).words(line, line).stream().anyMatch(ASSERTION.asMatchPredicate());
     }

@@ -1,8 +1,9 @@
 package dev.pagetwin.checker.linux.coverage;
 
 import dev.pagetwin.checker.common.result.Output;
+import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
-import java.util.stream.IntStream;
 
 /**
  * A changed line with code. Until the base is measured, the line before a deletion stands in for it.
@@ -12,14 +13,14 @@ import java.util.stream.IntStream;
  * @param deleted whether it is a line of the base, and numbered as there
  */
 public record ChangedLine(String path, int number, String function, Status status, Reason reason, boolean deleted) {
-    /** Worst first. */
+    /** Whether a line ran, the worst status first. */
     public enum Status {
         NEVER_RAN,
         /** Left out by the config or the compiler. It counts as a line that did not run. */
         NOT_BUILT,
-        /** Its condition ran, but it has no instruction of its own to show that it did. It is not counted. */
+        /** The line's condition ran, but the line has no instruction of its own. Not counted. */
         FOLDED,
-        /** This guest cannot run it, whatever the program. It is not counted. */
+        /** This guest cannot run the line, whatever the program. Not counted. */
         EXEMPT,
         RAN;
 
@@ -28,12 +29,16 @@ public record ChangedLine(String path, int number, String function, Status statu
         }
     }
 
+    SourceLine place() {
+        return new SourceLine(path, number);
+    }
+
     public boolean ran() {
         return status == Status.RAN;
     }
 
-    /** The same line, which did not run. */
-    ChangedLine because(Reason why) {
+    /** This line with the status that a reason gives to it. */
+    ChangedLine notRun(Reason why) {
         return new ChangedLine(path, number, function, why.status(), why, deleted);
     }
 
@@ -46,22 +51,22 @@ public record ChangedLine(String path, int number, String function, Status statu
         return (deleted ? "deleted " : "") + path;
     }
 
+    /** Whether the line is among those that should run. */
     public boolean counts() {
         return status != Status.FOLDED && status != Status.EXEMPT;
     }
 
     /** Lines of one file in ascending order, such as {@code mm/a.c:1-3,7}. */
     static String location(List<ChangedLine> lines) {
-        List<Integer> numbers = lines.stream().map(ChangedLine::number).toList();
-        List<String> ranges = numbers.stream()
-                .filter(number -> !numbers.contains(number - 1))
-                .distinct()
-                .map(first -> {
-                    int count = (int) IntStream.iterate(first, numbers::contains, next -> next + 1)
-                            .count();
-                    return first + (count > 1 ? "-" + (first + count - 1) : "");
-                })
-                .toList();
+        BitSet numbers = new BitSet();
+        lines.forEach(line -> numbers.set(line.number()));
+        List<String> ranges = new ArrayList<>();
+        int first = numbers.nextSetBit(0);
+        while (first >= 0) {
+            int last = numbers.nextClearBit(first) - 1;
+            ranges.add(first == last ? Integer.toString(first) : first + "-" + last);
+            first = numbers.nextSetBit(last + 1);
+        }
         return lines.get(0).file() + ":" + String.join(",", ranges);
     }
 }

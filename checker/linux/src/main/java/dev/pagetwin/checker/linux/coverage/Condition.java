@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.coverage;
 
+import java.util.Collections;
 import java.util.Set;
 
 /**
@@ -8,6 +9,10 @@ import java.util.Set;
  * @param names what it tests, directly or through local variables
  */
 public record Condition(String path, int line, String text, Set<String> names) {
+    boolean tests(Knob knob) {
+        return !Collections.disjoint(knob.state(), names);
+    }
+
     @Override
     public String toString() {
         return path + ":" + line + ": " + text;

@@ -11,11 +11,10 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Stream;
 
 /** The arms of a file's {@code #if}s, and whether the line table or the config shows that they were compiled. */
 record Conditionals(SourceFile file, List<Arm> arms) {
-    /** Ordered so that "and" is the minimum and "or" the maximum. */
+    /** A three-valued truth, ordered so that "and" is the minimum and "or" the maximum. */
     enum Truth {
         NO,
         UNKNOWN,
@@ -35,7 +34,7 @@ record Conditionals(SourceFile file, List<Arm> arms) {
     }
 
     /**
-     * From the line of one directive to that of the next.
+     * One arm, from the line of its directive to that of the next.
      *
      * @param fallback whether an earlier arm is built in its place
      */
@@ -50,19 +49,22 @@ record Conditionals(SourceFile file, List<Arm> arms) {
         Deque<List<Unit>> open = new ArrayDeque<>();
         BitSet code = table.lines(file.path());
         for (Unit unit : file.units()) {
-            if (unit.is(Unit.Kind.CONDITIONAL)) {
-                if (unit.words().get(1).startsWith("if") || open.isEmpty()) {
-                    open.push(new ArrayList<>());
-                }
-                open.element().add(unit);
-                if (unit.words().get(1).equals("endif")) {
-                    arms.addAll(arms(open.pop(), code, options));
-                }
+            if (!unit.is(Unit.Kind.CONDITIONAL)) {
+                continue;
+            }
+            String directive = unit.words().get(1);
+            if (directive.startsWith("if") || open.isEmpty()) {
+                open.push(new ArrayList<>());
+            }
+            open.element().add(unit);
+            if (directive.equals("endif")) {
+                arms.addAll(arms(open.pop(), code, options));
             }
         }
         return new Conditionals(file, arms);
     }
 
+    /** The arms between an {@code #if} and its {@code #endif}. An arm with a line in {@code code} was certainly built. */
     private static List<Arm> arms(List<Unit> chain, BitSet code, Set<String> options) {
         List<Arm> arms = new ArrayList<>();
         Truth taken = Truth.NO;
@@ -74,13 +76,13 @@ record Conditionals(SourceFile file, List<Arm> arms) {
                     : Truth.YES;
             arms.add(new Arm(first, last, built, taken == Truth.YES));
             // A header is compiled both as C and as assembly.
-            taken = chain.get(i).words().stream().anyMatch(word -> word.startsWith("__ASSEMBL"))
-                    ? Truth.UNKNOWN
-                    : taken.or(built);
+            boolean testsLanguage = chain.get(i).words().stream().anyMatch(word -> word.startsWith("__ASSEMBL"));
+            taken = testsLanguage ? Truth.UNKNOWN : taken.or(built);
         }
         return arms;
     }
 
+    /** Evaluates a directive under a config. A condition with nested parentheses is unknown. */
     private static Truth evaluate(List<String> words, Set<String> options) {
         if (words.get(1).equals("else")) {
             return Truth.YES;
@@ -91,11 +93,14 @@ record Conditionals(SourceFile file, List<Arm> arms) {
         if (condition.contains("(")) {
             return Truth.UNKNOWN;
         }
-        Truth truth = Stream.of(condition.split("\\|\\|"))
-                .map(term -> Stream.of(term.split("&&"))
-                        .map(atom -> atom(atom, options))
-                        .reduce(Truth.YES, Truth::and))
-                .reduce(Truth.NO, Truth::or);
+        Truth truth = Truth.NO;
+        for (String alternative : condition.split("\\|\\|")) {
+            Truth conjunction = Truth.YES;
+            for (String atom : alternative.split("&&")) {
+                conjunction = conjunction.and(atom(atom, options));
+            }
+            truth = truth.or(conjunction);
+        }
         return words.get(1).equals("ifndef") ? truth.not() : truth;
     }
 

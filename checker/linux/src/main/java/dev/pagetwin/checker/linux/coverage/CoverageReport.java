@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.linux.coverage;
 
-import dev.pagetwin.checker.common.report.Json;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.linux.coverage.ChangedLine.Status;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -15,13 +15,12 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The measured coverage of a series, and its text formats.
  *
- * @param gaps those behind a knob first, then whole functions
- * @param knobs all that the series adds
+ * @param gaps the lines that never ran: those behind a knob first, then whole functions
+ * @param knobs the knobs that the series adds
  */
 public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob> knobs) {
     public static final CoverageReport EMPTY = new CoverageReport(List.of(), List.of(), List.of());
@@ -29,18 +28,19 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
     /** Up to this many functions are named with their lines. */
     private static final int FEW_FUNCTIONS = 3;
 
-    /** With other hunks, and further gaps. A gap keeps only the lines that the hunks have. */
-    CoverageReport with(List<HunkCoverage> others, List<Gap> more) {
-        Set<ChangedLine> kept = new HashSet<>(new CoverageReport(others, more, knobs).lines());
-        List<Gap> all = Stream.concat(gaps.stream(), more.stream())
-                .map(gap -> new Gap(
-                        gap.lines().stream().filter(kept::contains).toList(),
-                        gap.wholeFunction(),
-                        gap.condition(),
-                        gap.knobs()))
-                .filter(gap -> !gap.lines().isEmpty())
-                .toList();
-        return new CoverageReport(others, all, knobs);
+    /** This report with other hunks, and further gaps. A gap keeps only the lines that those hunks have. */
+    CoverageReport with(List<HunkCoverage> newHunks, List<Gap> moreGaps) {
+        Set<ChangedLine> keptLines = new HashSet<>();
+        newHunks.forEach(hunk -> keptLines.addAll(hunk.lines()));
+        List<Gap> keptGaps = new ArrayList<>();
+        for (Gap gap : Stream.concat(gaps.stream(), moreGaps.stream()).toList()) {
+            List<ChangedLine> lines =
+                    gap.lines().stream().filter(keptLines::contains).toList();
+            if (!lines.isEmpty()) {
+                keptGaps.add(new Gap(lines, gap.wholeFunction(), gap.condition(), gap.knobs()));
+            }
+        }
+        return new CoverageReport(newHunks, keptGaps, knobs);
     }
 
     public List<ChangedLine> lines() {
@@ -66,7 +66,7 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
         return !lines().isEmpty() && count(Status.NOT_BUILT) + count(Status.EXEMPT) == lines().size();
     }
 
-    /** Such as {@code 14 of 16 changed lines ran}. */
+    /** The count in words, such as {@code 14 of 16 changed lines ran}. */
     public String linesRan() {
         if (counted() == 0) {
             return lines().isEmpty() ? "no executable line changed" : "no changed line is known to have run";
@@ -80,24 +80,30 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
         long ran = functions.stream()
                 .filter(lines -> lines.stream().anyMatch(ChangedLine::ran))
                 .count();
-        return linesRan()
-                + (functions.isEmpty()
-                        ? ""
-                        : String.format(
-                                Locale.ROOT, ", in %,d of %s", ran, Phrases.count(functions.size(), "function")))
-                + (count(Status.EXEMPT) == 0 ? "" : "; " + count(Status.EXEMPT) + " more cannot run in this guest");
+        String text = linesRan();
+        if (!functions.isEmpty()) {
+            text += String.format(Locale.ROOT, ", in %,d of %s", ran, Phrases.count(functions.size(), "function"));
+        }
+        if (count(Status.EXEMPT) > 0) {
+            text += "; " + count(Status.EXEMPT) + " more cannot run in this guest";
+        }
+        return text;
     }
 
     /** For each reason, the files with such lines: {@code other architecture: arch/x86/mm/a.c}. */
     public List<String> places(Status status) {
-        return group(line -> line.status() == status, line -> line.reason().text()).stream()
-                .map(lines -> (status == Status.FOLDED
-                                ? status.text()
-                                : lines.get(0).reason().text()) + ": "
-                        + group(lines, ChangedLine::file).stream()
-                                .map(ChangedLine::location)
-                                .collect(Collectors.joining(", ")))
-                .toList();
+        List<String> places = new ArrayList<>();
+        for (List<ChangedLine> lines :
+                group(line -> line.status() == status, line -> line.reason().text())) {
+            String reason = status == Status.FOLDED
+                    ? status.text()
+                    : lines.get(0).reason().text();
+            String locations = group(lines, ChangedLine::file).stream()
+                    .map(ChangedLine::location)
+                    .collect(Collectors.joining(", "));
+            places.add(reason + ": " + locations);
+        }
+        return places;
     }
 
     /** Where changed code ran. Empty if none did. */
@@ -105,29 +111,28 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
         Collection<List<ChangedLine>> ran = group(ChangedLine::ran, line -> line.path() + ":" + line.function());
         Collection<List<ChangedLine>> functions = functions(ChangedLine::ran);
         if (ran.size() <= FEW_FUNCTIONS || functions.isEmpty()) {
-            return String.join(
-                    ", ",
-                    ran.stream()
-                            .map(lines -> ChangedLine.location(lines)
-                                    + (lines.get(0).function().isEmpty()
-                                            ? ""
-                                            : " in " + lines.get(0).function() + "()"))
-                            .toList());
+            return ran.stream().map(CoverageReport::locationInFunction).collect(Collectors.joining(", "));
         }
-        return String.join(
-                ", ",
-                functions.stream().map(lines -> lines.get(0).function() + "()").toList());
+        return functions.stream().map(lines -> lines.get(0).function() + "()").collect(Collectors.joining(", "));
     }
 
-    /** The lines that count. Those that were not built have a count of 0, so that no consumer overlooks them. */
+    private static String locationInFunction(List<ChangedLine> lines) {
+        String function = lines.get(0).function();
+        return ChangedLine.location(lines) + (function.isEmpty() ? "" : " in " + function + "()");
+    }
+
+    /** The lines that count, as an lcov tracefile. Lines that were not built have a count of 0, so that no consumer overlooks them. */
     public String lcov() {
         Map<String, Map<Integer, Boolean>> files = new LinkedHashMap<>();
         for (HunkCoverage hunk : hunks) {
-            // A deleted line has no number in the patched file.
-            hunk.lines().stream()
-                    .filter(ChangedLine::counts)
-                    .forEach(line -> files.computeIfAbsent(line.path(), any -> new TreeMap<>())
-                            .merge(line.deleted() ? hunk.line() : line.number(), line.ran(), Boolean::logicalAnd));
+            for (ChangedLine line : hunk.lines()) {
+                if (line.counts()) {
+                    // A deleted line has no number in the patched file.
+                    int number = line.deleted() ? hunk.line() : line.number();
+                    files.computeIfAbsent(line.path(), path -> new TreeMap<>())
+                            .merge(number, line.ran(), Boolean::logicalAnd);
+                }
+            }
         }
         StringBuilder text = new StringBuilder();
         files.forEach((path, lines) -> {
@@ -138,88 +143,13 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
         return text.toString();
     }
 
+    /** The report for {@code --json}. */
     public Record json() {
-        return new Document(
-                counted(),
-                count(Status.RAN),
-                functions(line -> true).stream().map(FunctionJson::of).toList(),
-                gaps.stream().map(GapJson::of).toList(),
-                knobs.stream().map(KnobJson::of).toList(),
-                hunks.stream().map(HunkJson::of).toList());
+        return CoverageJson.of(this);
     }
 
-    private record Document(
-            int lines,
-            int linesRan,
-            List<FunctionJson> functions,
-            List<GapJson> gaps,
-            List<KnobJson> knobs,
-            List<HunkJson> hunks) {}
-
-    private record FunctionJson(String path, int line, String name, long lines, long linesRan) {
-        static FunctionJson of(List<ChangedLine> lines) {
-            ChangedLine first = lines.get(0);
-            return new FunctionJson(
-                    first.path(),
-                    first.number(),
-                    first.function(),
-                    lines.stream().filter(ChangedLine::counts).count(),
-                    lines.stream().filter(ChangedLine::ran).count());
-        }
-    }
-
-    private record GapJson(
-            String path,
-            int line,
-            String function,
-            boolean deleted,
-            boolean wholeFunction,
-            int lines,
-            @Json.OmitNull @Nullable ConditionJson lastCondition,
-            List<KnobJson> knobs) {
-        static GapJson of(Gap gap) {
-            ChangedLine first = gap.lines().get(0);
-            Condition condition = gap.condition();
-            return new GapJson(
-                    first.path(),
-                    first.number(),
-                    gap.function(),
-                    first.deleted(),
-                    gap.wholeFunction(),
-                    gap.lines().size(),
-                    condition == null ? null : new ConditionJson(condition.path(), condition.line(), condition.text()),
-                    gap.knobs().stream().map(KnobJson::of).toList());
-        }
-    }
-
-    private record ConditionJson(String path, int line, String text) {}
-
-    private record KnobJson(String path, int line, String name, String kind, boolean writable) {
-        static KnobJson of(Knob knob) {
-            return new KnobJson(
-                    knob.path(), knob.line(), knob.name(), knob.kind().text(), knob.writable());
-        }
-    }
-
-    private record HunkJson(String path, int line, int added, int deleted, String text, Map<String, String> lines) {
-        static HunkJson of(HunkCoverage hunk) {
-            Map<String, String> statuses = new LinkedHashMap<>();
-            for (ChangedLine line : hunk.lines()) {
-                statuses.put(
-                        (line.deleted() ? "-" : "") + line.number(),
-                        line.status().text());
-            }
-            return new HunkJson(
-                    hunk.file().path(),
-                    hunk.line(),
-                    hunk.hunk().newCount(),
-                    hunk.hunk().oldCount(),
-                    hunk.text(),
-                    statuses);
-        }
-    }
-
-    private Collection<List<ChangedLine>> functions(Predicate<ChangedLine> filter) {
+    /** The matching lines inside functions, grouped by function. */
+    Collection<List<ChangedLine>> functions(Predicate<ChangedLine> filter) {
         return group(filter.and(line -> !line.function().isEmpty()), line -> line.path() + ":" + line.function());
     }
 
@@ -227,7 +157,7 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
         return group(lines().stream().filter(filter).toList(), key);
     }
 
-    static Collection<List<ChangedLine>> group(List<ChangedLine> lines, Function<ChangedLine, String> key) {
+    private static Collection<List<ChangedLine>> group(List<ChangedLine> lines, Function<ChangedLine, String> key) {
         return lines.stream()
                 .collect(Collectors.groupingBy(key, LinkedHashMap::new, Collectors.toList()))
                 .values();

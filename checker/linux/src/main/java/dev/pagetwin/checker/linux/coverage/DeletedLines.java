@@ -7,54 +7,72 @@ import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
-import java.util.stream.IntStream;
+import java.util.Set;
 
 /** Measures the lines that a series deletes. Only the base can run them. */
 public final class DeletedLines {
-    private final PatchCoverage back;
-    private final List<ChangedLine> counted = new ArrayList<>();
+    private final PatchCoverage reversed;
 
-    /** {@code back} is the coverage of the reversed series, on the base. */
-    public DeletedLines(PatchCoverage forth, PatchCoverage back) {
-        this.back = back;
-        List<HunkCoverage> added = forth.lines(new BitSet()).hunks();
-        List<HunkCoverage> deleted = back.lines(new BitSet()).hunks();
-        for (int i = 0; i < added.size(); i++) {
-            HunkCoverage now = added.get(i);
-            HunkCoverage was = deleted.get(i);
+    /** The deleted lines that have to run, numbered as in the base. */
+    private final Set<SourceLine> counted = new HashSet<>();
+
+    /**
+     * Chooses the deleted lines that count.
+     *
+     * @param patched the coverage of the series, on the patched kernel
+     * @param reversed the coverage of the reversed series, on the base
+     */
+    public DeletedLines(PatchCoverage patched, PatchCoverage reversed) {
+        this.reversed = reversed;
+        List<HunkCoverage> newHunks = patched.lines(new BitSet()).hunks();
+        List<HunkCoverage> oldHunks = reversed.lines(new BitSet()).hunks();
+        for (int i = 0; i < newHunks.size(); i++) {
             // A line that is rewritten counts by its new text, and a function that is gone by the calls to it.
-            if (!was.deletion()
-                    && (now.deletion() || was.lines().size() > now.lines().size())) {
-                counted.addAll(was.lines().stream().filter(forth::hasFunctionOf).toList());
+            if (losesCode(oldHunks.get(i), newHunks.get(i))) {
+                counted.addAll(oldHunks.get(i).lines().stream()
+                        .filter(patched::hasFunctionOf)
+                        .map(ChangedLine::place)
+                        .toList());
             }
         }
     }
 
-    /** The instructions of those that have not run, if the base has run these. */
-    public BitSet missed(BitSet ran) {
-        return counted.isEmpty() ? new BitSet() : missedIn(back.measure(ran));
+    private static boolean losesCode(HunkCoverage before, HunkCoverage after) {
+        return !before.deletion()
+                && (after.deletion() || before.lines().size() > after.lines().size());
     }
 
-    private BitSet missedIn(CoverageReport report) {
-        return back.instructions(report.lines().stream()
-                .filter(line -> line.status() == Status.NEVER_RAN && counts(line))
+    /** The instructions of the deleted lines that have not run, given the instructions that the base has run. */
+    public BitSet missed(BitSet ran) {
+        return counted.isEmpty() ? new BitSet() : missedIn(reversed.measure(ran));
+    }
+
+    private BitSet missedIn(CoverageReport ofBase) {
+        return reversed.instructions(ofBase.lines().stream()
+                .filter(line -> line.status() == Status.NEVER_RAN && counted.contains(line.place()))
                 .toList());
     }
 
-    /** Runs programs on the base until all have run, and adds the instructions to {@code ran}. */
+    /**
+     * Runs programs on the base until every deleted line has run, and adds their instructions to {@code ran}.
+     *
+     * @throws GuestException if QEMU fails
+     * @throws Runner.Crash if the base does not boot
+     */
     public void run(Runner base, List<Program> programs, BitSet ran, RunContext context) {
         if (counted.isEmpty()) {
             return;
         }
         base.vm().bootTrace().addCoverageTo(ran);
         // To find out which lines cannot run takes longer than the first programs, which mostly run them all.
-        BitSet missed = missedIn(back.lines(ran));
+        BitSet missed = missedIn(reversed.lines(ran));
         // Each change of the boot settings may cost a boot.
         List<Program> ordered = programs.stream()
                 .distinct()
                 .sorted(Comparator.comparing(
-                        one -> Runner.bootSettings(one.setup()).toString()))
+                        program -> Runner.bootSettings(program.setup()).toString()))
                 .toList();
         for (int i = 0;
                 i < ordered.size() && !missed.isEmpty() && !context.stop().requested();
@@ -62,52 +80,49 @@ public final class DeletedLines {
             context.progress().at("running the deleted lines on the base", i, ordered.size());
             base.run(List.of(), ordered.get(i), false);
             ran.or(base.coverage());
-            missed = missed.intersects(ran) ? missed(ran) : missed;
+            if (missed.intersects(ran)) {
+                missed = missed(ran);
+            }
         }
     }
 
-    private boolean counts(ChangedLine line) {
-        return counted.stream()
-                .anyMatch(one -> one.number() == line.number() && one.path().equals(line.path()));
-    }
-
-    /** Puts them in place of the code around them, given the instructions that the base has run. */
+    /** Puts the deleted lines in place of the code around them, given the instructions that the base has run. */
     public CoverageReport addTo(CoverageReport report, BitSet ran) {
         if (counted.isEmpty()) {
             return report;
         }
-        CoverageReport old = back.measure(ran);
-        List<HunkCoverage> hunks = IntStream.range(0, report.hunks().size())
-                .mapToObj(i -> report.hunks()
-                        .get(i)
-                        .withDeleted(
-                                old.hunks().get(i).deletion()
-                                        ? List.of()
-                                        : deleted(old.hunks().get(i).lines())))
+        CoverageReport ofBase = reversed.measure(ran);
+        List<HunkCoverage> hunks = new ArrayList<>();
+        for (int i = 0; i < report.hunks().size(); i++) {
+            HunkCoverage hunk = report.hunks().get(i);
+            HunkCoverage oldHunk = ofBase.hunks().get(i);
+            hunks.add(oldHunk.deletion() ? hunk : hunk.withDeleted(countedAsDeleted(oldHunk.lines())));
+        }
+        List<Gap> gaps = new ArrayList<>();
+        for (Gap gap : ofBase.gaps()) {
+            gaps.add(new Gap(countedAsDeleted(gap.lines()), gap.wholeFunction(), gap.condition(), List.of()));
+        }
+        return report.with(hunks, gaps);
+    }
+
+    private List<ChangedLine> countedAsDeleted(List<ChangedLine> lines) {
+        return lines.stream()
+                .filter(line -> counted.contains(line.place()))
+                .map(ChangedLine::asDeleted)
                 .toList();
-        return report.with(
-                hunks,
-                old.gaps().stream()
-                        .map(gap -> new Gap(deleted(gap.lines()), gap.wholeFunction(), gap.condition(), List.of()))
-                        .toList());
     }
 
-    private List<ChangedLine> deleted(List<ChangedLine> lines) {
-        return lines.stream().filter(this::counts).map(ChangedLine::asDeleted).toList();
-    }
-
-    /** Without a base, no deleted statement has run. */
+    /** Marks each deletion of statements as untested, since there is no base that could run them. */
     public static CoverageReport withoutBase(CoverageReport report) {
-        Reason reason = Reason.of(Reason.Kind.NO_BASE, List.of());
-        return report.with(
-                report.hunks().stream()
-                        .map(hunk -> hunk.map(line -> hunk.deletion()
-                                        && line.ran()
-                                        && !line.function().isEmpty()
-                                ? line.because(reason)
-                                : line))
-                        .toList(),
-                List.of());
+        List<HunkCoverage> hunks = new ArrayList<>();
+        for (HunkCoverage hunk : report.hunks()) {
+            hunks.add(hunk.deletion() ? hunk.map(DeletedLines::untested) : hunk);
+        }
+        return report.with(hunks, List.of());
+    }
+
+    private static ChangedLine untested(ChangedLine line) {
+        return line.ran() && !line.function().isEmpty() ? line.notRun(Reason.of(Reason.Kind.NO_BASE, List.of())) : line;
     }
 
     /** Whether no deleted line counts towards the coverage. */

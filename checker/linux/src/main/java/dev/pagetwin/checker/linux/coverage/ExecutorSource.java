@@ -8,14 +8,18 @@ import java.util.stream.Stream;
 
 /** The system calls and files through which a guest enters its kernel, read from the source of the executor. */
 final class ExecutorSource {
+    /** The text of executor.c and of the headers that it includes, apart from the generated one. */
     private static final String TEXT = CSources.EXECUTOR.withIncludes("executor.c").stream()
             .filter(file -> !file.equals(CSources.PROTOCOL_HEADER))
             .map(CSources.EXECUTOR::body)
             .collect(Collectors.joining());
 
-    /** With restart_syscall and rt_sigreturn, which the kernel makes for a process. */
+    private static final String NR_RESTART_SYSCALL = "128";
+    private static final String NR_RT_SIGRETURN = "139";
+
+    /** The numbers of the executor's system calls, and of two that the kernel makes for a process. */
     private static final Set<String> NUMBERS = Stream.concat(
-                    Stream.of("128", "139"), find("(?:\\bNR_\\w+ =|mov x8,) (\\d+)", TEXT))
+                    Stream.of(NR_RESTART_SYSCALL, NR_RT_SIGRETURN), find("(?:\\bNR_\\w+ =|mov x8,) (\\d+)", TEXT))
             .collect(Collectors.toSet());
 
     /** The last part of each string, and of a name such as memory.max. A conversion stands for any text. */
@@ -25,15 +29,17 @@ final class ExecutorSource {
 
     private ExecutorSource() {}
 
+    /** Whether the executor makes the system call with this number. */
     static boolean makes(int systemCall) {
         return NUMBERS.contains(Integer.toString(systemCall));
     }
 
-    /** Whether it may open a file of this name, in any directory. */
+    /** Whether the executor may open a file of this name, in any directory. */
     static boolean opens(String name) {
         return NAMES.matcher(name.replaceFirst(".*/", "")).matches();
     }
 
+    /** The first group of each match. */
     private static Stream<String> find(String regex, String text) {
         return Pattern.compile(regex).matcher(text).results().map(match -> String.valueOf(match.group(1)));
     }

@@ -12,40 +12,47 @@ import java.util.function.UnaryOperator;
 /**
  * The coverage of one hunk.
  *
- * @param lines the added ones, then those that are {@link ChangedLine#deleted}; empty if it changes no executable code
- * @param deletion whether it adds no code
+ * @param lines the added lines, then those that are {@link ChangedLine#deleted}; empty if it changes no executable code
+ * @param deletion whether the hunk adds no code
  */
 public record HunkCoverage(Series.FileChange file, Series.Hunk hunk, List<ChangedLine> lines, boolean deletion) {
     HunkCoverage map(UnaryOperator<ChangedLine> change) {
         return new HunkCoverage(file, hunk, lines.stream().map(change).toList(), deletion);
     }
 
-    HunkCoverage without(Set<ChangedLine> some) {
+    HunkCoverage without(Set<ChangedLine> dropped) {
         return new HunkCoverage(
-                file, hunk, lines.stream().filter(line -> !some.contains(line)).toList(), deletion);
+                file,
+                hunk,
+                lines.stream().filter(line -> !dropped.contains(line)).toList(),
+                deletion);
     }
 
+    /** Adds measured lines of the base. They replace the code that stood in for a deletion. */
     HunkCoverage withDeleted(List<ChangedLine> deleted) {
-        List<ChangedLine> all = new ArrayList<>(deletion ? List.of() : lines);
-        all.addAll(deleted);
-        return deleted.isEmpty() ? this : new HunkCoverage(file, hunk, all, deletion);
+        if (deleted.isEmpty()) {
+            return this;
+        }
+        List<ChangedLine> combined = new ArrayList<>(deletion ? List.of() : lines);
+        combined.addAll(deleted);
+        return new HunkCoverage(file, hunk, combined, deletion);
     }
 
     public int count(Status status) {
         return (int) lines.stream().filter(line -> line.status() == status).count();
     }
 
-    /** Its first line in the patched file; for a deletion, the line before. */
+    /** The hunk's first line in the patched file; for a deletion, the line before. */
     public int line() {
         return Math.max(1, hunk.newStart());
     }
 
-    /** Such as {@code mm/memory.c:10-12}. */
+    /** The hunk's lines, such as {@code mm/memory.c:10-12}. */
     public String location() {
         return file.path() + ":" + line() + (hunk.newCount() > 1 ? "-" + hunk.newLast() : "");
     }
 
-    /** Such as {@code 2 of 3 lines ran}. */
+    /** The coverage in words, such as {@code 2 of 3 lines ran}. */
     public String text() {
         if (lines.isEmpty()) {
             return "no executable code";

@@ -9,7 +9,7 @@ import java.util.Set;
  *
  * @param name as its kind spells it, such as {@code zswap.enabled}
  * @param state the variables, static keys and accessors through which code tests it
- * @param values those that its source suggests: the words that it parses, and its upper limit
+ * @param values the values that its source suggests: the words that it parses, and its upper limit
  * @param writers the functions that run when it is set
  * @param file its path in the guest; empty if none is known
  */
@@ -23,7 +23,7 @@ public record Knob(
         List<String> values,
         Set<String> writers,
         String file) {
-    /** How it is declared. */
+    /** How a knob is declared. */
     public enum Kind {
         SYSFS("sysfs file"),
         SYSCTL("sysctl"),
@@ -49,11 +49,11 @@ public record Knob(
         }
     }
 
-    Knob at(String found) {
+    Knob withFile(String found) {
         return new Knob(kind, name, path, line, writable, state, values, writers, found);
     }
 
-    /** Such as {@code --append zswap.enabled=VALUE}. Empty if no option is known to set it. */
+    /** The option that sets this knob, such as {@code --append zswap.enabled=VALUE}. Empty if none is known. */
     public Optional<String> option() {
         if (kind.isParameter()) {
             return Optional.of("--append " + name + "=VALUE");
@@ -67,11 +67,16 @@ public record Knob(
     }
 
     static boolean isAmong(String name, List<String> settings) {
-        return settings.stream()
-                .map(setting -> "." + dotted(setting.split("=", 2)[0].replace("/parameters/", "/")))
-                .anyMatch(setting -> setting.endsWith("." + dotted(name)));
+        for (String setting : settings) {
+            String key = setting.split("=", 2)[0].replace("/parameters/", "/");
+            if (("." + dotted(key)).endsWith("." + dotted(name))) {
+                return true;
+            }
+        }
+        return false;
     }
 
+    /** One spelling for paths, sysctl names and kernel parameters. */
     private static String dotted(String name) {
         return name.replace('/', '.').replace('-', '_');
     }

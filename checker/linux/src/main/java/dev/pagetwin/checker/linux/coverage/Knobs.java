@@ -9,26 +9,23 @@ import dev.pagetwin.checker.linux.patch.Series;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiPredicate;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Finds the knobs that a series adds, by the macros and calls that declare them. */
+/** Finds the knobs that a series adds, and the variables and functions behind each. */
 final class Knobs {
-    private static final Pattern SYSFS = Pattern.compile("\\w*_ATTR(_ADMIN)?(_R[OW]|_WO)?(_MODE)?");
-    private static final Pattern DEBUGFS = Pattern.compile("debugfs_create_(?!dir|symlink|automount)\\w+");
-    private static final Pattern PARAMETER =
-            Pattern.compile("module_param(_named|_cb|_call|_string|_array)?(_unsafe)?");
-    private static final Pattern PROC = Pattern.compile("proc_create\\w*|REG|ONE");
+
     private static final Map<String, String> LIMITS =
             Map.of("SYSCTL_TWO", "2", "SYSCTL_THREE", "3", "SYSCTL_FOUR", "4", "SYSCTL_ONE_HUNDRED", "100");
     private static final Pattern COMPARES = Pattern.compile("sysfs_streq|strn?(case)?cmp");
-    private static final Pattern READ_ONLY = Pattern.compile("\\w+_RO|0[04]{3}|S_IRUGO");
+
     private static final Pattern WRITER = Pattern.compile("(store|write|set)_.*|.*_(store|write|set|handler|setup)");
     private static final Pattern READER = Pattern.compile("(.*_)?(show|read|get|open|release)(_.*)?");
 
@@ -38,16 +35,12 @@ final class Knobs {
     /** A longer function does work of its own, and its result may not depend on the knob. */
     private static final int ACCESSOR_STATEMENTS = 4;
 
-    /** {@code words} are the macro and its arguments. */
-    record Declaration(Kind kind, String name, int line, List<String> words) {
-        /** Whether it names a handler or a table of them, as an argument or by convention. */
-        boolean names(String handler) {
-            return words.contains(handler)
-                    || words.contains(handler.replaceFirst("_(show|write)$", "_fops"))
-                    || kind == Kind.SYSFS
-                            && List.of(name + "_show", name + "_store").contains(handler);
-        }
-    }
+    /** The index of the value among the words of {@code # define NAME value}. */
+    private static final int MACRO_VALUE = 3;
+
+    /** A Makefile's line such as {@code zram-y := a.o b.o}, up to one of its objects. The group is the module. */
+    private static final String MODULE_OBJECTS =
+            "(?m)^(?!obj-|lib-|mmu-)([\\w-]+?)-(?:y|objs|\\$\\S+)\\s*[:+]?=.*(?<![\\w-])";
 
     private final PatchedTree tree;
     private final List<SourceFile> files = new ArrayList<>();
@@ -59,7 +52,7 @@ final class Knobs {
         this.tree = tree;
     }
 
-    /** {@code built} tells whether a line of a file is in the kernel. */
+    /** Finds the new knobs. {@code built} tells whether a line of a file is in the kernel. */
     static List<Knob> addedBy(Series series, PatchedTree tree, BiPredicate<SourceFile, Integer> built) {
         List<Series.FileChange> changes = series.changes().stream()
                 .filter(change -> SourceFile.isSource(change.path()))
@@ -67,23 +60,36 @@ final class Knobs {
         Knobs knobs = new Knobs(tree);
         changes.forEach(change -> knobs.read(change.path()));
         knobs.newNames.removeAll(knobs.oldWords);
-        List<Knob> added = new ArrayList<>();
         // A knob that moves to another file is not new.
-        List<String> replaced = changes.stream()
-                .flatMap(change -> declarations(tree.before(change.path())).stream()
-                        .filter(old -> change.hunks().stream()
-                                .anyMatch(hunk -> hunk.oldFirst() <= old.line && old.line <= hunk.oldLast())))
-                .map(Declaration::name)
-                .toList();
+        Set<String> removed = knobs.removedBy(changes);
+        List<Knob> added = new ArrayList<>();
         for (Series.FileChange change : changes) {
             SourceFile file = tree.file(change.path());
-            declarations(file).stream()
-                    .filter(one -> change.hunks().stream()
-                            .anyMatch(hunk -> hunk.newFirst() <= one.line && one.line <= hunk.newLast()))
-                    .filter(one -> one.kind != Kind.PROC && !replaced.contains(one.name) && built.test(file, one.line))
-                    .forEach(one -> added.add(knobs.knob(file, one)));
+            for (KnobDeclaration declaration : KnobDeclaration.in(file)) {
+                int line = declaration.line();
+                boolean inHunk =
+                        change.hunks().stream().anyMatch(hunk -> hunk.newFirst() <= line && line <= hunk.newLast());
+                boolean isNew = inHunk && !removed.contains(declaration.name());
+                if (isNew && declaration.kind() != Kind.PROC && built.test(file, line)) {
+                    added.add(knobs.knob(file, declaration));
+                }
+            }
         }
         return added;
+    }
+
+    /** The names of the knobs that are declared on deleted lines. */
+    private Set<String> removedBy(List<Series.FileChange> changes) {
+        Set<String> names = new HashSet<>();
+        for (Series.FileChange change : changes) {
+            for (KnobDeclaration declaration : KnobDeclaration.in(tree.before(change.path()))) {
+                int line = declaration.line();
+                if (change.hunks().stream().anyMatch(hunk -> hunk.oldFirst() <= line && line <= hunk.oldLast())) {
+                    names.add(declaration.name());
+                }
+            }
+        }
+        return names;
     }
 
     private void read(String path) {
@@ -93,107 +99,31 @@ final class Knobs {
         for (Unit unit : file.units()) {
             if (unit.is(Unit.Kind.DEFINITION)) {
                 newNames.add(unit.name());
-                for (int i = 1; i < unit.words().size(); i++) {
-                    if (unit.words().get(i).matches("[;,:\\[]")
-                            && Token.isName(unit.words().get(i - 1))) {
-                        newNames.add("." + unit.words().get(i - 1));
-                    }
-                }
+                addFields(unit.words());
             }
         }
     }
 
-    /** The files that a source file declares, where their name is plain to see. */
-    static List<Declaration> interfaces(SourceFile file) {
-        return declarations(file).stream()
-                .filter(one -> one.kind == Kind.SYSFS || one.words.contains('"' + one.name + '"'))
-                .filter(one -> one.kind != Kind.BOOT_PARAMETER)
-                .toList();
-    }
-
-    private static List<Declaration> declarations(SourceFile file) {
-        List<Declaration> found = new ArrayList<>();
-        List<Token> tokens = file.tokens();
-        for (int i = 0; i + 2 < tokens.size(); i++) {
-            Token token = tokens.get(i);
-            Optional<Kind> kind = token.directive()
-                    ? Optional.empty()
-                    : kind(file, token, tokens.get(i + 1).text());
-            String name = tokens.get(i + 2).text();
-            if (kind.isPresent()
-                    && (kind.get() != Kind.SYSFS
-                            || file.functionAt(token.line()).isEmpty())) {
-                found.add(new Declaration(kind.get(), name.replaceAll("[\"=]", ""), token.line(), words(tokens, i)));
+    /** Adds the fields that a definition declares, spelled as by {@link Unit#names()}. */
+    private void addFields(List<String> words) {
+        for (int i = 1; i < words.size(); i++) {
+            if (words.get(i).matches("[;,:\\[]") && Token.isName(words.get(i - 1))) {
+                newNames.add("." + words.get(i - 1));
             }
         }
-        return found;
     }
 
-    private static Optional<Kind> kind(SourceFile file, Token token, String next) {
-        String word = token.text();
-        if (word.equals("name") && next.equals("=")) {
-            return file.on(token.line(), token.line())
-                    .filter(i -> file.units().get(i).words().contains("cftype"))
-                    .mapToObj(any -> Kind.CGROUP)
-                    .findFirst();
-        }
-        if (!next.equals("(")) {
-            return word.equals("procname") && next.equals("=") ? Optional.of(Kind.SYSCTL) : Optional.empty();
-        }
-        if (SYSFS.matcher(word).matches()) {
-            return Optional.of(Kind.SYSFS);
-        }
-        if (PROC.matcher(word).matches()) {
-            return Optional.of(Kind.PROC);
-        }
-        if (DEBUGFS.matcher(word).matches()) {
-            return Optional.of(Kind.DEBUGFS);
-        }
-        if (PARAMETER.matcher(word).matches()) {
-            return Optional.of(Kind.MODULE_PARAMETER);
-        }
-        return Set.of("__setup", "early_param", "core_param").contains(word)
-                ? Optional.of(Kind.BOOT_PARAMETER)
-                : Optional.empty();
-    }
-
-    /** Up to the end of the statement, or of the entry in a table. */
-    private static List<String> words(List<Token> tokens, int start) {
-        List<String> words = new ArrayList<>();
-        int depth = 0;
-        for (int i = start; i < tokens.size() && !tokens.get(i).text().matches("[;}]"); i++) {
-            String word = tokens.get(i).text();
-            words.add(word);
-            depth += word.equals("(") ? 1 : 0;
-            if (word.equals(")") && --depth == 0 && words.get(1).equals("(")) {
-                break;
-            }
-        }
-        return words;
-    }
-
-    private Knob knob(SourceFile file, Declaration declaration) {
-        Set<String> named = named(file, declaration);
-        List<SourceFunction> handlers = file.functions().stream()
-                .filter(function -> named.contains(function.name()))
+    private Knob knob(SourceFile file, KnobDeclaration declaration) {
+        boolean writable = declaration.isWritable();
+        List<SourceFunction> writers = declaration.handlersIn(file).stream()
+                .filter(handler -> writable && mayWrite(handler.name()))
                 .toList();
-        boolean writable = switch (declaration.kind) {
-            // The mode of a parameter is that of its file; the command line can always set it.
-            case MODULE_PARAMETER, BOOT_PARAMETER -> true;
-            case CGROUP -> declaration.words.stream().anyMatch(word -> word.matches("write(_[us]64)?"));
-            default -> declaration.words.stream().noneMatch(READ_ONLY.asMatchPredicate());
-        };
-        List<SourceFunction> writers = handlers.stream()
-                .filter(one -> writable
-                        && (!READER.matcher(one.name()).matches()
-                                || WRITER.matcher(one.name()).matches()))
-                .toList();
-        String prefix = declaration.kind == Kind.MODULE_PARAMETER ? module(file) : "";
+        String prefix = declaration.kind() == Kind.MODULE_PARAMETER ? parameterPrefix(file) : "";
         return new Knob(
-                declaration.kind,
-                prefix + declaration.name,
+                declaration.kind(),
+                prefix + declaration.name(),
                 file.path(),
-                declaration.line,
+                declaration.line(),
                 writable,
                 writable ? state(declaration, writers) : Set.of(),
                 values(declaration, writers),
@@ -201,36 +131,32 @@ final class Knobs {
                 "");
     }
 
-    private static List<String> values(Declaration declaration, List<SourceFunction> writers) {
-        Stream<String> parsed = writers.stream()
+    private static boolean mayWrite(String handler) {
+        return WRITER.matcher(handler).matches() || !READER.matcher(handler).matches();
+    }
+
+    /** The strings that a knob's handlers compare their input with, and the limits that its declaration names. */
+    private static List<String> values(KnobDeclaration declaration, List<SourceFunction> writers) {
+        Set<String> values = new LinkedHashSet<>();
+        writers.stream()
                 .flatMap(writer -> writer.body().stream())
                 .filter(unit -> unit.words().stream().anyMatch(COMPARES.asMatchPredicate()))
                 .flatMap(unit -> unit.words().stream())
                 .filter(word -> word.matches("\"[\\w+-]+\""))
-                .map(word -> word.replace("\"", ""));
-        return Stream.concat(parsed, declaration.words.stream().flatMap(word -> Stream.ofNullable(LIMITS.get(word))))
-                .distinct()
-                .toList();
-    }
-
-    /** What a declaration names: by its arguments, by convention, or through a table of operations. */
-    private static Set<String> named(SourceFile file, Declaration declaration) {
-        Set<String> named = new HashSet<>(declaration.words);
-        if (declaration.kind == Kind.SYSFS) {
-            named.addAll(List.of(declaration.name + "_show", declaration.name + "_store"));
-        }
-        for (Unit unit : file.units()) {
-            if (unit.is(Unit.Kind.DEFINITION) && declaration.words.contains(unit.name())) {
-                named.addAll(unit.words());
-            } else if (unit.is(Unit.Kind.DEFINITION) && declaration.words.contains(unit.name() + "_fops")) {
-                named.addAll(List.of(unit.name() + "_show", unit.name() + "_write"));
+                .forEach(literal -> values.add(literal.replace("\"", "")));
+        for (String word : declaration.words()) {
+            String limit = LIMITS.get(word);
+            if (limit != null) {
+                values.add(limit);
             }
         }
-        return named;
+        return List.copyOf(values);
     }
 
-    private Set<String> state(Declaration declaration, List<SourceFunction> writers) {
-        Set<String> state = new HashSet<>(Unit.names(declaration.words.subList(1, declaration.words.size())));
+    /** The new names through which code can read a knob: what its handlers store to, and the accessors of that. */
+    private Set<String> state(KnobDeclaration declaration, List<SourceFunction> writers) {
+        Set<String> state = new HashSet<>(
+                Unit.names(declaration.words().subList(1, declaration.words().size())));
         // A handler may leave the work to a setter.
         Stream<SourceFunction> setters =
                 newFunctions().filter(setter -> writers.stream().anyMatch(writer -> writer.mentions(setter.name())));
@@ -238,9 +164,9 @@ final class Knobs {
                 .flatMap(function -> function.body().stream())
                 .forEach(unit -> state.addAll(written(unit)));
         state.retainAll(newNames);
-        for (int known = 0; known < state.size(); ) {
-            known = state.size();
-            state.addAll(accessors(state));
+        boolean grew = !state.isEmpty();
+        while (grew) {
+            grew = state.addAll(accessors(state));
         }
         return state;
     }
@@ -252,17 +178,26 @@ final class Knobs {
                 .filter(unit -> newNames.contains(unit.name()) && unit.words().contains("define"))
                 .filter(unit -> !Collections.disjoint(state, unit.names()))
                 .map(Unit::name);
-        Stream<String> functions = newFunctions()
-                .filter(function -> function.body().stream()
-                                .filter(unit -> unit.is(Unit.Kind.STATEMENT))
-                                .count()
-                        <= ACCESSOR_STATEMENTS)
-                .filter(function -> function.body().stream()
-                        .filter(unit -> unit.words().contains("return")
-                                || function.signature().words().contains("bool") && unit.is(Unit.Kind.CONTROL))
-                        .anyMatch(unit -> !Collections.disjoint(state, unit.names())))
-                .map(SourceFunction::name);
+        Stream<String> functions =
+                newFunctions().filter(function -> isAccessor(function, state)).map(SourceFunction::name);
         return Stream.concat(macros, functions).toList();
+    }
+
+    private static boolean isAccessor(SourceFunction function, Set<String> state) {
+        long statements = function.body().stream()
+                .filter(unit -> unit.is(Unit.Kind.STATEMENT))
+                .count();
+        if (statements > ACCESSOR_STATEMENTS) {
+            return false;
+        }
+        boolean isPredicate = function.signature().words().contains("bool");
+        for (Unit unit : function.body()) {
+            boolean decidesResult = unit.words().contains("return") || isPredicate && unit.is(Unit.Kind.CONTROL);
+            if (decidesResult && !Collections.disjoint(state, unit.names())) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private Stream<SourceFunction> newFunctions() {
@@ -282,22 +217,18 @@ final class Knobs {
     }
 
     /** The prefix of a file's parameters: its own choice, else the module that it is linked into, else its name. */
-    private String module(SourceFile file) {
+    private String parameterPrefix(SourceFile file) {
+        for (Unit unit : file.units()) {
+            if (unit.name().equals("MODULE_PARAM_PREFIX")) {
+                return unit.words().get(MACRO_VALUE).replace("\"", "");
+            }
+        }
         String stem = file.path().replaceAll(".*/|\\.c$", "");
-        String makefile = tree.textIfPresent(file.path().replaceFirst("[^/]*$", "Makefile"));
-        return file.units().stream()
-                .filter(unit -> unit.name().equals("MODULE_PARAM_PREFIX"))
-                .map(unit -> unit.words().get(3).replace("\"", ""))
-                .findFirst()
-                .orElseGet(() ->
-                        Pattern.compile("(?m)^(?!obj-|lib-|mmu-)([\\w-]+?)-(?:y|objs|\\$\\S+)\\s*[:+]?=.*(?<![\\w-])"
-                                                + Pattern.quote(stem + ".o"))
-                                        .matcher(makefile.replace("\\\n", " "))
-                                        .results()
-                                        .map(match -> String.valueOf(match.group(1)))
-                                        .findFirst()
-                                        .orElse(stem)
-                                        .replace('-', '_')
-                                + ".");
+        String makefile = tree.textIfPresent(file.path().replaceFirst("[^/]*$", "Makefile"))
+                .replace("\\\n", " ");
+        Matcher linkedInto =
+                Pattern.compile(MODULE_OBJECTS + Pattern.quote(stem + ".o")).matcher(makefile);
+        String module = linkedInto.find() ? String.valueOf(linkedInto.group(1)) : stem;
+        return module.replace('-', '_') + ".";
     }
 }

@@ -7,6 +7,7 @@ import dev.pagetwin.checker.common.csyntax.Unit;
 import dev.pagetwin.checker.common.csyntax.Unit.Kind;
 import java.util.BitSet;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -15,7 +16,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /** Finds where a run turned away from code that it never reached: in the same function, or else in a caller. */
 final class LastConditions {
@@ -38,6 +38,7 @@ final class LastConditions {
         return ran(function.path(), function.first(), function.last());
     }
 
+    /** The last condition that ran on the way to a line that did not. */
     Optional<Condition> before(SourceFunction function, int line) {
         List<Unit> units = function.units();
         int index = IntStream.range(0, units.size())
@@ -98,6 +99,11 @@ final class LastConditions {
                                 unit.first() > control.last() && ran(function.path(), unit.first(), unit.last()));
     }
 
+    /**
+     * Walks back from a unit to the nearest condition that ran and that can bypass the unit.
+     *
+     * @param labels the labels whose jumps were followed already
+     */
     private Optional<Condition> within(SourceFunction function, int index, Set<String> labels) {
         List<Unit> units = function.units();
         int depth = units.get(index).depth();
@@ -109,27 +115,40 @@ final class LastConditions {
             if (unit.is(Kind.LABEL) && unit.depth() <= depth && word.matches("case|default")) {
                 otherArm = true;
             } else if (unit.is(Kind.LABEL) && !otherArm && labels.add(word)) {
-                Optional<Condition> jump = first(IntStream.range(0, units.size())
-                        .filter(from -> units.get(from).words().equals(List.of("goto", word, ";")))
-                        .mapToObj(from -> within(function, from, labels)));
+                Optional<Condition> jump = beforeJumps(function, word, labels);
                 if (jump.isPresent()) {
                     return jump;
                 }
             } else if (unit.is(Kind.CONTROL) && i < index) {
                 boolean encloses = unit.depth() < depth;
                 if (word.equals("else")) {
-                    // Its "if" is at the same depth, and has yet to be met.
-                    otherArm |= encloses;
-                    depth = encloses ? unit.depth() + 1 : depth;
+                    // The "if" of this "else" is at the same depth, and has yet to be met.
+
+                    if (encloses) {
+                        otherArm = true;
+                        depth = unit.depth() + 1;
+                    }
                     continue;
                 }
-                if ((encloses || !otherArm && leaves(units, i, depth))
-                        && !word.equals("do")
-                        && ran(function.path(), unit.first(), unit.last())) {
+                boolean canBypass = encloses || !otherArm && leaves(units, i, depth);
+                if (canBypass && !word.equals("do") && ran(function.path(), unit.first(), unit.last())) {
                     return Optional.of(condition(function, unit));
                 }
                 otherArm &= !encloses;
                 depth = Math.min(depth, unit.depth());
+            }
+        }
+        return Optional.empty();
+    }
+
+    private Optional<Condition> beforeJumps(SourceFunction function, String label, Set<String> labels) {
+        List<Unit> units = function.units();
+        for (int i = 0; i < units.size(); i++) {
+            if (units.get(i).words().equals(List.of("goto", label, ";"))) {
+                Optional<Condition> condition = within(function, i, labels);
+                if (condition.isPresent()) {
+                    return condition;
+                }
             }
         }
         return Optional.empty();
@@ -144,6 +163,7 @@ final class LastConditions {
                 .anyMatch(jump -> own == depth || jump.words().get(0).matches("return|goto"));
     }
 
+    /** The last condition that ran on the way to a call of a function that was never entered. */
     private Optional<Condition> beforeCalls(SourceFunction callee) {
         String key = callee.path() + ":" + callee.name();
         if (beforeCalls.containsKey(key) || callDepth == MAX_CALL_DEPTH) {
@@ -151,28 +171,40 @@ final class LastConditions {
         }
         beforeCalls.put(key, Optional.empty());
         callDepth++;
-        List<SourceFile> files =
-                callee.local() ? List.of(tree.file(callee.path())) : tree.mentioning(callee.name(), MAX_FILES);
-        List<SourceFunction> callers = files.stream()
-                .flatMap(file -> file.functions().stream())
-                .filter(caller -> caller.mentions(callee.name()))
-                .toList();
-        // A caller that ran is nearer than any condition above one that did not.
-        Optional<Condition> found = Optional.empty();
-        for (SourceFunction caller : Stream.concat(
-                        callers.stream().filter(this::entered), callers.stream().filter(one -> !entered(one)))
-                .toList()) {
-            for (Unit call : caller.body()) {
-                if (found.isEmpty() && call.words().contains(callee.name())) {
-                    // The left side of "&&" may have decided.
-                    boolean decides = call.is(Kind.CONTROL) && ran(caller.path(), call.first(), call.last());
-                    found = decides ? Optional.of(condition(caller, call)) : before(caller, call.first());
-                }
-            }
-        }
+        Optional<Condition> found = searchCallers(callee);
         callDepth--;
         beforeCalls.put(key, found);
         return found;
+    }
+
+    private Optional<Condition> searchCallers(SourceFunction callee) {
+        for (SourceFunction caller : callersOf(callee)) {
+            for (Unit call : caller.body()) {
+                if (!call.words().contains(callee.name())) {
+                    continue;
+                }
+                // The left side of "&&" may have decided.
+                if (call.is(Kind.CONTROL) && ran(caller.path(), call.first(), call.last())) {
+                    return Optional.of(condition(caller, call));
+                }
+                Optional<Condition> earlier = before(caller, call.first());
+                if (earlier.isPresent()) {
+                    return earlier;
+                }
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** The callers that ran come first, since they are nearer than any condition above one that did not. */
+    private List<SourceFunction> callersOf(SourceFunction callee) {
+        List<SourceFile> files =
+                callee.local() ? List.of(tree.file(callee.path())) : tree.mentioning(callee.name(), MAX_FILES);
+        return files.stream()
+                .flatMap(file -> file.functions().stream())
+                .filter(caller -> caller.mentions(callee.name()))
+                .sorted(Comparator.comparing((SourceFunction caller) -> !entered(caller)))
+                .toList();
     }
 
     private Condition condition(SourceFunction function, Unit control) {
@@ -185,7 +217,12 @@ final class LastConditions {
                 names.addAll(unit.names());
             }
         }
-        String text = tree.text(function.path())
+        return new Condition(function.path(), control.first(), textOf(function.path(), control), names);
+    }
+
+    /** The source of a condition on one line, without comments and braces. */
+    private String textOf(String path, Unit control) {
+        return tree.text(path)
                 .lines()
                 .skip(control.first() - 1)
                 .limit(control.last() - control.first() + 1)
@@ -193,11 +230,6 @@ final class LastConditions {
                 .collect(Collectors.joining(" "))
                 .replaceAll("^[\\s}]+|[\\s{]+$", "")
                 .replaceAll("\\s+", " ");
-        return new Condition(function.path(), control.first(), text, names);
-    }
-
-    private static Optional<Condition> first(Stream<Optional<Condition>> conditions) {
-        return conditions.flatMap(Optional::stream).findFirst();
     }
 
     private boolean ran(String path, int first, int last) {

@@ -18,10 +18,19 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Stream;
 
 /** Parses the line table that readelf prints. */
 final class LineDump {
+    private static final Duration TIME_LIMIT = Duration.ofMinutes(10);
+    private static final String UNIT_HEADING = "CU: ";
+    private static final String KERNEL_ADDRESS = " 0xffff";
+
+    /** Stands for the line number in the row that ends a sequence. */
+    private static final String END_OF_SEQUENCE = "-  ";
+
+    /** The last column of a row at which a statement starts. */
+    private static final String STATEMENT_MARK = "x";
+
     private final Build build;
     private final Map<String, List<Long>> files = new HashMap<>();
     private final Map<String, String> paths = new HashMap<>();
@@ -32,12 +41,19 @@ final class LineDump {
 
     private String firstName = "";
     private String unit = "";
+
+    /** The list that takes the next row. */
     private List<Long> rows = firstRows;
 
     private LineDump(Build build) {
         this.build = build;
     }
 
+    /**
+     * Returns the rows of each file of the tree, as {@link LineTable#row} packs them.
+     *
+     * @throws SetupException if readelf fails, or the kernel has no line table
+     */
     static Map<String, List<Long>> read(Build build, Toolchain tools) throws IOException {
         LineDump dump = new LineDump(build);
         Path text = Files.createTempFile(build.directory(), "dump", null);
@@ -49,9 +65,7 @@ final class LineDump {
                     "-W",
                     "--debug-dump=decodedline",
                     build.vmlinux().toString()));
-            new Subprocess(command)
-                    .run(build.directory(), Duration.ofMinutes(10))
-                    .orThrow(tools.prefix() + "readelf: ");
+            new Subprocess(command).run(build.directory(), TIME_LIMIT).orThrow(tools.prefix() + "readelf: ");
             try (BufferedReader reader = Files.newBufferedReader(text, ISO_8859_1)) {
                 reader.lines().forEach(dump::accept);
             }
@@ -70,9 +84,9 @@ final class LineDump {
     }
 
     private void accept(String line) {
-        if (line.startsWith("CU: ")) {
+        if (line.startsWith(UNIT_HEADING)) {
             endUnit();
-            unit = path(line.substring("CU: ".length()));
+            unit = path(line.substring(UNIT_HEADING.length()));
         } else if (line.endsWith(":") || line.endsWith(":[++]")) {
             String path = paths.computeIfAbsent(line, this::path);
             headings.add(path);
@@ -83,15 +97,15 @@ final class LineDump {
     }
 
     private void row(String line) {
-        int address = line.indexOf(" 0xffff");
-        if (line.contains("-  ")) {
+        int address = line.indexOf(KERNEL_ADDRESS);
+        if (line.contains(END_OF_SEQUENCE)) {
             rows = firstRows;
-        } else if (address > 0 && line.endsWith("x")) {
+        } else if (address > 0 && line.endsWith(STATEMENT_MARK)) {
             // Only statements count, and discarded sections have no kernel address.
             String place = line.substring(0, address).stripTrailing();
-            rows.add(LineTable.row(
-                    Integer.parseInt(place.substring(place.lastIndexOf(' ') + 1)),
-                    Long.parseUnsignedLong(line, address + " 0x".length(), line.indexOf(' ', address + 1), 16)));
+            int number = Integer.parseInt(place.substring(place.lastIndexOf(' ') + 1));
+            long start = Long.parseUnsignedLong(line, address + " 0x".length(), line.indexOf(' ', address + 1), 16);
+            rows.add(LineTable.row(number, start));
             if (rows == firstRows) {
                 firstName = "/" + line.substring(0, line.indexOf(' '));
             }
@@ -100,17 +114,24 @@ final class LineDump {
 
     private void endUnit() {
         if (!firstRows.isEmpty()) {
-            Stream.of(Set.of(unit), headings, build.inputs())
-                    .map(candidates -> candidates.stream()
-                            .filter(path -> ("/" + path).endsWith(firstName))
-                            .toList())
-                    .filter(matches -> matches.size() == 1)
-                    .findFirst()
-                    .ifPresent(matches -> file(matches.get(0)).addAll(firstRows));
+            assignFirstRows();
         }
         firstRows.clear();
         headings.clear();
         rows = firstRows;
+    }
+
+    /** Gives the rows without a heading to the only file with their base name, looking at the likeliest files first. */
+    private void assignFirstRows() {
+        for (Set<String> candidates : List.of(Set.of(unit), headings, build.inputs())) {
+            List<String> matches = candidates.stream()
+                    .filter(path -> ("/" + path).endsWith(firstName))
+                    .toList();
+            if (matches.size() == 1) {
+                file(matches.get(0)).addAll(firstRows);
+                return;
+            }
+        }
     }
 
     private List<Long> file(String path) {

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.coverage;
 
+import dev.pagetwin.checker.common.csyntax.SourceFunction;
 import dev.pagetwin.checker.common.host.Checksums;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.linux.kbuild.Build;
@@ -31,7 +32,11 @@ final class LineTable {
         this.files = files;
     }
 
-    /** The table of the whole kernel. It is decoded once, and cached in the build's directory. */
+    /**
+     * The table of the whole kernel. It is decoded once, and cached in the build's directory.
+     *
+     * @throws SetupException if readelf fails, or the cache cannot be used
+     */
     public static LineTable of(Build build, Toolchain tools) {
         Path cache = build.directory().resolve("lines-1");
         try {
@@ -87,10 +92,11 @@ final class LineTable {
         return new TreeSet<String>(files.keySet());
     }
 
-    /** Those with an instruction from {@code first} up to {@code end}, exclusive. */
+    /** The files with an instruction from {@code first} up to {@code end}, exclusive. */
     Set<String> paths(int first, int end) {
         Set<String> paths = paths();
-        paths.removeIf(path -> Arrays.stream(rows(path)).noneMatch(row -> first <= (int) row && (int) row < end));
+        paths.removeIf(path ->
+                Arrays.stream(rows(path)).noneMatch(row -> first <= instruction(row) && instruction(row) < end));
         return paths;
     }
 
@@ -105,14 +111,24 @@ final class LineTable {
     public Set<Integer> instructions(String path, int first, int last) {
         long[] rows = rows(path);
         Set<Integer> instructions = new HashSet<>();
-        for (int i = -Arrays.binarySearch(rows, row(first, 0) - 1) - 1; i < rows.length && line(rows[i]) <= last; i++) {
-            instructions.add((int) rows[i]);
+        // No row has this key, so the search returns the insertion point.
+        int start = -Arrays.binarySearch(rows, row(first, 0) - 1) - 1;
+        for (int i = start; i < rows.length && line(rows[i]) <= last; i++) {
+            instructions.add(instruction(rows[i]));
         }
         return instructions;
     }
 
+    Set<Integer> instructions(SourceFunction function) {
+        return instructions(function.path(), function.first(), function.last());
+    }
+
     private long[] rows(String path) {
         return files.getOrDefault(path, new long[0]);
+    }
+
+    private static int instruction(long row) {
+        return (int) row;
     }
 
     private static int line(long row) {

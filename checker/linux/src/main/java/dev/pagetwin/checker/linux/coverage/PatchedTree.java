@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.linux.coverage;
 
 import dev.pagetwin.checker.common.csyntax.SourceFile;
+import dev.pagetwin.checker.common.csyntax.SourceFunction;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.linux.kbuild.Build;
 import dev.pagetwin.checker.linux.kbuild.Kconfig;
@@ -8,10 +9,12 @@ import dev.pagetwin.checker.linux.patch.Series;
 import dev.pagetwin.checker.linux.setup.Toolchain;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -42,7 +45,7 @@ final class PatchedTree {
                 series.changes().stream().map(Series.FileChange::path).collect(Collectors.toSet());
         inputs = build.inputs().stream()
                 .sorted()
-                .sorted(Comparator.comparingInt(path -> changed.contains(path) ? 0 : path.contains("mm/") ? 1 : 2))
+                .sorted(Comparator.comparingInt(path -> searchRank(path, changed)))
                 .toList();
         options = Directories.text(build.config())
                 .lines()
@@ -51,39 +54,63 @@ final class PatchedTree {
                 .collect(Collectors.toSet());
     }
 
+    private static int searchRank(String path, Set<String> changed) {
+        if (changed.contains(path)) {
+            return 0;
+        }
+        return path.contains("mm/") ? 1 : 2;
+    }
+
     /** The compiled files: changed ones first, then memory management. */
     List<String> inputs() {
         return inputs;
     }
 
+    /** The config options that are set, apart from modules. */
     Set<String> options() {
         return options;
     }
 
     References references() {
-        References known = references == null ? References.of(build, tools) : references;
-        references = known;
+        References known = references;
+        if (known == null) {
+            known = References.of(build, tools);
+            references = known;
+        }
         return known;
     }
 
-    /** Why code has no instruction. If its guard holds, that is what the probe says. */
+    /** Why code has no instruction: the options that its guard lacks, or else what its probe says. */
     Reason reason(Probe absent) {
-        return reasons.computeIfAbsent(
-                absent,
-                probe -> probe.guard()
-                        .lacks(this::defined)
-                        .map(off -> off.isEmpty() ? Reason.of(probe.missing(), off) : reason(probe, off))
-                        .orElse(Reason.of(Reason.Kind.ELSE, List.of())));
+        return reasons.computeIfAbsent(absent, this::findReason);
     }
 
-    private Reason reason(Probe probe, Set<String> off) {
-        Kconfig all = kconfig == null ? Kconfig.of(this::textIfPresent) : kconfig;
-        kconfig = all;
-        return all.switchesFor(probe.guard(), options, all::isUsed)
-                .map(switches -> Reason.of(switches.isEmpty() ? probe.missing() : Reason.Kind.OPTION, switches))
-                .or(() -> all.switchesFor(probe.guard(), options, any -> true)
-                        .map(any -> Reason.of(Reason.Kind.UNUSED_OPTION, off)))
-                .orElse(Reason.of(Reason.Kind.IMPOSSIBLE_OPTION, off));
+    private Reason findReason(Probe absent) {
+        Set<String> lacking = absent.guard().lacks(this::defined).orElse(null);
+        if (lacking == null) {
+            return Reason.of(Reason.Kind.ELSE, List.of());
+        }
+        if (lacking.isEmpty()) {
+            return Reason.of(absent.missing(), List.of());
+        }
+        Kconfig rules = kconfig();
+        Collection<String> switches =
+                rules.switchesFor(absent.guard(), options, rules::isUsed).orElse(null);
+        if (switches != null) {
+            return Reason.of(switches.isEmpty() ? absent.missing() : Reason.Kind.OPTION, switches);
+        }
+        boolean possible =
+                rules.switchesFor(absent.guard(), options, option -> true).isPresent();
+        return Reason.of(possible ? Reason.Kind.UNUSED_OPTION : Reason.Kind.IMPOSSIBLE_OPTION, lacking);
+    }
+
+    private Kconfig kconfig() {
+        Kconfig known = kconfig;
+        if (known == null) {
+            known = Kconfig.of(this::textIfPresent);
+            kconfig = known;
+        }
+        return known;
     }
 
     /** Whether an option is on, or arm64 replaces a generic function. The guard of a header does not count. */
@@ -102,6 +129,11 @@ final class PatchedTree {
         return parsed.computeIfAbsent(path, any -> SourceFile.of(path, text(path)));
     }
 
+    Optional<SourceFunction> functionAt(String path, int line) {
+        return SourceFile.isSource(path) ? file(path).functionAt(line) : Optional.empty();
+    }
+
+    /** The first of the {@link #inputs} that contain a name. */
     List<SourceFile> mentioning(String name, int limit) {
         return inputs.stream()
                 .filter(path -> text(path).contains(name) && SourceFile.isSource(path))

@@ -10,7 +10,7 @@ import java.util.stream.Stream;
  * The instructions of which one must run for a piece of source to count as run.
  *
  * @param missing if there are none, why the code is not in the kernel; NONE if it is not executable
- * @param guard the condition under which it would be
+ * @param guard the condition under which the code would be built
  */
 record Probe(Set<Integer> instructions, Reason.Kind missing, Formula guard) {
     static final Probe NO_CODE = of(Set.of());
@@ -26,14 +26,21 @@ record Probe(Set<Integer> instructions, Reason.Kind missing, Formula guard) {
         return new Probe(Set.of(), missing, guard);
     }
 
+    /** The union of probes. If none has an instruction, the first that is executable says why. */
     static Probe any(Stream<Probe> probes) {
         Set<Integer> instructions = new HashSet<>();
         Probe first = NO_CODE;
         for (Probe probe : probes.toList()) {
             instructions.addAll(probe.instructions);
-            first = first.equals(NO_CODE) ? probe : first;
+            if (first.equals(NO_CODE)) {
+                first = probe;
+            }
         }
         return instructions.isEmpty() ? first : of(instructions);
+    }
+
+    void addTo(BitSet code) {
+        instructions.forEach(code::set);
     }
 
     boolean built() {

@@ -3,12 +3,12 @@ package dev.pagetwin.checker.linux.coverage;
 import dev.pagetwin.checker.common.csyntax.SourceFile;
 import dev.pagetwin.checker.common.csyntax.Unit;
 import dev.pagetwin.checker.common.csyntax.Unit.Kind;
+import dev.pagetwin.checker.linux.kbuild.Guards;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
-import java.util.stream.IntStream;
 
 /** Finds the instructions that stand for a unit of the patched kernel's source. */
 final class Probes {
@@ -16,6 +16,9 @@ final class Probes {
     private static final int MAX_FILES = 60;
 
     private static final int MAX_NESTING = 4;
+
+    /** The index of the word that follows {@code # define NAME}. */
+    private static final int AFTER_MACRO_NAME = 3;
 
     private final LineTable table;
     private final PatchedTree tree;
@@ -28,6 +31,7 @@ final class Probes {
         this.tree = tree;
     }
 
+    /** The code of the units on a line. */
     Probe line(SourceFile file, int line) {
         List<Integer> units = file.on(line, line)
                 .filter(i -> !file.units().get(i).is(Kind.OPEN, Kind.CLOSE)
@@ -43,13 +47,14 @@ final class Probes {
         return Probe.any(units.stream().map(i -> unit(file, i)));
     }
 
+    /** A unit's own instructions or, if it has none, the code that stands in for it. */
     private Probe unit(SourceFile file, int index) {
         Unit unit = file.units().get(index);
         List<Unit> function = file.function(index);
         if (unit.is(Kind.CONDITIONAL)) {
             return conditional(file, unit);
         }
-        Probe own = rows(file.path(), unit.first(), unit.last());
+        Probe own = ownCode(file.path(), unit.first(), unit.last());
         if (own.built() || unit.is(Kind.DECLARATION)) {
             return own;
         }
@@ -65,17 +70,19 @@ final class Probes {
         if (unit.is(Kind.SIGNATURE)) {
             return entry(file, function);
         }
-        boolean leads = unit.is(Kind.LABEL) || unit.words().equals(List.of("else"));
-        return neighbour(file, leads && index + 1 < file.units().size() ? index + 1 : index, unit.first(), false);
+        boolean introducesNext = unit.is(Kind.LABEL) || unit.words().equals(List.of("else"));
+        return neighbour(
+                file, introducesNext && index + 1 < file.units().size() ? index + 1 : index, unit.first(), false);
     }
 
     /** A directive counts by the code that it lets in. */
     private Probe conditional(SourceFile file, Unit unit) {
         return Probe.any(conditionals(file).arms().stream()
                 .filter(arm -> arm.first() == unit.first() || arm.last() == unit.first())
-                .map(arm -> rows(file.path(), arm.first(), arm.last())));
+                .map(arm -> ownCode(file.path(), arm.first(), arm.last())));
     }
 
+    /** Whether another definition of the same name may be the one that was compiled. */
     private boolean ambiguous(SourceFile file, Unit unit) {
         Conditionals arms = conditionals(file);
         return file.units().stream()
@@ -96,13 +103,13 @@ final class Probes {
             return Probe.OPTIMISED;
         }
         Unit signature = function.get(0);
-        Probe body = rows(
+        Probe body = ownCode(
                 file.path(),
                 signature.first(),
                 function.get(function.size() - 1).last());
-        if (!body.built()
-                && function.stream().filter(unit -> unit.is(Kind.STATEMENT)).count() <= 1
-                && !ambiguous(file, signature)) {
+        long statements =
+                function.stream().filter(unit -> unit.is(Kind.STATEMENT)).count();
+        if (!body.built() && statements <= 1 && !ambiguous(file, signature)) {
             body = uses(file, signature);
         }
         return body.built() ? body : Probe.OPTIMISED;
@@ -114,11 +121,18 @@ final class Probes {
         int index = file.on(line, Integer.MAX_VALUE).findFirst().orElse(units.size() - 1);
         Unit own = units.get(index);
         if (own.is(Kind.LABEL) && !own.words().get(0).matches("case|default")) {
-            return gap(file, line);
+            return around(file, line);
         }
         boolean foldable = own.jumps() || own.is(Kind.STATEMENT) && !own.words().contains("(");
+        return foldable ? conditionBefore(file, index, line) : Probe.OPTIMISED;
+    }
+
+    /** The condition that guards a unit, if no other code lies between them. */
+    private Probe conditionBefore(SourceFile file, int index, int line) {
+        List<Unit> units = file.units();
+        Unit own = units.get(index);
         boolean otherArm = false;
-        for (int i = index - 1; i >= 0 && foldable; i--) {
+        for (int i = index - 1; i >= 0; i--) {
             Unit unit = units.get(i);
             Probe probe = witness(file, unit, line);
             if (otherArm && unit.depth() >= own.depth()) {
@@ -140,7 +154,7 @@ final class Probes {
     }
 
     /** The code around the place just before a line. */
-    Probe gap(SourceFile file, int line) {
+    Probe around(SourceFile file, int line) {
         if (conditionals(file).excludes(line)) {
             return conditionals(file).absence(line);
         }
@@ -159,7 +173,7 @@ final class Probes {
         return Probe.NO_CODE;
     }
 
-    /** A branch with nothing left in it is compiled away, so the whole of it is the deletion. Else the same index. */
+    /** The index of the head of a branch with nothing left in it, which is compiled away as a whole. Otherwise {@code index}. */
     private static int emptiedBranch(List<Unit> units, int index) {
         int depth = units.get(index).depth();
         Predicate<Unit> empty = unit -> unit.doesNothing() || unit.is(Kind.OPEN, Kind.CLOSE);
@@ -177,12 +191,15 @@ final class Probes {
 
     /** The nearest code of the same block with no label in between. A block never counts by the code outside it. */
     private Probe neighbour(SourceFile file, int index, int line, boolean deletion) {
+        Probe following = following(file, index, line);
+        return following.built() ? following : preceding(file, index, line, deletion);
+    }
+
+    private Probe following(SourceFile file, int index, int line) {
         List<Unit> units = file.units();
         int depth = units.get(index).depth();
         for (Unit unit : units.subList(index, units.size())) {
-            if (unit.is(Kind.LABEL, Kind.SIGNATURE)
-                    || unit.depth() > 0 && unit.depth() < depth
-                    || unit.is(Kind.CLOSE) && unit.depth() == depth) {
+            if (endsStraightLine(unit, depth) || unit.is(Kind.CLOSE) && unit.depth() == depth) {
                 break;
             }
             Probe probe = witness(file, unit, line);
@@ -190,14 +207,18 @@ final class Probes {
                 return probe;
             }
         }
+        return Probe.OPTIMISED;
+    }
+
+    private Probe preceding(SourceFile file, int index, int line, boolean deletion) {
+        List<Unit> units = file.units();
+        int depth = units.get(index).depth();
         for (int i = index - 1; i >= 0; i--) {
             Unit unit = units.get(i);
             if (unit.is(Kind.SIGNATURE) && conditionals(file).builtWith(line, unit.first())) {
                 return entry(file, file.function(i));
             }
-            if (unit.is(Kind.LABEL, Kind.SIGNATURE)
-                    || unit.depth() > 0 && unit.depth() < depth
-                    || !deletion && unit.jumps()) {
+            if (endsStraightLine(unit, depth) || !deletion && unit.jumps()) {
                 break;
             }
             Probe probe = witness(file, unit, line);
@@ -208,11 +229,17 @@ final class Probes {
         return Probe.OPTIMISED;
     }
 
+    /** Whether a unit is a jump target, or lies outside the block at this depth. */
+    private static boolean endsStraightLine(Unit unit, int depth) {
+        return unit.is(Kind.LABEL, Kind.SIGNATURE) || unit.depth() > 0 && unit.depth() < depth;
+    }
+
+    /** The code of a statement, if it is compiled only together with a line and so can stand in for it. */
     private Probe witness(SourceFile file, Unit unit, int line) {
         return unit.is(Kind.STATEMENT, Kind.CONTROL)
                         && !unit.doesNothing()
                         && conditionals(file).builtWith(line, unit.first())
-                ? rows(file.path(), unit.first(), unit.last())
+                ? ownCode(file.path(), unit.first(), unit.last())
                 : Probe.NO_CODE;
     }
 
@@ -223,29 +250,43 @@ final class Probes {
         if (name.isEmpty() || uses.containsKey(key) || nesting == MAX_NESTING) {
             return uses.getOrDefault(key, Probe.NO_CODE);
         }
-        boolean local = !file.path().endsWith(".h")
-                && (definition.words().contains("static")
-                        || !definition.words().contains("=")
-                        || !definition.words().contains(";"));
         uses.put(key, Probe.NO_CODE);
         nesting++;
-        List<Probe> found = new ArrayList<>();
-        for (SourceFile user : local ? List.of(file) : tree.mentioning(name, MAX_FILES / nesting)) {
-            if (user == file
-                    || user.units().stream().noneMatch(unit -> unit.name().equals(name))) {
-                IntStream.range(0, user.units().size())
-                        .filter(i -> names(user.units().get(i), name))
-                        .forEach(i -> found.add(unit(user, i)));
-            }
-        }
+        List<Probe> found = findUses(file, definition);
         nesting--;
-        if (definition.words().contains("define") && definition.words().indexOf("(") == 3 && !name.equals("pr_fmt")) {
+        if (isMacroWithParameters(definition) && !name.equals("pr_fmt")) {
             // Unlike an unused constant, an unused macro with parameters is untested code. Only printk uses pr_fmt.
             found.add(Probe.OPTIMISED);
         }
         Probe probe = Probe.any(found.stream());
         uses.put(key, probe);
         return probe;
+    }
+
+    private List<Probe> findUses(SourceFile home, Unit definition) {
+        String name = definition.name();
+        List<String> words = definition.words();
+        boolean globalVariable = !words.contains("static") && words.contains("=") && words.contains(";");
+        boolean visibleElsewhere = home.path().endsWith(".h") || globalVariable;
+        List<SourceFile> users = visibleElsewhere ? tree.mentioning(name, MAX_FILES / nesting) : List.of(home);
+        List<Probe> found = new ArrayList<>();
+        for (SourceFile user : users) {
+            boolean hasOwnDefinition = user != home
+                    && user.units().stream().anyMatch(unit -> unit.name().equals(name));
+            if (hasOwnDefinition) {
+                continue;
+            }
+            for (int i = 0; i < user.units().size(); i++) {
+                if (names(user.units().get(i), name)) {
+                    found.add(unit(user, i));
+                }
+            }
+        }
+        return found;
+    }
+
+    private static boolean isMacroWithParameters(Unit definition) {
+        return definition.words().contains("define") && definition.words().indexOf("(") == AFTER_MACRO_NAME;
     }
 
     private static boolean names(Unit unit, String name) {
@@ -259,10 +300,20 @@ final class Probes {
     Probe files(Predicate<String> paths) {
         return tree.inputs().stream().noneMatch(paths)
                 ? Probe.FILE
-                : Probe.any(table.paths().stream().filter(paths).map(path -> rows(path, 1, Integer.MAX_VALUE)));
+                : Probe.any(table.paths().stream().filter(paths).map(path -> ownCode(path, 1, Integer.MAX_VALUE)));
     }
 
-    private Probe rows(String path, int first, int last) {
+    /** The probe of a file that the config leaves out. */
+    Probe unbuiltFile(String path) {
+        return Probe.absent(Reason.Kind.FILE, Guards.ofFile(path, tree::textIfPresent));
+    }
+
+    /** Whether the compiler may have seen a line. */
+    boolean isCompiled(SourceFile file, int line) {
+        return tree.inputs().contains(file.path()) && !conditionals(file).excludes(line);
+    }
+
+    private Probe ownCode(String path, int first, int last) {
         return Probe.of(table.instructions(path, first, last));
     }
 

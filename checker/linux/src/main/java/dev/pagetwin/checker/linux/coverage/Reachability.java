@@ -26,11 +26,12 @@ final class Reachability {
     private final LineTable table;
     private final Probes probes;
     private final BitSet ran;
-    private final Predicate<Knobs.Declaration> opened;
-    private final Map<Object, Optional<Reason>> answers = new HashMap<>();
+    private final Predicate<KnobDeclaration> opened;
+    private final Map<SourceLine, Optional<Reason>> byFunction = new HashMap<>();
+    private final Map<Set<Integer>, Optional<Reason>> byInstructions = new HashMap<>();
 
     /** {@code opened} tells the files and parameters that the run uses besides those of the executor. */
-    Reachability(PatchedTree tree, LineTable table, Probes probes, BitSet ran, Predicate<Knobs.Declaration> opened) {
+    Reachability(PatchedTree tree, LineTable table, Probes probes, BitSet ran, Predicate<KnobDeclaration> opened) {
         this.tree = tree;
         this.table = table;
         this.probes = probes;
@@ -39,58 +40,71 @@ final class Reachability {
     }
 
     /** Why a function cannot run, inlined or not. Empty if it may. */
-    Optional<Reason> of(SourceFunction function) {
-        return answer(function.path() + ":" + function.first(), walk -> walk.reaches(function));
+    Optional<Reason> whyUnreachable(SourceFunction function) {
+        return byFunction.computeIfAbsent(new SourceLine(function.path(), function.first()), start -> {
+            CallerSearch search = new CallerSearch();
+            return search.reaches(function) ? Optional.<Reason>empty() : search.deadEnds();
+        });
     }
 
-    /** The same for all of these instructions. */
-    Optional<Reason> of(Set<Integer> instructions) {
-        return answer(instructions, walk -> walk.reaches(instructions));
-    }
-
-    private Optional<Reason> answer(Object question, Predicate<Walk> reaches) {
-        return answers.computeIfAbsent(question, any -> {
-            Walk walk = new Walk();
-            if (reaches.test(walk) || walk.interfaces.isEmpty() && walk.uncalled.isEmpty()) {
-                return Optional.empty();
-            }
-            return Optional.of(
-                    walk.interfaces.isEmpty()
-                            ? Reason.of(Reason.Kind.NO_CALLER, walk.uncalled)
-                            : Reason.of(Reason.Kind.UNUSED_INTERFACE, walk.interfaces));
+    /** Why none of these instructions can run. Empty if one may. */
+    Optional<Reason> whyUnreachable(Set<Integer> instructions) {
+        return byInstructions.computeIfAbsent(instructions, code -> {
+            CallerSearch search = new CallerSearch();
+            return search.reaches(code) ? Optional.<Reason>empty() : search.deadEnds();
         });
     }
 
     /** One search from callee to caller, and its dead ends. */
-    private final class Walk {
-        private final Set<Object> seen = new HashSet<>();
+    private final class CallerSearch {
+        private final Set<References.Node> seenFunctions = new HashSet<>();
+        private final Set<String> seenNames = new HashSet<>();
         private final List<String> uncalled = new ArrayList<>();
         private final List<String> interfaces = new ArrayList<>();
 
+        Optional<Reason> deadEnds() {
+            if (!interfaces.isEmpty()) {
+                return Optional.of(Reason.of(Reason.Kind.UNUSED_INTERFACE, interfaces));
+            }
+            return uncalled.isEmpty() ? Optional.empty() : Optional.of(Reason.of(Reason.Kind.NO_CALLER, uncalled));
+        }
+
         boolean reaches(SourceFunction function) {
-            Set<Integer> code = table.instructions(function.path(), function.first(), function.last());
+            Set<Integer> code = table.instructions(function);
             return code.isEmpty()
                     ? used(function.name(), tree.file(function.path()), function.local(), false)
                     : reaches(code);
         }
 
         boolean reaches(Set<Integer> instructions) {
-            if (instructions.stream()
-                    .anyMatch(one -> ran.get(one) || tree.references().at(one).isEmpty())) {
+            if (instructions.stream().anyMatch(ran::get)) {
                 return true;
             }
-            List<References.Node> found = new ArrayList<>();
-            instructions.forEach(
-                    one -> tree.references().at(one).filter(seen::add).ifPresent(found::add));
-            for (int i = 0; i < found.size(); i++) {
-                if (!ran.get(found.get(i).first, found.get(i).end).isEmpty()) {
+            List<References.Node> queue = new ArrayList<>();
+            for (int instruction : instructions) {
+                References.Node function = tree.references().at(instruction).orElse(null);
+                if (function == null) {
                     return true;
                 }
-                found.get(i).callers.stream().filter(seen::add).forEach(found::add);
+                enqueue(function, queue);
             }
-            return found.stream().anyMatch(this::isEntry);
+            for (int i = 0; i < queue.size(); i++) {
+                References.Node function = queue.get(i);
+                if (!ran.get(function.first, function.end).isEmpty()) {
+                    return true;
+                }
+                function.callers.forEach(caller -> enqueue(caller, queue));
+            }
+            return queue.stream().anyMatch(this::isEntry);
         }
 
+        private void enqueue(References.Node function, List<References.Node> queue) {
+            if (seenFunctions.add(function)) {
+                queue.add(function);
+            }
+        }
+
+        /** Whether the guest may enter a function other than by a direct call. */
         private boolean isEntry(References.Node node) {
             if (!node.systemCalls.isEmpty()) {
                 interfaces.add("the system call " + node.name.replaceFirst(".*?sys_", ""));
@@ -102,7 +116,9 @@ final class Reachability {
                 return true;
             }
             if (!node.addressTaken) {
-                uncalled.addAll(node.callers.isEmpty() ? List.of(node.name + "()") : List.<String>of());
+                if (node.callers.isEmpty()) {
+                    uncalled.add(node.name + "()");
+                }
                 return false;
             }
             return paths.stream()
@@ -120,29 +136,41 @@ final class Reachability {
          * @param referenced whether something may refer to it. If no source does, a macro has made up the name.
          */
         private boolean used(String name, SourceFile home, boolean local, boolean referenced) {
-            if (!seen.add(home.path() + ":" + name)) {
+            if (!seenNames.add(home.path() + ":" + name)) {
                 return false;
             }
             List<SourceFile> files = local ? List.of(home) : tree.mentioning(name, MAX_FILES);
             boolean named = false;
             for (SourceFile file : files) {
-                List<Knobs.Declaration> handled = Knobs.interfaces(file).stream()
-                        .filter(declaration -> declaration.names(name))
+                List<KnobDeclaration> handled = KnobDeclaration.in(file).stream()
+                        .filter(declaration -> declaration.isNamedFile() && declaration.names(name))
                         .toList();
-                List<Unit> users = file.units().stream()
-                        .filter(unit -> uses(unit, name))
-                        .filter(unit -> !probes.conditionals(file).excludes(unit.first()))
-                        .filter(unit -> handled.stream().noneMatch(one -> unit.overlaps(one.line(), one.line())))
-                        .toList();
-                handled.forEach(one -> interfaces.add(one.kind().text() + " " + one.name()));
-                if (handled.stream().anyMatch(opened.or(one -> ExecutorSource.opens(one.name())))
-                        || users.stream().anyMatch(unit -> reaches(file, unit))) {
+                List<Unit> users = otherUses(file, name, handled);
+                handled.forEach(declaration -> interfaces.add(declaration.kind().text() + " " + declaration.name()));
+                if (handled.stream().anyMatch(this::isOpened) || users.stream().anyMatch(unit -> reaches(file, unit))) {
                     return true;
                 }
                 named |= !handled.isEmpty() || !users.isEmpty();
             }
-            uncalled.addAll(named ? List.<String>of() : List.of(name + "()"));
+            if (!named) {
+                uncalled.add(name + "()");
+            }
             return files.size() == MAX_FILES || referenced && !named;
+        }
+
+        /** The compiled units that use a name, apart from some declarations. */
+        private List<Unit> otherUses(SourceFile file, String name, List<KnobDeclaration> declarations) {
+            return file.units().stream()
+                    .filter(unit -> uses(unit, name))
+                    .filter(unit -> !probes.conditionals(file).excludes(unit.first()))
+                    .filter(unit -> declarations.stream()
+                            .map(KnobDeclaration::line)
+                            .noneMatch(line -> unit.overlaps(line, line)))
+                    .toList();
+        }
+
+        private boolean isOpened(KnobDeclaration file) {
+            return opened.test(file) || ExecutorSource.opens(file.name());
         }
 
         private boolean reaches(SourceFile file, Unit user) {

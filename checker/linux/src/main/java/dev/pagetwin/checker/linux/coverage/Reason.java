@@ -12,13 +12,13 @@ import java.util.List;
 public record Reason(Kind kind, List<String> names) {
     public static final Reason NONE = new Reason(Kind.NONE, List.of());
 
-    /** Each has the status of its lines. */
+    /** The kinds of reason, each with the status that it gives to a line. */
     public enum Kind {
         NONE(Status.NEVER_RAN, ""),
         NO_BASE(Status.NOT_BUILT, "no working base to run it on"),
         FILE(Status.NOT_BUILT, "file"),
         IFDEF(Status.NOT_BUILT, "#ifdef"),
-        /** A config with these options would build it. */
+        /** A config with these options would build the line. */
         OPTION(Status.NOT_BUILT, "needs "),
         OPTIMISED(Status.NOT_BUILT, "optimised away or merged"),
         AMBIGUOUS(Status.NOT_BUILT, "cannot evaluate its #if"),
@@ -46,6 +46,7 @@ public record Reason(Kind kind, List<String> names) {
         return kind.status;
     }
 
+    /** The reason in words, such as {@code needs CONFIG_KSM}. */
     public String text() {
         return kind.text + String.join(", ", names);
     }

@@ -8,33 +8,41 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
-/** Finds the source of instructions, and adds file and line to the frames of a kernel's report, such as {@code unuse_pte+0x1c/0x2a0}. */
+/**
+ * Finds the source of instructions, and adds file and line to the frames of a kernel's report, such as {@code
+ * unuse_pte+0x1c/0x2a0}. Instructions are numbered as by {@link Trace#instruction}.
+ */
 public final class Stacks {
     private static final Pattern FRAME = Pattern.compile("(?m)^(?<prefix>(?:\\[[^]\n]*])? *(?:(?<register>pc|lr) : )?)"
             + "(?<frame>(?<symbol>[A-Za-z_][\\w.]*)\\+0x(?<offset>\\p{XDigit}{1,8})"
             + "(?:/0x(?<size>\\p{XDigit}{1,8}))?)(?: \\(\\w+\\))?$");
     private static final Pattern PC = Pattern.compile("pc : (\\S+)");
-    private static final int INSTRUCTION_BYTES = 4;
+    private static final Pattern ADDR2LINE_ROW = Pattern.compile(
+            "(?m)^(?:0x(?<address>\\p{XDigit}+):| \\(inlined by\\)) (?<function>\\S+) at (?<file>\\S+):(?<line>\\d+|\\?)");
+    private static final Pattern MM_FILE = Pattern.compile("(mm/|fs/|kernel/fork|arch/arm64/(mm/|kernel/mte)).*\\.c");
 
-    /** They must fit on a command line. */
+    /** The addresses of one run of addr2line must fit on a command line. */
     private static final int ADDRESSES_PER_RUN = 20_000;
 
-    /** {@code size} reaches to the next symbol, as in kallsyms. */
-    private record Symbol(long address, long size) {}
+    /** A function. Its {@code size} reaches to the next symbol, as in kallsyms. */
+    private record Symbol(long address, long size) {
+        long end() {
+            return address + size;
+        }
+    }
 
-    private record Source(String function, String place) {}
+    private record Source(String function, SourceLine line) {}
 
     private final Build build;
     private final Toolchain tools;
@@ -46,171 +54,211 @@ public final class Stacks {
         this.tools = tools;
     }
 
-    /** Inlined functions get lines of their own. A frame that cannot be told from another stays as it is. */
+    /** Adds file and line to each frame of a report. Inlined functions get lines of their own, and an ambiguous frame stays as it is. */
     public String withLines(String report) {
-        Set<String> exact = PC.matcher(report)
-                .results()
-                .map(match -> String.valueOf(match.group(1)))
-                .collect(Collectors.toSet());
         try {
-            Map<Integer, Long> addresses = new HashMap<>();
-            for (Matcher frame = FRAME.matcher(report); frame.find(); ) {
-                List<Symbol> candidates = candidates(frame);
-                if (candidates.size() == 1) {
-                    // Any other frame is a return address, which may belong to the line after the call.
-                    int back = exact.contains(String.valueOf(frame.group("frame")))
-                                    || frame.group().endsWith(" (P)")
-                            ? 0
-                            : INSTRUCTION_BYTES;
-                    addresses.put(frame.start(), candidates.get(0).address + hex(frame, "offset") - back);
+            Map<Integer, Long> addresses = frameAddresses(report);
+            Map<Long, List<Source>> sources = sources(addresses.values());
+            StringBuilder annotated = new StringBuilder();
+            Matcher frame = FRAME.matcher(report);
+            while (frame.find()) {
+                Long address = addresses.get(frame.start());
+                List<Source> inlined = address == null ? null : sources.get(address);
+                if (inlined != null) {
+                    frame.appendReplacement(annotated, Matcher.quoteReplacement(annotate(frame, inlined)));
                 }
             }
-            Map<Long, List<Source>> sources = addresses.isEmpty() ? Map.of() : sources(Set.copyOf(addresses.values()));
-            return FRAME.matcher(report)
-                    .replaceAll(frame -> Matcher.quoteReplacement(annotate(
-                            frame, sources.getOrDefault(addresses.getOrDefault(frame.start(), 0L), List.of()))));
+            return frame.appendTail(annotated).toString();
         } catch (SetupException e) {
             // The failure matters more than its line numbers.
             return report + "\nno line numbers: " + e.getMessage();
         }
     }
 
-    /**
-     * The conditional branches in the functions that have one of some instructions, all numbered as by {@link
-     * Trace#instruction}. Each comes with its place, such as {@code mm/rmap.c:12}, and those where it was inlined.
-     */
-    Map<Integer, List<String>> branchesNear(BitSet instructions) {
-        ByteBuffer image = ByteBuffer.wrap(build.imageBytes()).order(ByteOrder.LITTLE_ENDIAN);
-        long text = symbols().getOrDefault("_text", List.of(new Symbol(0, 0))).get(0).address;
-        List<Long> branches = symbols().values().stream()
-                .flatMap(List::stream)
-                .filter(one -> 0 <= one.address - text && one.address - text + one.size <= image.limit())
-                .filter(one -> !instructions
-                        .get(Trace.instruction(one.address), Trace.instruction(one.address + one.size))
-                        .isEmpty())
-                .flatMapToLong(one ->
-                        LongStream.range(0, one.size / INSTRUCTION_BYTES).map(i -> one.address + i * INSTRUCTION_BYTES))
-                .filter(address -> isConditionalBranch(image.getInt((int) (address - text))))
-                .boxed()
-                .toList();
-        Map<Integer, List<String>> places = new HashMap<>();
-        for (int i = 0; i < branches.size(); i += ADDRESSES_PER_RUN) {
-            sources(Set.copyOf(branches.subList(i, Math.min(branches.size(), i + ADDRESSES_PER_RUN))))
-                    .forEach((address, inlined) -> places.put(
-                            Trace.instruction(address),
-                            inlined.stream().map(Source::place).toList()));
+    /** The address to look up for each frame, by the frame's offset in the report. */
+    private Map<Integer, Long> frameAddresses(String report) {
+        Set<String> programCounters = PC.matcher(report)
+                .results()
+                .map(match -> String.valueOf(match.group(1)))
+                .collect(Collectors.toSet());
+        Map<Integer, Long> addresses = new HashMap<>();
+        Matcher frame = FRAME.matcher(report);
+        while (frame.find()) {
+            List<Symbol> candidates = candidates(frame);
+            if (candidates.size() == 1) {
+                long address = candidates.get(0).address + hex(frame, "offset");
+                boolean exact = programCounters.contains(group(frame, "frame"))
+                        || frame.group().endsWith(" (P)");
+                // Any other frame is a return address, which may belong to the line after the call.
+                addresses.put(frame.start(), exact ? address : address - A64.INSTRUCTION_BYTES);
+            }
         }
-        return places;
-    }
-
-    /**
-     * Such as {@code mm/rmap.c:12 in try_to_unmap_one()}, for the first of some instructions that is in a C file of mm or
-     * of a file system. They are numbered as by {@link Trace#instruction}. Empty if there is none.
-     */
-    public String firstInMm(List<Integer> instructions) {
-        long text = symbols().getOrDefault("_text", List.of(new Symbol(0, 0))).get(0).address;
-        List<Long> addresses = instructions.stream()
-                .map(one -> text + (long) INSTRUCTION_BYTES * (one - Trace.instruction(text)))
-                .toList();
-        Map<Long, List<Source>> sources = addresses.isEmpty() ? Map.of() : sources(Set.copyOf(addresses));
-        return addresses.stream()
-                .flatMap(address -> sources.getOrDefault(address, List.of()).stream())
-                .filter(source -> source.place.matches("(mm/|fs/|kernel/fork|arch/arm64/(mm/|kernel/mte)).*\\.c:\\d+"))
-                .map(source -> source.place + " in " + source.function + "()")
-                .findFirst()
-                .orElse("");
-    }
-
-    /** The source files of some functions, by their first instructions. One without line numbers is left out. */
-    public Map<Integer, String> files(Set<Integer> functions) {
-        Map<Integer, String> files = new HashMap<>();
-        sources(symbols().values().stream()
-                        .flatMap(List::stream)
-                        .map(Symbol::address)
-                        .filter(address -> functions.contains(Trace.instruction(address)))
-                        .collect(Collectors.toSet()))
-                .forEach((address, inlined) -> files.put(
-                        Trace.instruction(address),
-                        inlined.get(inlined.size() - 1).place.split(":")[0]));
-        return files;
-    }
-
-    /** B.cond, or CBZ, CBNZ, TBZ or TBNZ. */
-    private static boolean isConditionalBranch(int instruction) {
-        return (instruction & 0xff000010) == 0x54000000 || (instruction & 0x7c000000) == 0x34000000;
-    }
-
-    private static String annotate(MatchResult frame, List<Source> inlined) {
-        if (inlined.isEmpty()) {
-            return frame.group();
-        }
-        boolean register = frame.group(2) != null;
-        StringBuilder text = new StringBuilder();
-        for (Source source : inlined.subList(0, register ? 0 : inlined.size() - 1)) {
-            text.append(frame.group(1) + source.function + " " + source.place + " [inline]\n");
-        }
-        return text + frame.group() + " " + inlined.get(inlined.size() - 1).place;
+        return addresses;
     }
 
     private List<Symbol> candidates(Matcher frame) {
-        List<Symbol> named = symbols().getOrDefault(String.valueOf(frame.group("symbol")), List.of());
-        return named.size() < 2 || frame.group("size") == null
-                ? named
-                : named.stream()
-                        .filter(symbol -> symbol.size == hex(frame, "size"))
-                        .toList();
+        List<Symbol> named = symbols().getOrDefault(group(frame, "symbol"), List.of());
+        if (named.size() < 2 || frame.group("size") == null) {
+            return named;
+        }
+        return named.stream()
+                .filter(symbol -> symbol.size == hex(frame, "size"))
+                .toList();
     }
 
-    private static long hex(Matcher frame, String group) {
-        return Long.parseLong(String.valueOf(frame.group(group)), 16);
+    private static String annotate(Matcher frame, List<Source> inlined) {
+        StringBuilder text = new StringBuilder();
+        if (frame.group("register") == null) {
+            for (Source source : inlined.subList(0, inlined.size() - 1)) {
+                text.append(group(frame, "prefix") + source.function + " " + source.line + " [inline]\n");
+            }
+        }
+        return text + frame.group() + " " + outermost(inlined);
     }
 
+    /** The conditional branches of the functions that have one of some instructions, each with its line and those where it was inlined. */
+    Map<Integer, List<SourceLine>> branchesNear(BitSet instructions) {
+        ByteBuffer image = ByteBuffer.wrap(build.imageBytes()).order(ByteOrder.LITTLE_ENDIAN);
+        long imageStart = imageStart();
+        List<Long> branches = new ArrayList<>();
+        for (Symbol function : functions()) {
+            boolean inImage = function.address - imageStart >= 0 && function.end() - imageStart <= image.limit();
+            if (!inImage
+                    || instructions
+                            .get(Trace.instruction(function.address), Trace.instruction(function.end()))
+                            .isEmpty()) {
+                continue;
+            }
+            for (long pc = function.address;
+                    pc + A64.INSTRUCTION_BYTES <= function.end();
+                    pc += A64.INSTRUCTION_BYTES) {
+                if (A64.isConditionalBranch(image.getInt((int) (pc - imageStart)))) {
+                    branches.add(pc);
+                }
+            }
+        }
+        Map<Integer, List<SourceLine>> lines = new HashMap<>();
+        sources(branches)
+                .forEach((address, inlined) -> lines.put(
+                        Trace.instruction(address),
+                        inlined.stream().map(Source::line).toList()));
+        return lines;
+    }
+
+    /**
+     * Names the first of some instructions that is in a C file of mm or of a file system.
+     *
+     * @return a place such as {@code mm/rmap.c:12 in try_to_unmap_one()}; empty if there is none
+     * @throws SetupException if nm or addr2line fails
+     */
+    public String firstInMm(List<Integer> instructions) {
+        List<Long> addresses = instructions.stream().map(this::addressOf).toList();
+        Map<Long, List<Source>> sources = sources(addresses);
+        for (long address : addresses) {
+            for (Source source : sources.getOrDefault(address, List.of())) {
+                if (MM_FILE.matcher(source.line.path()).matches()) {
+                    return source.line + " in " + source.function + "()";
+                }
+            }
+        }
+        return "";
+    }
+
+    /**
+     * The source files of some functions, by their first instructions. A function without line numbers is left out.
+     *
+     * @throws SetupException if nm or addr2line fails
+     */
+    public Map<Integer, String> files(Set<Integer> functionStarts) {
+        List<Long> addresses = functions().stream()
+                .map(Symbol::address)
+                .filter(address -> functionStarts.contains(Trace.instruction(address)))
+                .toList();
+        Map<Integer, String> files = new HashMap<>();
+        sources(addresses)
+                .forEach((address, inlined) ->
+                        files.put(Trace.instruction(address), outermost(inlined).path()));
+        return files;
+    }
+
+    private static SourceLine outermost(List<Source> inlined) {
+        return inlined.get(inlined.size() - 1).line;
+    }
+
+    private long addressOf(int instruction) {
+        long imageStart = imageStart();
+        return imageStart + (long) A64.INSTRUCTION_BYTES * (instruction - Trace.instruction(imageStart));
+    }
+
+    private long imageStart() {
+        List<Symbol> start = symbols().get(ElfSymbol.IMAGE_START);
+        return start == null ? 0 : start.get(0).address;
+    }
+
+    private List<Symbol> functions() {
+        return symbols().values().stream().flatMap(List::stream).toList();
+    }
+
+    /** The functions by name. Static functions may share one. */
     private Map<String, List<Symbol>> symbols() {
         if (!symbols.isEmpty()) {
             return symbols;
         }
-        List<String[]> rows = run("nm", List.of("--defined-only"))
-                .lines()
-                .map(line -> line.split(" "))
-                .filter(row -> row.length == 3 && row[1].matches("[tTwW]"))
+        List<ElfSymbol> code = ElfSymbol.parse(run("nm", List.of("--defined-only"))).stream()
+                .filter(ElfSymbol::isCode)
                 .toList();
         TreeSet<Long> starts = new TreeSet<>();
-        rows.forEach(row -> starts.add(Long.parseUnsignedLong(row[0], 16)));
-        for (String[] row : rows) {
-            long address = Long.parseUnsignedLong(row[0], 16);
-            Long next = starts.higher(address);
-            symbols.computeIfAbsent(row[2], any -> new ArrayList<>())
-                    .add(new Symbol(address, next == null ? 0 : next - address));
+        code.forEach(symbol -> starts.add(symbol.address()));
+        for (ElfSymbol symbol : code) {
+            Long next = starts.higher(symbol.address());
+            long size = next == null ? 0 : next - symbol.address();
+            symbols.computeIfAbsent(symbol.name(), name -> new ArrayList<>()).add(new Symbol(symbol.address(), size));
         }
         return symbols;
     }
 
-    /** For each address, the function that has it and those that it is inlined into, innermost first. */
-    private Map<Long, List<Source>> sources(Set<Long> addresses) {
-        List<String> arguments = Stream.concat(
-                        addresses.stream().map(Long::toHexString), Stream.of("-a", "-f", "-i", "-p", "-e"))
-                .toList();
-        Pattern row = Pattern.compile("(?m)^(?:0x(\\p{XDigit}+):| \\(inlined by\\)) (\\S+) at (\\S+):([\\d?]+)");
+    /** For each address, the function that has it and the functions that this is inlined into, innermost first. */
+    private Map<Long, List<Source>> sources(Collection<Long> addresses) {
+        List<String> words =
+                addresses.stream().distinct().map(Long::toHexString).toList();
         Map<Long, List<Source>> sources = new HashMap<>();
-        long address = 0;
-        for (Matcher found = row.matcher(run("addr2line", arguments)); found.find(); ) {
-            String start = found.group(1);
-            address = start == null ? address : Long.parseUnsignedLong(start, 16);
-            if (!"?".equals(found.group(4))) {
-                sources.computeIfAbsent(address, any -> new ArrayList<>())
-                        .add(new Source(
-                                String.valueOf(found.group(2)),
-                                build.relative(String.valueOf(found.group(3))) + ":" + found.group(4)));
-            }
+        for (int i = 0; i < words.size(); i += ADDRESSES_PER_RUN) {
+            List<String> arguments = new ArrayList<>(words.subList(i, Math.min(words.size(), i + ADDRESSES_PER_RUN)));
+            arguments.addAll(List.of("-a", "-f", "-i", "-p", "-e"));
+            parseSources(run("addr2line", arguments), sources);
         }
         return sources;
     }
 
+    private void parseSources(String output, Map<Long, List<Source>> sources) {
+        long address = 0;
+        Matcher row = ADDR2LINE_ROW.matcher(output);
+        while (row.find()) {
+            if (row.group("address") != null) {
+                address = hex(row, "address");
+            }
+            if (!group(row, "line").equals("?")) {
+                SourceLine line = new SourceLine(
+                        build.relative(group(row, "file")), Integer.parseUnsignedInt(group(row, "line")));
+                sources.computeIfAbsent(address, absent -> new ArrayList<>())
+                        .add(new Source(group(row, "function"), line));
+            }
+        }
+    }
+
+    private static String group(Matcher match, String name) {
+        return String.valueOf(match.group(name));
+    }
+
+    private static long hex(Matcher match, String name) {
+        return Long.parseUnsignedLong(group(match, name), 16);
+    }
+
     /** Runs one of the binutils, with vmlinux as its last argument. */
-    private String run(String tool, List<String> arguments) {
-        String[] all = Stream.concat(
-                        arguments.stream(), Stream.of(build.vmlinux().toString()))
+    private String run(String tool, List<String> options) {
+        String[] arguments = Stream.concat(
+                        options.stream(), Stream.of(build.vmlinux().toString()))
                 .toArray(String[]::new);
-        return tools.run(build.directory(), tool, all).orThrow(tool + ": ");
+        return tools.run(build.directory(), tool, arguments).orThrow(tool + ": ");
     }
 }
