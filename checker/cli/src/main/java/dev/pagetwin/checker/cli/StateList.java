@@ -48,7 +48,7 @@ final class StateList {
 
     private static Stream<String> needs(Value value) {
         return value.needs().stream()
-                .map(need -> "needs " + need.text()
+                .map(need -> "needs " + String.join(" ", need.item())
                         + (need.guard().isEmpty() ? "" : " if " + String.join(" ", need.guard())));
     }
 

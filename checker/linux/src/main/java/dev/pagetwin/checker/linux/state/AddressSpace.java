@@ -10,7 +10,6 @@ import dev.pagetwin.checker.linux.observe.PageState;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
-import dev.pagetwin.spec.syscall.Content;
 import dev.pagetwin.spec.syscall.Errors;
 import dev.pagetwin.spec.syscall.Memory;
 import dev.pagetwin.spec.syscall.Program;
@@ -20,25 +19,22 @@ import dev.pagetwin.spec.syscall.Vma;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** A {@link State} on one kernel: its program, its VMAs in the specification, and where its folio is. Immutable. */
 public final class AddressSpace {
-    /** The steps of {@code dimensions.txt} that are no calls. */
-    static final Set<String> MACROS = Set.of("write", "evict");
 
-    /** In pages. Of a larger folio, accesses use a part. */
+    /** Accesses use only a part of a folio with more pages than this. */
     private static final int MAX_ACCESS = 128;
 
-    /** In microseconds. The I/O of a folio takes a fraction of it. */
+    /** The microseconds to wait for I/O. That of one folio takes a fraction of this. */
     private static final int IO_TIME = 3000;
 
-    private static final Map<String, Move> STEPS = new ConcurrentHashMap<>();
+    /** The byte with which the read-back tests write protection. No move stores it. */
+    private static final int PROBE_DATA = 41;
 
     private final Capabilities kernel;
     private final Mapping mapping;
@@ -52,48 +48,29 @@ public final class AddressSpace {
         this.memory = memory;
     }
 
-    /** Null if one of the state's calls cannot be made. */
+    /** An address space with no VMA yet. */
+    static AddressSpace empty(Capabilities kernel, Mapping mapping) {
+        return new AddressSpace(kernel, mapping, List.of(), Memory.initial(mapping.setup()));
+    }
+
+    /** Builds a state in the specification. Returns null if one of its calls cannot be made. */
     public static @Nullable AddressSpace of(Capabilities kernel, State state) {
-        Mapping mapping = Mapping.of(kernel, state.start().values());
-        AddressSpace space = new AddressSpace(kernel, mapping, List.of(), Memory.initial(mapping.setup()))
-                .then(List.of(mapping.mmap()));
-        for (Dimension.Value value : state.start().values()) {
-            for (String step : state.start().applying(value.steps()).toList()) {
-                space = space == null ? null : space.then(space.callsOf(step));
-            }
-        }
+        AddressSpace space = new StartStateBuilder(kernel, state.start()).build();
         for (Move move : state.moves()) {
-            space = space == null ? null : space.then(move);
+            if (space == null) {
+                return null;
+            }
+            space = space.then(move);
         }
         return space;
     }
 
-    private List<Call> callsOf(String step) {
-        if (step.equals("evict")) {
-            return eviction(List.of(folio(0)));
-        }
-        if (step.equals("write")) {
-            // A hole or a new size of the file can begin within a page.
-            String store = "store data=1 vary=by-page";
-            return Stream.of(store + " granule=" + (Content.GRANULES - 1), store)
-                    .skip(Mapping.mapsFile(mapping.mmap()) ? 0 : 1)
-                    .flatMap(one -> callsOf(one).stream())
-                    .toList();
-        }
-        Move move = STEPS.computeIfAbsent(step, Move::parse);
-        return move.type().access() && move.part() == Part.WHOLE
-                ? accessed(folio(0)).stream()
-                        .map(range -> on(move.call(), range))
-                        .toList()
-                : List.of(place(move));
-    }
-
-    /** It is unchecked if the specification does not define one of its calls. */
+    /** The calls so far. The program is unchecked if the specification does not define one of them. */
     public Program program() {
         return new Program(memory.setup(), calls);
     }
 
-    /** The same with further calls. */
+    /** The calls so far, followed by {@code more}. */
     public Program program(List<Call> more) {
         return program().then(more);
     }
@@ -102,7 +79,7 @@ public final class AddressSpace {
         return then(List.of(place(move)));
     }
 
-    /** Null if the kernel or the executor cannot make the calls, or no process would be left. They may race. */
+    /** The state after further calls, which may race. Null if they cannot be made, or leave no process. */
     public @Nullable AddressSpace then(List<Call> more) {
         Program added = new Program(memory.setup(), more);
         Memory after = kernel.lacks(added) == null ? memory : null;
@@ -120,18 +97,23 @@ public final class AddressSpace {
         return next.processes().isEmpty() ? null : next;
     }
 
-    /** The same folio after other calls. Null as in {@link #then(List)}. */
+    /** Starts again with the same layout, and makes other calls. Null as in {@link #then(List)}. */
     public @Nullable AddressSpace replaying(Call setup, List<Call> others) {
         return new AddressSpace(kernel, mapping, List.of(), Memory.initial(setup)).then(others);
     }
 
     /** The call that a move stands for here, with the error that it must return. */
     public Call place(Move move) {
+        return place(move, folio(move.call().mm()));
+    }
+
+    /** Places a move as if {@code folio} were all pages of the folio. */
+    Call place(Move move, Range folio) {
         Call call = move.type() == CallType.MMAP && move.part() != Part.GIVEN ? likeFirst(move.call()) : move.call();
         if (move.part() == Part.GIVEN || !memory.alive(call.mm())) {
             return call;
         }
-        Range folio = folio(call.mm());
+
         Range range = range(move, folio);
         int index = range.va() - folio.va();
         Vma vma = memory.vma(call.mm(), range.va());
@@ -141,14 +123,15 @@ public final class AddressSpace {
             case FAR -> window(2, folio) + index;
             case WITHIN -> move.type() == CallType.MREMAP ? range.va() : index == 0 ? folio.end() - 1 : folio.va();
         };
-        long migrations =
-                calls.stream().filter(one -> one.type() == CallType.MIGRATE).count();
+        long migrations = calls.stream()
+                .filter(earlier -> earlier.type() == CallType.MIGRATE)
+                .count();
         Call placed = on(call, range)
                 .with(Arg.OFF, call.type() == CallType.MMAP && !Mapping.mapsFile(call) ? 0 : offset)
                 .with(Arg.TO, to)
                 .with(Arg.GROW, move.to() == Move.Destination.WITHIN)
                 .with(Arg.NODE, migrations % 2 == 0)
-                .with(Arg.CHILD, !memory.alive(0) ? 0 : !memory.alive(1) ? 1 : 2)
+                .with(Arg.CHILD, freeProcess())
                 .with(Arg.SWAP, (call.has(Arg.SWAP) ? call : memory.setup()).get(Arg.SWAP));
         return memory.unchecked() ? placed : Errors.expecting(memory, placed);
     }
@@ -186,8 +169,8 @@ public final class AddressSpace {
         return va == folio.va() ? 0 : va;
     }
 
-    /** Where the calls so far have moved it in a process. */
-    private Range folio(int mm) {
+    /** Where the calls so far have moved the folio in a process. */
+    Range folio(int mm) {
         int[] va = new int[Memory.PROCESSES];
         for (Call call : calls) {
             if (call.type() == CallType.FORK) {
@@ -197,6 +180,15 @@ public final class AddressSpace {
             }
         }
         return new Range(mm, va[mm], mapping.size());
+    }
+
+    /** The first process that is not alive, or else the last. */
+    private int freeProcess() {
+        int mm = 0;
+        while (mm < Memory.PROCESSES - 1 && memory.alive(mm)) {
+            mm++;
+        }
+        return mm;
     }
 
     private List<Integer> processes() {
@@ -225,7 +217,7 @@ public final class AddressSpace {
     public String key(List<PageState> pages) {
         return Digest.of(List.of(
                         windows().stream()
-                                .flatMap(one -> samples(one).stream())
+                                .flatMap(window -> samples(window).stream())
                                 .map(this::vma)
                                 .toList(),
                         pages.stream().map(page -> page.abstracted().hashCode()).toList(),
@@ -238,14 +230,14 @@ public final class AddressSpace {
                 .toString());
     }
 
-    /** The calls that report the page states, those of the folio first. With {@code all}, also VMAs and counters. */
-    public List<Call> observation(boolean all) {
+    /** The calls that report the page states, those of the folio first. With {@code withCounters}, also VMAs and counters. */
+    public List<Call> observation(boolean withCounters) {
         CallType last = calls.get(calls.size() - 1).type();
         // While direct I/O waits for the disk, the scheduler decides how far the swap device gets.
         List<Call> observing =
                 new ArrayList<>(last == CallType.DIRECT_READ || last == CallType.DIRECT_WRITE ? awaitIo() : List.of());
         windows().forEach(window -> observing.add(on(Call.of(CallType.OBSERVE), window)));
-        if (all) {
+        if (withCounters) {
             observing.addAll(awaitIo());
             processes().forEach(mm -> observing.add(observe("process").with(Arg.MM, mm)));
             observing.add(observe("system"));
@@ -319,17 +311,22 @@ public final class AddressSpace {
             }
             reading.add(on(Call.of(CallType.READ), page));
         }
-        // A store shows whether userfaultfd protects a page. In asynchronous mode only pagemap does.
         if (made(CallType.UFFD_REGISTER)) {
-            List<Call> counts = windows.stream()
-                    .map(window -> on(Call.of(CallType.UFFD_PROTECTED), window))
-                    .filter(count -> memory.setup().is(Arg.TRACKING, "async") && memory.defines(count))
-                    .toList();
-            reading.addAll(counts);
-            pages.forEach(page -> reading.add(on(Call.of(CallType.STORE), page).with(Arg.DATA, 41)));
-            counts.forEach(count -> reading.add(count.with(Arg.SCAN, true)));
+            reading.addAll(probeWriteProtection(windows, pages));
         }
         return reading;
+    }
+
+    /** A store shows whether userfaultfd protects a page. In asynchronous mode only pagemap does. */
+    private List<Call> probeWriteProtection(List<Range> windows, List<Range> pages) {
+        List<Call> counts = windows.stream()
+                .map(window -> on(Call.of(CallType.UFFD_PROTECTED), window))
+                .filter(count -> memory.setup().is(Arg.TRACKING, "async") && memory.defines(count))
+                .toList();
+        List<Call> probing = new ArrayList<>(counts);
+        pages.forEach(page -> probing.add(on(Call.of(CallType.STORE), page).with(Arg.DATA, PROBE_DATA)));
+        counts.forEach(count -> probing.add(count.with(Arg.SCAN, true)));
+        return probing;
     }
 
     /** A batch that is off by one shows only at the edges of the last call's range. */
@@ -341,7 +338,8 @@ public final class AddressSpace {
         return Stream.concat(samples(window).stream(), edges).distinct();
     }
 
-    private List<Call> eviction(List<Range> ranges) {
+    /** The calls that reclaim some pages and wait for their I/O. hugetlb pages get none. */
+    List<Call> eviction(List<Range> ranges) {
         List<Call> evicting = new ArrayList<>();
         if (!memory.hugetlb()) {
             ranges.forEach(range -> evicting.add(on(Call.of(CallType.PAGEOUT), range)));
@@ -357,7 +355,7 @@ public final class AddressSpace {
         return evicting;
     }
 
-    /** No call if all I/O is synchronous. */
+    /** The call that waits for swap I/O, or none if all I/O is synchronous. */
     public List<Call> awaitIo() {
         return memory.setup().has(Arg.SLOW_IO) ? List.of(byAny(CallType.SLEEP).with(Arg.WAIT, IO_TIME)) : List.of();
     }
@@ -374,7 +372,8 @@ public final class AddressSpace {
         return Call.of(type).with(Arg.MM, processes().get(0));
     }
 
-    private static List<Range> accessed(Range window) {
+    /** The pages of a window that accesses use: all, or three of a large one. */
+    static List<Range> accessed(Range window) {
         return window.len() <= MAX_ACCESS ? List.of(window) : samples(window);
     }
 
@@ -385,6 +384,7 @@ public final class AddressSpace {
                 .toList();
     }
 
+    /** Returns a call with the process and the pages of a range. */
     public static Call on(Call call, Range range) {
         return call.with(Arg.MM, range.mm()).with(Arg.VA, range.va()).with(Arg.LEN, range.len());
     }

@@ -10,6 +10,7 @@ import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Content;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumSet;
 import java.util.LinkedHashSet;
@@ -24,13 +25,18 @@ import java.util.stream.Stream;
  * The moves that can follow a state, from the call table. {@link AddressSpace#then} may still refuse a few.
  *
  * @param all each call with each of its flags and modes, on the whole folio and on its parts, by each process
- * @param builders those of them that lead to other page states
+ * @param builders the moves that lead to other page states
  */
 public record Alphabet(List<Move> all, List<Move> builders) {
     /** A call with more variants makes only its plain one on parts of a folio. */
     private static final int FEW_VARIANTS = 4;
 
+    /** What moves store. Both differ from the contents of a start state, so that a lost write shows. */
+    private static final int NEW_DATA = 40, NEW_TAG = 12;
+
+    /** The arguments that make no variants of a call. */
     private static final Set<Arg> FIXED = EnumSet.of(Arg.MM, Arg.CHILD, Arg.ERROR, Arg.KILL, Arg.VARY);
+
     private static final Map<Context, Alphabet> KNOWN = new ConcurrentHashMap<>();
 
     /** All that an alphabet depends on. */
@@ -46,22 +52,31 @@ public record Alphabet(List<Move> all, List<Move> builders) {
             CallType type = move.type();
             CallRow row = CallTable.row(type);
             boolean global = !type.takes(Arg.VA) && (type.invisible() || type.takes(Arg.OFF));
-            return (type == CallType.SLEEP
-                            || type == CallType.READ
-                            || row.weight().in(conditions) > 0)
-                    && (!global || move.call().mm() == Collections.min(processes))
-                    && (registered || !row.family().equals("uffd") || type == CallType.UFFD_REGISTER)
-                    && (pinned || type != CallType.DMA && type != CallType.UNPIN)
-                    && (type != CallType.EXIT || processes.size() > 1)
-                    && kernel.lacks(Call.of(CallType.SETUP), move.call().with(Arg.SWAP, kernel.anySwapDevice()))
-                            == null;
+            boolean drawn = type == CallType.SLEEP
+                    || type == CallType.READ
+                    || row.weight().in(conditions) > 0;
+            if (!drawn || global && move.call().mm() != Collections.min(processes)) {
+                return false;
+            }
+            Call call = move.call().with(Arg.SWAP, kernel.anySwapDevice());
+            return isPrepared(row) && kernel.lacks(Call.of(CallType.SETUP), call) == null;
+        }
+
+        /** Whether earlier calls have made what a call works on: a pin, a second process or a userfaultfd range. */
+        private boolean isPrepared(CallRow row) {
+            return switch (row.type()) {
+                case DMA, UNPIN -> pinned;
+                case EXIT -> processes.size() > 1;
+                case UFFD_REGISTER -> true;
+                default -> registered || !row.family().equals("uffd");
+            };
         }
 
         List<Move> byEachProcess(List<Move> moves) {
-            // The data and the tag differ from those of the start state, so that a lost write shows.
+
             return processes.stream()
                     .flatMap(mm -> moves.stream().map(move -> move.with(Arg.MM, mm)))
-                    .map(move -> move.with(Arg.DATA, 40).with(Arg.TAG, 12))
+                    .map(move -> move.with(Arg.DATA, NEW_DATA).with(Arg.TAG, NEW_TAG))
                     .filter(this::allows)
                     .distinct()
                     .toList();
@@ -80,6 +95,7 @@ public record Alphabet(List<Move> all, List<Move> builders) {
             .filter(move -> !move.equals(Move.IDLE))
             .toList();
 
+    /** Returns the moves that apply in a state on a kernel. */
     public static Alphabet of(Capabilities kernel, State state) {
         StartState start = state.start();
         Mapping mapping = Mapping.of(kernel, start.values());
@@ -113,21 +129,33 @@ public record Alphabet(List<Move> all, List<Move> builders) {
 
     private static Stream<Move> moves(CallType type) {
         List<Call> variants = variants(type);
-        List<Part> parts = !type.takes(Arg.VA) && !type.takes(Arg.OFF)
-                ? List.of(Part.WHOLE)
-                : type.takes(Arg.LEN)
-                        ? List.of(Part.WHOLE, Part.HEAD, Part.INNER, Part.TAIL)
-                        : List.of(Part.HEAD, Part.INNER, Part.TAIL);
-        return variants.stream()
-                .flatMap(call -> parts.stream()
-                        .limit(variants.size() <= FEW_VARIANTS || call.equals(variants.get(0)) ? parts.size() : 1)
-                        .flatMap(part -> destinations(type).stream().map(to -> new Move(call, part, to))));
+        List<Part> parts = parts(type);
+        List<Move> moves = new ArrayList<>();
+        for (Call call : variants) {
+            boolean onEachPart = variants.size() <= FEW_VARIANTS || call.equals(variants.get(0));
+            for (Part part : onEachPart ? parts : parts.subList(0, 1)) {
+                for (Destination destination : destinations(type)) {
+                    moves.add(new Move(call, part, destination));
+                }
+            }
+        }
+        return moves.stream();
+    }
+
+    private static List<Part> parts(CallType type) {
+        if (!type.takes(Arg.VA) && !type.takes(Arg.OFF)) {
+            return List.of(Part.WHOLE);
+        }
+        return type.takes(Arg.LEN)
+                ? List.of(Part.WHOLE, Part.HEAD, Part.INNER, Part.TAIL)
+                : List.of(Part.HEAD, Part.INNER, Part.TAIL);
     }
 
     private static List<Destination> destinations(CallType type) {
-        return type == CallType.MREMAP
-                ? List.of(Destination.FAR, Destination.BESIDE, Destination.WITHIN)
-                : type.takes(Arg.TO) ? List.of(Destination.BESIDE, Destination.WITHIN) : List.of(Destination.BESIDE);
+        if (type == CallType.MREMAP) {
+            return List.of(Destination.FAR, Destination.BESIDE, Destination.WITHIN);
+        }
+        return type.takes(Arg.TO) ? List.of(Destination.BESIDE, Destination.WITHIN) : List.of(Destination.BESIDE);
     }
 
     /** The plain call, and those that differ from it in one choice. */

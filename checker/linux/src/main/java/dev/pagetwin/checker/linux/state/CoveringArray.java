@@ -5,12 +5,14 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.function.IntConsumer;
 import java.util.function.IntPredicate;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -19,6 +21,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 final class CoveringArray {
     private static final int COUNT = Dimension.VALUES.size();
+
+    /** The values that make the halves of a state differ. */
+    private static final Set<Value> HALVING = Dimension.VALUES.stream()
+            .filter(value -> {
+                StartState state = StartState.DEFAULT.with(List.of(value));
+                return state.halvedValue() != null || state.usesLowerHalf();
+            })
+            .collect(Collectors.toSet());
 
     private final Function<List<Value>, @Nullable StartState> complete;
     private final BitSet uncovered = new BitSet();
@@ -40,27 +50,40 @@ final class CoveringArray {
             }
             uncovered.clear(combination);
         }
-        return Stream.concat(Stream.ofNullable(complete.apply(List.of())), dice.shuffled(states).stream())
-                .distinct()
-                .toList();
+        Set<StartState> ordered = new LinkedHashSet<>();
+        StartState plainest = complete.apply(List.of());
+        if (plainest != null) {
+            ordered.add(plainest);
+        }
+        
+// A budget seldom reaches the last states. Halved ones can wait, since the search also gets to them by varying others.
+List<StartState> shuffled = dice.shuffled(states); shuffled.sort(Comparator.comparing(state -> state.halvedValue() != null)); ordered.addAll(shuffled);
+        return List.copyOf(ordered);
     }
 
-    /** An unchecked state is a weak test of its other values, so it covers only what needs it. */
+    /** Extends some values to a state. An unchecked or halved state is a weak test, so it covers only what needs it. */
     private @Nullable StartState stateWith(List<Value> chosen) {
         StartState plainest = complete.apply(chosen);
         if (plainest == null) {
             return null;
         }
         boolean unchecked = plainest.values().stream().anyMatch(Value::unchecked);
+        boolean halved = plainest.halvedValue() != null;
         IntPredicate counts = combination -> uncovered.get(combination)
-                && (!unchecked || values(combination).stream().anyMatch(Value::unchecked));
+                && (!unchecked || values(combination).stream().anyMatch(Value::unchecked))
+                && (!halved || values(combination).stream().anyMatch(CoveringArray::halves));
         for (Dimension dimension : dice.shuffled(Dimension.ALL)) {
             if (Collections.disjoint(chosen, dimension.values())) {
                 choose(dimension, chosen, counts);
             }
         }
-        chosen.forEach(value ->
-                combinations(value, chosen, one -> uncovered.set(one, uncovered.get(one) && !counts.test(one))));
+        for (Value value : chosen) {
+            combinations(value, chosen, combination -> {
+                if (counts.test(combination)) {
+                    uncovered.clear(combination);
+                }
+            });
+        }
         return complete.apply(chosen);
     }
 
@@ -70,8 +93,16 @@ final class CoveringArray {
                 ? dice.shuffled(dimension.values())
                 : new ArrayList<>(dimension.values());
         int[] gains = new int[COUNT];
-        candidates.forEach(value -> combinations(value, chosen, one -> gains[value.id()] += counts.test(one) ? 1 : 0));
-        candidates.sort(Comparator.comparing(Value::unchecked).thenComparingInt(value -> -gains[value.id()]));
+        for (Value value : candidates) {
+            combinations(value, chosen, combination -> {
+                if (counts.test(combination)) {
+                    gains[value.id()]++;
+                }
+            });
+        }
+        candidates.sort(Comparator.comparing(Value::unchecked)
+                .thenComparing(CoveringArray::halves)
+                .thenComparingInt(value -> -gains[value.id()]));
         for (Value value : candidates) {
             chosen.add(value);
             if (complete.apply(chosen) != null) {
@@ -81,14 +112,17 @@ final class CoveringArray {
         }
     }
 
-    /** The pairs and triples that a value forms with others. */
+    /** Passes on the number of each pair and triple that a value forms with others. */
     private static void combinations(Value value, List<Value> others, IntConsumer each) {
         for (Value second : others) {
             if (second.dimension() == value.dimension()) {
                 continue;
             }
             each.accept(number(value.id(), second.id(), Math.max(value.id(), second.id())));
-            for (Value third : ofPage(value) && ofPage(second) ? others : List.<Value>of()) {
+            if (!ofPage(value) || !ofPage(second)) {
+                continue;
+            }
+            for (Value third : others) {
                 if (third.dimension() > second.dimension() && third.dimension() != value.dimension() && ofPage(third)) {
                     each.accept(number(value.id(), second.id(), third.id()));
                 }
@@ -96,16 +130,23 @@ final class CoveringArray {
         }
     }
 
+    private static boolean halves(Value value) {
+        return HALVING.contains(value);
+    }
+
     private static boolean ofPage(Value value) {
         return Dimension.ALL.get(value.dimension()).ofPage();
     }
 
+    /** Numbers a combination: the ids of its values, in ascending order, are three digits to the base {@link #COUNT}. */
     private static int number(int a, int b, int c) {
         int least = Math.min(a, Math.min(b, c));
         int greatest = Math.max(a, Math.max(b, c));
-        return (least * COUNT + a + b + c - least - greatest) * COUNT + greatest;
+        int middle = a + b + c - least - greatest;
+        return (least * COUNT + middle) * COUNT + greatest;
     }
 
+    /** The inverse of {@link #number}. */
     private static List<Value> values(int number) {
         return IntStream.of(number / COUNT / COUNT, number / COUNT % COUNT, number % COUNT)
                 .distinct()

@@ -31,12 +31,12 @@ public final class Dice {
         return values.get(below(values.size()));
     }
 
-    /** From 1 to {@code max}, with each power of two equally likely. */
+    /** Draws a number from 1 to {@code max}, with each power of two equally likely. */
     public int logarithmic(int max) {
         return Math.min(max, (int) StrictMath.pow(max + 1, random.nextDouble()));
     }
 
-    /** An index, with a probability in proportion to its weight. */
+    /** Draws an index, with a probability in proportion to its weight. */
     public int weighted(int... weights) {
         int left = below(IntStream.of(weights).sum());
         int index = 0;

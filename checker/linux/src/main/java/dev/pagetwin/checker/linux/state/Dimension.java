@@ -1,7 +1,6 @@
 package dev.pagetwin.checker.linux.state;
 
 import dev.pagetwin.checker.common.host.Resource;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -18,8 +17,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param values the default first
  */
 public record Dimension(String name, boolean ofPage, boolean rare, List<Value> values) {
-    /** In the order in which their steps are made. */
-    public static final List<Dimension> ALL = parse(Resource.text(Dimension.class, "dimensions.txt"));
+    /** All dimensions, in the order in which their steps are made. */
+    public static final List<Dimension> ALL = DimensionParser.parse(Resource.text(Dimension.class, "dimensions.txt"));
 
     public static final List<Value> VALUES =
             ALL.stream().flatMap(dimension -> dimension.values.stream()).toList();
@@ -30,6 +29,9 @@ public record Dimension(String name, boolean ofPage, boolean rare, List<Value> v
      * @param id its index in {@link #VALUES}
      * @param dimension an index in {@link #ALL}
      * @param settings arguments of setup and mmap, such as {@code order=CONT}
+     * @param needs conditions on other dimensions, such as {@code place!=swap}
+     * @param steps what builds the value after the mmap
+     * @param shows what the kernel should then report
      */
     public record Value(
             int id,
@@ -37,9 +39,9 @@ public record Dimension(String name, boolean ofPage, boolean rare, List<Value> v
             String name,
             String meaning,
             List<String> settings,
-            List<Item> needs,
-            List<Item> steps,
-            List<Item> shows) {
+            List<Guarded<List<String>>> needs,
+            List<Guarded<BuildStep>> steps,
+            List<Guarded<PageClaim>> shows) {
 
         /** Whether the specification does not judge the reads of a state with this value. */
         public boolean unchecked() {
@@ -56,20 +58,15 @@ public record Dimension(String name, boolean ofPage, boolean rare, List<Value> v
             return id;
         }
 
-        /** Such as {@code folio=pmd}. */
+        /** Returns a text such as {@code folio=pmd}. */
         @Override
         public String toString() {
             return ALL.get(dimension).name + "=" + name;
         }
     }
 
-    /** A need, step or claim, and the conditions under which it applies. */
-    public record Item(List<String> guard, String text) {
-        private static Item parse(String text) {
-            String[] parts = text.split("[\\[\\]] *");
-            return parts.length == 1 ? new Item(List.of(), text) : new Item(List.of(parts[1].split(" ")), parts[2]);
-        }
-    }
+    /** A need, step or claim that applies only in states in which all conditions of the guard hold. */
+    public record Guarded<T>(List<String> guard, T item) {}
 
     /** A dimension has one of some values, given as a mask of their positions. */
     record Condition(int dimension, long mask) {
@@ -79,7 +76,7 @@ public record Dimension(String name, boolean ofPage, boolean rare, List<Value> v
             return new Condition(value.dimension, 1L << position(value));
         }
 
-        /** From {@code place=swap,mapped} or {@code place!=swap}. */
+        /** Parses {@code place=swap,mapped} or {@code place!=swap}. */
         static Condition parse(String text) {
             return PARSED.computeIfAbsent(text, any -> {
                 String[] words = text.split("!?=|,");
@@ -118,48 +115,13 @@ public record Dimension(String name, boolean ofPage, boolean rare, List<Value> v
         return find(ALL, Dimension::name, name, name);
     }
 
-    private static <T extends Record> T find(List<T> all, Function<T, String> nameOf, String name, String found) {
-        return all.stream()
-                .filter(one -> nameOf.apply(one).equals(name))
-                .findFirst()
-                .orElseThrow(() -> new IllegalArgumentException("found " + found + ", expected one of "
-                        + all.stream().map(nameOf).collect(Collectors.joining(", "))));
-    }
-
-    private static List<Dimension> parse(String table) {
-        List<Dimension> all = new ArrayList<>();
-        List<Value> values = new ArrayList<>();
-        for (String line : table.lines().filter(one -> !one.matches("(#.*)?")).toList()) {
-            String[] halves = line.strip().split(": ", 2);
-            List<String> words = List.of(halves[0].split(" "));
-            List<String> rest = words.subList(1, words.size());
-            if (!line.startsWith(" ")) {
-                all.add(new Dimension(words.get(0), rest.contains("page"), rest.contains("rare"), new ArrayList<>()));
-            } else if (!line.startsWith("    ")) {
-                Value value = new Value(
-                        values.size(),
-                        all.size() - 1,
-                        words.get(0),
-                        halves.length > 1 ? halves[1] : "",
-                        rest,
-                        new ArrayList<>(),
-                        new ArrayList<>(),
-                        new ArrayList<>());
-                values.add(value);
-                all.get(value.dimension).values.add(value);
-            } else {
-                Value value = values.get(values.size() - 1);
-                List<Item> items = switch (words.get(0)) {
-                    case "needs" -> value.needs;
-                    case "steps" -> value.steps;
-                    case "shows" -> value.shows;
-                    default ->
-                        throw new IllegalArgumentException(
-                                "dimensions.txt: found " + words.get(0) + ", expected needs, steps or shows");
-                };
-                Stream.of(String.join(" ", rest).split("; ")).map(Item::parse).forEach(items::add);
+    private static <T extends Record> T find(List<T> choices, Function<T, String> nameOf, String name, String input) {
+        for (T choice : choices) {
+            if (nameOf.apply(choice).equals(name)) {
+                return choice;
             }
         }
-        return List.copyOf(all);
+        String names = choices.stream().map(nameOf).collect(Collectors.joining(", "));
+        throw new IllegalArgumentException("found " + input + ", expected one of " + names);
     }
 }

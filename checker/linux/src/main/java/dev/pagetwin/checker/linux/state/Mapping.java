@@ -21,6 +21,8 @@ record Mapping(Call setup, Call mmap, List<Integer> windows) {
     /** The pages that stand for a folio where there are no large ones. */
     private static final int SMALL_PAGES = 4;
 
+    private static final int SMALLEST_PAGE_SIZE = 4096;
+
     private static final Map<String, Arg> ARGS =
             Stream.of(Arg.values()).collect(Collectors.toMap(Arg::text, arg -> arg));
 
@@ -35,14 +37,8 @@ record Mapping(Call setup, Call mmap, List<Integer> windows) {
                 mmap = mmap.with(arg, pair[1]);
             }
         }
-        int huge = setup.get(Arg.HUGETLB);
-        int pages = huge == 0
-                ? Math.max(SMALL_PAGES, 1 << setup.get(Arg.ORDER))
-                : huge == kernel.pmdOrder() || kernel.pageSize() > 4096 ? 1 : 2;
-        // Huge pages of hugetlb or on disk cannot be misaligned. A wide mapping goes on over all other windows.
-        boolean aligned = huge > 0 || setup.is(Arg.FILE, "text");
-        List<Integer> windows =
-                mmap.has(Arg.WIDE) ? List.of(0) : aligned ? List.of(0, pages) : List.of(0, pages, 2 * pages + 1);
+        int pages = folioPages(kernel, setup);
+        List<Integer> windows = windows(setup, mmap, pages);
         return new Mapping(
                 setup.with(Arg.PAGES, Math.min(Arg.PAGES.max(), windows.get(windows.size() - 1) + pages))
                         .with(Arg.BELOW, setup.has(Arg.BELOW) ? (pages + 1) / 2 : 0),
@@ -50,7 +46,24 @@ record Mapping(Call setup, Call mmap, List<Integer> windows) {
                 windows);
     }
 
-    /** The pages of the folio. */
+    /** For hugetlb it counts huge pages: two where they are small, and else one. */
+    private static int folioPages(Capabilities kernel, Call setup) {
+        if (!setup.has(Arg.HUGETLB)) {
+            return Math.max(SMALL_PAGES, 1 << setup.get(Arg.ORDER));
+        }
+        return setup.get(Arg.HUGETLB) == kernel.pmdOrder() || kernel.pageSize() > SMALLEST_PAGE_SIZE ? 1 : 2;
+    }
+
+    private static List<Integer> windows(Call setup, Call mmap, int pages) {
+        if (mmap.has(Arg.WIDE)) {
+            // A wide mapping covers the places of all other windows.
+            return List.of(0);
+        }
+        boolean mustBeAligned = setup.has(Arg.HUGETLB) || setup.is(Arg.FILE, "text");
+        return mustBeAligned ? List.of(0, pages) : List.of(0, pages, 2 * pages + 1);
+    }
+
+    /** The number of pages in the folio. */
     int size() {
         return mmap.len();
     }

@@ -31,7 +31,11 @@ public record Move(Call call, Part part, Destination to) {
         return new Move(call, part, Destination.BESIDE);
     }
 
-    /** The inverse of {@link #toString}; the part and the destination may be left out. */
+    /**
+     * The inverse of {@link #toString}. The part and the destination may be left out.
+     *
+     * @throws IllegalArgumentException if the call, the part or the destination does not exist
+     */
     public static Move parse(String text) {
         String[] words = text.split(" (?=[a-z]+( |$))");
         return new Move(
@@ -52,12 +56,12 @@ public record Move(Call call, Part part, Destination to) {
         return new Move(call.with(arg, value), part, to);
     }
 
-    /** Whether an allocation fails in it, or its process is killed. */
+    /** Whether an allocation fails in the call, or its process is killed. */
     public boolean injected() {
         return call.has(Arg.FAIL_NTH) || call.has(Arg.KILL);
     }
 
-    /** Equal for moves that differ only in process and pages. */
+    /** The call without its process and pages. */
     public Call kind() {
         return call.with(Arg.MM, 0);
     }

@@ -21,7 +21,7 @@ public record Race(Program path, List<Call> calls, List<Call> observation, List<
     public static final List<Call> FIRST_RACE =
             List.of(Call.of(CallType.SLEEP).with(Arg.RACE, 1), Call.of(CallType.SLEEP));
 
-    /** Null if the executor cannot make the calls at once, or no process would be left. */
+    /** Builds a race in a state. Returns null if the executor cannot run the calls at once, or they leave no process. */
     public static @Nullable Race of(AddressSpace from, int cpus, List<Call> calls) {
         List<Call> racing = new ArrayList<>(calls);
         racing.set(0, calls.get(0).with(Arg.RACE, calls.size() - 1));
@@ -39,14 +39,17 @@ public record Race(Program path, List<Call> calls, List<Call> observation, List<
                 path, racing, observation, after.readBack(), after.program().uses(Arg.UNCHECKED));
     }
 
-    /** One guest has both the second CPU and {@link Arg#KMEM}. Its page tables and stacks would use up a limit. */
+    /**
+     * Adapts a setup to a number of CPUs. The guest with two also has {@link Arg#KMEM}, and gets no memory limit, which its page
+     * tables and stacks would use up.
+     */
     public static Call onCpus(Call setup, int cpus) {
         return cpus == 1
                 ? setup
                 : setup.with(Arg.CPUS, cpus).with(Arg.KMEM, true).with(Arg.LIMIT, 0);
     }
 
-    /** The same with another {@link Arg#DELAY} and {@link Arg#RESUME}. */
+    /** Returns this race with another {@link Arg#DELAY} and {@link Arg#RESUME}. */
     public Race at(int delay, int resume) {
         List<Call> timed = new ArrayList<>(calls);
         timed.set(0, calls.get(0).with(Arg.DELAY, Math.max(0, delay)));
@@ -54,14 +57,14 @@ public record Race(Program path, List<Call> calls, List<Call> observation, List<
         return new Race(path, timed, observation, readBack, unchecked);
     }
 
-    /** The same with another {@link Arg#RESUME_FLUSH}. */
+    /** Returns this race with another {@link Arg#RESUME_FLUSH}. */
     public Race inFlush(int nth) {
         List<Call> timed = new ArrayList<>(calls);
         timed.set(1, calls.get(1).with(Arg.RESUME_FLUSH, nth));
         return new Race(path, timed, observation, readBack, unchecked);
     }
 
-    /** The same after a sleep of so many microseconds, so that ticks come at other moments. */
+    /** Returns this race after a sleep of {@code wait} microseconds, so that ticks come at other moments. */
     public Race later(int wait) {
         return new Race(
                 path.then(List.of(Call.of(CallType.SLEEP).with(Arg.WAIT, wait))),

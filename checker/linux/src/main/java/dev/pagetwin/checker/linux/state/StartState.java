@@ -2,17 +2,18 @@ package dev.pagetwin.checker.linux.state;
 
 import dev.pagetwin.checker.linux.observe.PageState;
 import dev.pagetwin.checker.linux.state.Dimension.Condition;
-import dev.pagetwin.checker.linux.state.Dimension.Item;
+import dev.pagetwin.checker.linux.state.Dimension.Guarded;
 import dev.pagetwin.checker.linux.state.Dimension.Value;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** One value of each {@link Dimension}, in their order. {@link StartStates} knows which are valid. */
 public record StartState(List<Value> values) {
     public static final StartState DEFAULT = new StartState(
-            Dimension.ALL.stream().map(one -> one.values().get(0)).toList());
+            Dimension.ALL.stream().map(dimension -> dimension.values().get(0)).toList());
 
     /**
      * The values in a text such as {@code backing=shared,folio=pmd}; none in {@code default}.
@@ -25,11 +26,16 @@ public record StartState(List<Value> values) {
                 : Stream.of(text.split(",", -1)).map(Dimension::value).toList();
     }
 
-    /** The inverse of {@link #toString}. */
+    /**
+     * The inverse of {@link #toString}.
+     *
+     * @throws IllegalArgumentException if a dimension or value does not exist
+     */
     public static StartState parse(String text) {
         return DEFAULT.with(valuesIn(text));
     }
 
+    /** Returns a copy with other values, which need not be valid. */
     public StartState with(List<Value> others) {
         List<Value> changed = new ArrayList<>(values);
         others.forEach(value -> changed.set(value.dimension(), value));
@@ -45,31 +51,43 @@ public record StartState(List<Value> values) {
         return values.get(Dimension.named(dimension).values().get(0).dimension());
     }
 
-    /** The texts of the items that apply to this state. */
-    Stream<String> applying(List<Item> items) {
-        return items.stream()
-                .filter(item -> item.guard().stream().allMatch(this::is))
-                .map(Item::text);
+    /** Returns the items whose guards hold in this state. */
+    <T> List<T> applying(List<Guarded<T>> items) {
+        List<T> applying = new ArrayList<>();
+        for (Guarded<T> guarded : items) {
+            if (guarded.guard().stream().allMatch(this::is)) {
+                applying.add(guarded.item());
+            }
+        }
+        return applying;
+    }
+
+    /** The value that only one half of the pages has, or null if the halves are alike. */
+    @Nullable
+    Value halvedValue() {
+        return is("half=none") ? null : get(get("half").name());
+    }
+
+    /** Whether the half with the {@link #halvedValue} is the one at the lower addresses. */
+    boolean usesLowerHalf() {
+        return is("side=lower");
     }
 
     /** The values that an observation of the folio's head, middle and tail page does not contradict. */
     public List<Value> confirmedBy(List<PageState> pages) {
         return values.stream()
-                .filter(value -> applying(value.shows())
-                        .flatMap(claims -> Stream.of(claims.split(" ")))
-                        .allMatch(claim -> shows(pages, claim)))
+                .filter(value -> claims(value).stream().allMatch(claim -> claim.holds(this, pages)))
                 .toList();
     }
 
-    /** Whether page states can show a value in this state, or in none at all. */
+    /** Whether this state counts as a test of a value: one of its claims applies here, or it has no claims. */
     public boolean tests(Value value) {
-        return value.shows().isEmpty() || applying(value.shows()).findAny().isPresent();
+        return value.shows().isEmpty() || !claims(value).isEmpty();
     }
 
-    private static boolean shows(List<PageState> pages, String claim) {
-        int page = claim.contains("head:") ? 0 : claim.contains("tail:") ? 2 : 1;
-        return page < pages.size()
-                && pages.get(page).has(claim.replaceFirst("^!?(\\w+:)?", "")) != claim.startsWith("!");
+    /** If the halves differ, only the claims of the dimension {@code half} apply. The others are about a uniform folio. */
+    private List<PageClaim> claims(Value value) {
+        return halvedValue() == null || value.equals(get("half")) ? applying(value.shows()) : List.of();
     }
 
     /** The values that are not the default. */
@@ -79,7 +97,7 @@ public record StartState(List<Value> values) {
                 .toList();
     }
 
-    /** Its {@link #unusual} values. */
+    /** Lists the {@link #unusual} values. */
     @Override
     public String toString() {
         return equals(DEFAULT)

@@ -3,7 +3,7 @@ package dev.pagetwin.checker.linux.state;
 import dev.pagetwin.checker.linux.calls.Capabilities;
 import dev.pagetwin.checker.linux.calls.Feature;
 import dev.pagetwin.checker.linux.state.Dimension.Condition;
-import dev.pagetwin.checker.linux.state.Dimension.Item;
+import dev.pagetwin.checker.linux.state.Dimension.Guarded;
 import dev.pagetwin.checker.linux.state.Dimension.Value;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.Limits;
@@ -14,11 +14,13 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The valid start states of one kernel. Immutable. */
 public final class StartStates {
+    private static final int HALF = StartState.DEFAULT.get("half").dimension();
+    private static final List<Condition> ALWAYS = List.of();
+
     /** By the id of a value: the combinations of conditions that rule it out. */
     private final List<List<List<Condition>>> conflicts = new ArrayList<>();
 
@@ -29,51 +31,79 @@ public final class StartStates {
                 .map(value -> Mapping.of(kernel, List.of(value)))
                 .toList();
         for (Value value : Dimension.VALUES) {
-            List<List<Condition>> own = new ArrayList<>();
-            value.needs().forEach(item -> own.addAll(violations(item)));
+            List<List<Condition>> ruledOutBy = violationsOfNeeds(value);
             Mapping mapping = mappings.get(value.id());
-            List<Call> steps = steps(value);
-            Feature missing = kernel.lacks(new Program(mapping.setup(), List.of(mapping.mmap())).then(steps));
-            if (missing != null) {
-                unsupported.put(value, missing);
-                own.add(List.of());
-            }
-            for (Value other : Dimension.VALUES) {
-                Program both = new Program(mappings.get(other.id()).setup(), steps);
-                if (other.dimension() < value.dimension()
-                        && (!runTogether(kernel, value, other) || missing == null && lacksACall(kernel, both))) {
-                    own.add(List.of(Condition.is(other)));
+            Feature missing = kernel.lacks(new Program(mapping.setup(), List.of(mapping.mmap())).then(callsOf(value)));
+            if (missing == null) {
+                for (Value other : incompatibleValues(kernel, value, mappings)) {
+                    ruledOutBy.add(List.of(Condition.is(other)));
                 }
+            } else {
+                unsupported.put(value, missing);
+                ruledOutBy.add(ALWAYS);
             }
-            conflicts.add(own);
+            conflicts.add(ruledOutBy);
         }
     }
 
-    private static List<List<Condition>> violations(Item need) {
-        return Stream.of(need.text().split(" "))
-                .map(word -> Stream.concat(
-                                Stream.of(Condition.parse(word).negated()),
-                                need.guard().stream().map(Condition::parse))
-                        .toList())
-                .toList();
+    /** The values of earlier dimensions with which the kernel or the executor cannot build a value. */
+    private static List<Value> incompatibleValues(Capabilities kernel, Value value, List<Mapping> mappings) {
+        List<Call> calls = callsOf(value);
+        boolean needsTwoPages = StartState.DEFAULT.with(List.of(value)).halvedValue() != null;
+        List<Value> incompatible = new ArrayList<>();
+        for (Value other : Dimension.VALUES) {
+            if (other.dimension() >= value.dimension()) {
+                break;
+            }
+            Mapping mapping = mappings.get(other.id());
+            if (!runTogether(kernel, value, other)
+                    || lacksACall(kernel, new Program(mapping.setup(), calls))
+                    || needsTwoPages && mapping.size() < 2) {
+                incompatible.add(other);
+            }
+        }
+        return incompatible;
     }
 
-    private static List<Call> steps(Value value) {
-        return value.steps().stream()
-                .filter(step -> !AddressSpace.MACROS.contains(step.text()))
-                .map(step -> Move.parse(step.text()).call())
-                .toList();
+    /** A need is violated if its guard holds and one of its conditions does not. */
+    private static List<List<Condition>> violationsOfNeeds(Value value) {
+        List<List<Condition>> violations = new ArrayList<>();
+        for (Guarded<List<String>> need : value.needs()) {
+            for (String needed : need.item()) {
+                List<Condition> violation = new ArrayList<>();
+                violation.add(Condition.parse(needed).negated());
+                need.guard().forEach(guard -> violation.add(Condition.parse(guard)));
+                violations.add(violation);
+            }
+        }
+        return violations;
+    }
+
+    /**
+     * The calls that the kernel must have for a value. A step for a halved state does not count, or a kernel without zswap could not
+     * have {@code place=swap}.
+     */
+    private static List<Call> callsOf(Value value) {
+        List<Call> calls = new ArrayList<>();
+        for (Guarded<BuildStep> step : value.steps()) {
+            boolean onlyIfHalved = step.guard().stream()
+                    .anyMatch(guard -> Condition.parse(guard).dimension() == HALF);
+            if (step.item().action() == BuildStep.Action.CALL && !onlyIfHalved) {
+                calls.add(step.item().move().call());
+            }
+        }
+        return calls;
     }
 
     private static boolean lacksACall(Capabilities kernel, Program program) {
         return program.calls().stream().anyMatch(call -> kernel.lacks(program.setup(), call) != null);
     }
 
-    private static boolean runTogether(Capabilities kernel, Value one, Value other) {
-        if (one.settings().isEmpty() || other.settings().isEmpty()) {
+    private static boolean runTogether(Capabilities kernel, Value value, Value other) {
+        if (value.settings().isEmpty() || other.settings().isEmpty()) {
             return true;
         }
-        Mapping both = Mapping.of(kernel, List.of(one, other));
+        Mapping both = Mapping.of(kernel, List.of(value, other));
         return Limits.consistent(both.setup())
                 && kernel.fitsDisk(both.setup())
                 && kernel.lacks(both.setup(), both.mmap()) == null;

@@ -10,7 +10,11 @@ public record State(StartState start, List<Move> moves) {
         this(start, List.of());
     }
 
-    /** The inverse of {@link #toString}. Throws {@link IllegalArgumentException}. */
+    /**
+     * The inverse of {@link #toString}.
+     *
+     * @throws IllegalArgumentException if a value or a call does not exist
+     */
     public static State parse(String text) {
         String[] parts = text.split("; ");
         return new State(
@@ -36,7 +40,7 @@ public record State(StartState start, List<Move> moves) {
         return at(depth() - 1);
     }
 
-    /** {@link Move#IDLE} in a start state. */
+    /** The last move, or {@link Move#IDLE} in a start state. */
     public Move last() {
         return moves.isEmpty() ? Move.IDLE : moves.get(depth() - 1);
     }

@@ -6,7 +6,12 @@ import static org.assertj.core.api.SoftAssertions.assertSoftly;
 import dev.pagetwin.checker.linux.calls.Capabilities;
 import dev.pagetwin.checker.linux.calls.Feature;
 import dev.pagetwin.checker.linux.calls.Promise;
+import dev.pagetwin.checker.linux.observe.PageState;
 import dev.pagetwin.checker.linux.state.AddressSpace;
+import dev.pagetwin.checker.linux.state.Dimension;
+import dev.pagetwin.checker.linux.state.Move;
+import dev.pagetwin.checker.linux.state.StartState;
+import dev.pagetwin.checker.linux.state.StartStates;
 import dev.pagetwin.checker.linux.state.State;
 import dev.pagetwin.checker.linux.vm.SnapshotTest;
 import dev.pagetwin.checker.linux.vm.Trace;
@@ -277,5 +282,64 @@ class CallEffectsTest {
             assertThat(Crashes.find(Traces.printed(unexplained), 0, stack -> "") != null)
                     .isEqualTo(!version.equals("6.1"));
         }
+    }
+
+    /** The plainest state with some values, or null if the kernel has none. */
+    private static StartState startState(String version, String values) {
+        return new StartStates(features(version)).vary(StartState.DEFAULT, StartState.valuesIn(values));
+    }
+
+    private static List<PageState> pagesIn(String version, State state) {
+        AddressSpace space = AddressSpace.of(features(version), state);
+        Program program = space.program(space.observation(false)).then(space.readBack());
+        return PageState.of(
+                program, pass(version, program), space.program().calls().size() + 1);
+    }
+
+    @ParameterizedTest
+    @MethodSource("versions")
+    void khugepagedCollapsesToMthp(String version) {
+        for (String folio : features(version).has(Feature.MTHP) ? List.of("mthp", "contpte") : List.<String>of()) {
+            State pending = new State(startState(version, "khugepaged=pending,folio=" + folio));
+            State collapsed = new State(startState(version, "khugepaged=collapsed,folio=" + folio));
+            assertThat(pagesIn(version, pending)).noneMatch(page -> page.has("thp"));
+            for (State state : List.of(pending.then(Move.parse("khugepaged")), collapsed)) {
+                assertThat(pagesIn(version, state))
+                        .as("%s", state)
+                        .hasSize(3)
+                        .allMatch(page -> page.has("thp") == version.startsWith("7.") && !page.has("block"));
+            }
+        }
+    }
+
+    /** The first value of each row must show. */
+    @ParameterizedTest
+    @MethodSource("versions")
+    void halvesDifferAndHugetlbHasItsPteValues(String version) {
+        String states = """
+                half=ptes,ptes=clean,side=lower
+                half=ptes,ptes=old
+                half=place,place=swap
+                half=sharing,sharing=forked
+                half=vma,vma=uffd-wp,folio=contpte
+                half=contents,contents=none
+                half=tags
+                half=backing,backing=shared
+                half=folio,folio=two-blocks
+                ptes=clean,folio=hugetlb-contpte,backing=shared
+                ptes=write-notify,folio=hugetlb-contpte
+                ptes=hw-dirty,folio=hugetlb-contpte
+                ptes=hw-dirty,folio=hugetlb-pmd
+                """;
+        assertSoftly(softly -> states.lines().forEach(values -> {
+            StartState start = startState(version, values);
+            if (start != null) {
+                Dimension.Value value = StartState.valuesIn(values).get(0);
+                List<PageState> pages = pagesIn(version, new State(start));
+                softly.assertThat(start.tests(value) && start.confirmedBy(pages).contains(value))
+                        .as("%s: %s", start, pages)
+                        .isTrue();
+            }
+        }));
     }
 }

@@ -11,6 +11,7 @@ import dev.pagetwin.checker.linux.state.Dimension.Value;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Program;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -82,9 +83,7 @@ public class StartStatesTest {
                     .allMatch(item -> COVERING.stream()
                             .map(state -> VALID.vary(state, List.of(value)))
                             .anyMatch(state -> item.guard().stream().allMatch(state::is)));
-            assertThat(value.shows().stream()
-                            .flatMap(item -> Stream.of(item.text().split(" "))))
-                    .noneMatch(claim -> empty.has(claim.replaceFirst("^!?(head:|tail:)?", "")));
+            assertThat(value.shows()).noneMatch(claim -> empty.has(claim.item().property()));
         }
     }
 
@@ -156,5 +155,58 @@ public class StartStatesTest {
         assertThat(space("tags=none,swap=loop; " + call + " head").observation(false))
                 .extracting(Call::type)
                 .startsWith(next);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            place=swap,half=place                   | madvise.pageout va=2 len=2
+            place=swap,half=place,side=lower        | madvise.pageout va=0 len=2
+            folio=contpte,ptes=clean,half=ptes      | store len=16 data=1 vary=by-page; madvise.free va=8 len=8
+            vma=uffd-wp,half=vma                    | uffd.register len=4 mode=wp; uffd.protect va=2 len=2 wp=yes
+            sharing=forked,half=sharing             | madvise.dontfork len=2; fork child=B
+            backing=shared,half=tags                | mmap va=2 off=2 len=2 map=shared mte=yes; mmap len=2 map=shared
+            folio=hugetlb-contpte,half=backing      | mmap va=1 off=1 map=shared mte=yes; mmap mte=yes
+            folio=contpte,khugepaged=collapsed      | thp; store len=16 data=1 vary=by-page; thp order=4; khugepaged
+            """)
+    void buildsAStateWithTheseCalls(String values, String calls) {
+        StartState state = VALID.vary(StartState.DEFAULT, StartState.valuesIn(values));
+        assertThat(space(state.toString()).program().calls())
+                .containsSubsequence(Program.parse("setup; " + calls).calls());
+    }
+
+    @Test
+    void halvingADimensionAlwaysChangesTheProgram() {
+        assertThat(COVERING)
+                .filteredOn(state -> state.halvedValue() != null)
+                .isNotEmpty()
+                .filteredOn(state -> {
+                    StartState uniform = state.with(StartState.valuesIn("half=none,side=upper"));
+                    return space(state.toString())
+                            .program()
+                            .equals(space(uniform.toString()).program());
+                })
+                .isEmpty();
+    }
+
+    @Test
+    void hugetlbHasEveryPteValue() {
+        for (Value folio : StartState.valuesIn("folio=hugetlb-contpte,folio=hugetlb-pmd")) {
+            assertThat(Dimension.named("ptes").values()).allMatch(ptes -> covered(List.of(folio, ptes)));
+        }
+    }
+
+    @Test
+    void aKernelWithoutZswapStillSwaps() {
+        StartStates valid = new StartStates(FakeSearch.without(FEATURES, Feature.ZSWAP, "none"));
+        assertThat(valid.unsupported()).containsOnlyKeys(Dimension.value("zswap=on"));
+        assertThat(valid.vary(StartState.DEFAULT, StartState.valuesIn("half=zswap")))
+                .isNull();
+    }
+
+    @Test
+    void khugepagedIsAMoveWhereItCanCollapseToMthp() {
+        StartState pending = VALID.vary(StartState.DEFAULT, StartState.valuesIn("khugepaged=pending"));
+        assertThat(Alphabet.of(FEATURES, new State(pending)).all()).contains(Move.parse("khugepaged"));
+        
     }
 }
