@@ -29,6 +29,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -103,6 +104,23 @@ class CheckLinuxTest {
     }
 
     @Test
+    void oneIndexServesEverySeedAndTheSeedDecidesTheStartStates() throws IOException {
+        Output.write(directory.resolve("series.mbox"), patch("mm: count forks", "fork", HARMLESS));
+        String byDefault = checkAgain("--verbose").words();
+        List<Path> indexes = linux.indexes();
+        String seeded = checkAgain("--verbose", "--seed=2").words();
+        assertThat(byDefault).contains("seed 0");
+        assertThat(linux.indexes()).isEqualTo(indexes);
+        String covering = Pattern.compile("covering start states, of \\d+")
+                .matcher(byDefault)
+                .results()
+                .findFirst()
+                .orElseThrow()
+                .group();
+        assertThat(seeded).contains("seed 2", "covering start states").doesNotContain(covering);
+    }
+
+    @Test
     void theIndexSurvivesAMoveOfTheCounterexamples() throws IOException {
         Path file =
                 Path.of(System.getProperty("pagetwin.root"), "counterexamples/syscalls/swapoff-restores-no-tags.cex");
@@ -160,7 +178,9 @@ class CheckLinuxTest {
         Ran ran = check(patch("mm: count mappings", "mmap", HARMLESS));
 
         assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.PASS);
-        assertThat(ran.words()).contains("WARNING in old_bug (same-on-base: the base fails in the same way)");
+        assertThat(ran.words())
+                .contains("WARNING in old_bug (same-on-base: the base fails in the same way)")
+                .containsPattern("raced in [1-9]\\d* states");
         assertThat(ran.out()).endsWith("\nPASS: no new failure; 1 of 1 changed line ran; no behaviour change\n");
         assertThat(directory.resolve("new/pagetwin-report.txt"))
                 .content()

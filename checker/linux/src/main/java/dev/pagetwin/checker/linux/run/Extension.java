@@ -11,16 +11,18 @@ final class Extension {
     private final Set<Integer> sitesOfRaces = new HashSet<>();
     private final Set<Integer> sitesOfCalls = new HashSet<>();
 
+    /** Notes which sites of the patch the races and the plain calls of a job have run. */
     void add(JobResult result) {
         result.schedules().forEach(race -> sitesOfRaces.addAll(race.reach().sites()));
         result.transitions().stream()
                 .map(JobResult.Made::transition)
-                .filter(one -> !one.move().injected())
-                .forEach(one -> sitesOfCalls.addAll(one.reach().sites()));
+                .filter(transition -> !transition.move().injected())
+                .forEach(transition -> sitesOfCalls.addAll(transition.reach().sites()));
     }
 
     /** Null if there is none. */
     @Nullable
+    /** Returns why the search should go on, as the report words it, or null if it should end. */
     String reason(Corpus corpus, boolean unconfirmedFailure, boolean linesLeft) {
         if (unconfirmedFailure || corpus.changesBehaviour()) {
             return "a difference from the base";

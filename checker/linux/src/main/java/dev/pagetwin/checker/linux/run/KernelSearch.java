@@ -11,6 +11,7 @@ import dev.pagetwin.checker.linux.replay.KernelInput;
 import dev.pagetwin.checker.linux.search.Corpus;
 import dev.pagetwin.checker.linux.search.Engine;
 import dev.pagetwin.checker.linux.search.Index;
+import dev.pagetwin.checker.linux.search.IndexBuilder;
 import dev.pagetwin.checker.linux.search.Kernels;
 import dev.pagetwin.checker.linux.search.Patch;
 import dev.pagetwin.checker.linux.search.Scheduler;
@@ -265,7 +266,7 @@ final class KernelSearch {
             Campaign ofBase, List<KernelFunction> functions, List<KernelInput> inputs, SearchBudget budget) {
         // The index needs VMs of its own, since the run's VMs of the base report the code that this patch changes.
         try (VmPool vms = new VmPool(ofBase.vm())) {
-            Index.Builder builder = new Index.Builder(functions, context.progress(), context.stop());
+            IndexBuilder builder = new IndexBuilder(functions, context.progress(), context.stop());
             Corpus baseCorpus = new Corpus(new Kernels(ofBase.kernel(), Patch.NONE, vms, null), true);
             Dice dice = new Dice(SearchSettings.DEFAULT_SEED);
             List<StartState> starts = baseCorpus.valid().covering(dice.split());

@@ -43,8 +43,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Says what a search has tested, and what a patch changes.
  *
- * @param starts the start states that it was given
- * @param depth that of a complete search; 0 for one within a budget
+ * @param starts the start states that the search was given
+ * @param depth the depth of a complete search; 0 for one within a budget
  * @param comparison null if a failure or an interrupt has ended the search
  */
 record SearchReport(
@@ -69,6 +69,7 @@ record SearchReport(
         static final Policy LENIENT = new Policy(false, change -> "");
     }
 
+    /** Adds the results and notes of the search to the summary of a run. */
     void addTo(KernelRun run, Policy policy) {
         KernelSummary summary = run.summary();
         List<Transition> transitions = corpus.transitions();
@@ -98,10 +99,7 @@ record SearchReport(
         if (triage.allKnown() && found != null) {
             summary.add(test(transitions));
         }
-        String extent = rows.stream()
-                .filter(row -> row.run() > 0)
-                .map(row -> Phrases.count(row.run(), row.strategy().unit()))
-                .collect(Collectors.joining(", "));
+
         Document json = new Document(
                 rows.stream().map(StrategyJson::of).toList(),
                 states,
@@ -113,10 +111,19 @@ record SearchReport(
         Supplier<Record> matrix = () -> Matrix.of(
                 Redaction.transitions(transitions, triage.ofBase()), found == null ? List.of() : found.changes());
         summary.searched(
-                new KernelReport.Searched(extent, json, matrix), corpus.total().statistics());
+                new KernelReport.Searched(extent(), json, matrix),
+                corpus.total().statistics());
     }
 
-    /** A kernel on which most programs end early has not been tested. */
+    /** The tests of all strategies, such as {@code 900 transitions, 80 schedules}. */
+    private String extent() {
+        return rows.stream()
+                .filter(row -> row.run() > 0)
+                .map(row -> Phrases.count(row.run(), row.strategy().unit()))
+                .collect(Collectors.joining(", "));
+    }
+
+    /** The verdict on the search itself. A kernel on which most programs end early has not been tested. */
     private TestResult test(List<Transition> transitions) {
         Statistics counts = corpus.total().statistics();
         long programs = transitions.size() + counts.get(Counter.RANDOM_PROGRAMS);
@@ -150,8 +157,9 @@ record SearchReport(
     }
 
     private void describeTransitions(KernelSummary summary, List<Transition> transitions, long states) {
-        Set<StartState> used =
-                transitions.stream().map(one -> one.from().start()).collect(Collectors.toSet());
+        Set<StartState> used = transitions.stream()
+                .map(transition -> transition.from().start())
+                .collect(Collectors.toSet());
         summary.line(
                 Topic.TESTED,
                 Phrases.count(states, "state")
@@ -163,25 +171,8 @@ record SearchReport(
                 starts.stream().filter(start -> !used.contains(start)).count(),
                 "covering start states, of " + starts.size());
         if (corpus.kernels().directed()) {
-            List<Transition> hits =
-                    transitions.stream().filter(Transition::ranPatch).toList();
-            Set<Trace.Branch> branches = corpus.total().branches();
-            long ran =
-                    branches.stream().map(Trace.Branch::instruction).distinct().count();
-            summary.line(
-                    Topic.TESTED,
-                    Phrases.count(hits.size(), "transition") + " ran the patch, on "
-                            + Phrases.count(paths(hits.stream()), "path") + "; "
-                            + number(count(hits, Result.COMPARED)) + " compared in full");
-            leftOut(
-                    summary,
-                    paths(hits.stream()) - paths(hits.stream().filter(one -> one.result() == Result.COMPARED)),
-                    "paths that were not compared with the base");
-            if (ran > 0) {
-                summary.detail(
-                        Topic.SEARCHED,
-                        "changed branches that ran: " + ran + "; both ways: " + (branches.size() - ran));
-            }
+            describeHits(
+                    summary, transitions.stream().filter(Transition::ranPatch).toList());
         }
         if (depth > 0) {
             summary.line(
@@ -193,15 +184,38 @@ record SearchReport(
         leftOut(
                 summary,
                 transitions.stream()
-                        .filter(one -> one.program().uses(Arg.UNCHECKED))
+                        .filter(transition -> transition.program().uses(Arg.UNCHECKED))
                         .count(),
                 "transitions whose reads only the base can judge");
+        describeFailures(summary, transitions);
+    }
+
+    /** Describes the transitions that ran the patch, and the changed branches. */
+    private void describeHits(KernelSummary summary, List<Transition> hits) {
+        long paths = paths(hits.stream());
+        long comparedPaths = paths(hits.stream().filter(hit -> hit.result() == Result.COMPARED));
+        summary.line(
+                Topic.TESTED,
+                Phrases.count(hits.size(), "transition") + " ran the patch, on " + Phrases.count(paths, "path") + "; "
+                        + number(count(hits, Result.COMPARED)) + " compared in full");
+        leftOut(summary, paths - comparedPaths, "paths that were not compared with the base");
+
+        Set<Trace.Branch> outcomes = corpus.total().branches();
+        long branches =
+                outcomes.stream().map(Trace.Branch::instruction).distinct().count();
+        if (branches > 0) {
+            summary.detail(
+                    Topic.SEARCHED,
+                    "changed branches that ran: " + branches + "; both ways: " + (outcomes.size() - branches));
+        }
+    }
+
+    private void describeFailures(KernelSummary summary, List<Transition> transitions) {
         long hidden = count(transitions, Result.FAILED_PRIVATELY);
         long failed = hidden + count(transitions, Result.FAILED);
         if (failed > 0) {
-            String whose = !triage.allKnown()
-                    ? "the failures above"
-                    : corpus.kernels().compared() ? "bugs of the base" : "known bugs";
+            String knownBugs = corpus.kernels().compared() ? "bugs of the base" : "known bugs";
+            String whose = triage.allKnown() ? knownBugs : "the failures above";
             summary.line(
                     triage.allKnown() ? Topic.KNOWN : Topic.FAILED,
                     whose + " ended " + Phrases.count(failed, "transition"));
@@ -214,7 +228,7 @@ record SearchReport(
     }
 
     private static long paths(Stream<Transition> hits) {
-        return hits.map(one -> one.reach().path()).distinct().count();
+        return hits.map(transition -> transition.reach().path()).distinct().count();
     }
 
     /** The values of start states that the budget has not reached, and those that the kernel has never shown. */
@@ -223,12 +237,14 @@ record SearchReport(
                 starts.stream().flatMap(start -> start.values().stream()).collect(Collectors.toSet());
         Set<Dimension.Value> claimed = new HashSet<>();
         Set<Dimension.Value> confirmed = new HashSet<>();
-        for (Transition one : transitions) {
-            StartState start = one.from().start();
+        for (Transition transition : transitions) {
+            StartState start = transition.from().start();
             start.values().forEach(unused::remove);
-            if (one.after().depth() == 0 && !one.pages().isEmpty()) {
+            if (transition.after().depth() == 0 && !transition.pages().isEmpty()) {
                 start.values().stream().filter(start::tests).forEach(claimed::add);
-                start.confirmedBy(one.pages()).stream().filter(start::tests).forEach(confirmed::add);
+                start.confirmedBy(transition.pages()).stream()
+                        .filter(start::tests)
+                        .forEach(confirmed::add);
             }
         }
         claimed.removeAll(confirmed);
@@ -273,6 +289,7 @@ record SearchReport(
         }
     }
 
+    /** Reports the new behaviour changes, and writes their counterexamples. {@code compared} is whether any transition was. */
     private List<ChangeJson> addChanges(List<Change> changes, KernelRun run, Policy policy, boolean compared) {
         List<TestResult> tests = new ArrayList<>();
         List<ChangeJson> json = new ArrayList<>();
@@ -303,13 +320,13 @@ record SearchReport(
     }
 
     /** One cause moves the costs of many calls, so the terminal has only the greatest changes. */
-    private static void describeCosts(KernelSummary summary, List<CostChange> all) {
-        if (all.stream().anyMatch(CostChange::needsReview)) {
+    private static void describeCosts(KernelSummary summary, List<CostChange> changes) {
+        if (changes.stream().anyMatch(CostChange::needsReview)) {
             summary.caveat("TLB maintenance needs review");
         }
         for (Topic topic : List.of(Topic.REVIEW, Topic.COSTLIER, Topic.CHEAPER)) {
             List<CostChange> costs =
-                    all.stream().filter(cost -> topic == topicOf(cost)).toList();
+                    changes.stream().filter(cost -> topic == topicOf(cost)).toList();
             if (!costs.isEmpty()) {
                 summary.line(
                         topic,
@@ -325,7 +342,10 @@ record SearchReport(
     }
 
     private static Topic topicOf(CostChange cost) {
-        return cost.needsReview() ? Topic.REVIEW : cost.costsMore() ? Topic.COSTLIER : Topic.CHEAPER;
+        if (cost.needsReview()) {
+            return Topic.REVIEW;
+        }
+        return cost.costsMore() ? Topic.COSTLIER : Topic.CHEAPER;
     }
 
     private static String briefly(CostChange cost) {
@@ -335,15 +355,16 @@ record SearchReport(
 
     private static String headline(Change change) {
         List<Call> calls = change.program().calls();
-        return change.inRace()
-                ? "when " + calls.get(calls.size() - 1).type().text() + " interrupts "
-                        + calls.get(calls.size() - 2).type().text() + " " + after(change.state()) + ", "
-                        + change.difference() + "; no preemption of the base has that result"
-                : after(change.state()) + ", " + change.difference() + "; "
-                        + Phrases.count(change.transitions().size(), "transition");
+        if (change.inRace()) {
+            return "when " + calls.get(calls.size() - 1).type().text() + " interrupts "
+                    + calls.get(calls.size() - 2).type().text() + " " + after(change.state()) + ", "
+                    + change.difference() + "; no preemption of the base has that result";
+        }
+        return after(change.state()) + ", " + change.difference() + "; "
+                + Phrases.count(change.transitions().size(), "transition");
     }
 
-    /** Such as {@code after mlock, mremap in state folio=pmd}. */
+    /** Describes a state, such as {@code after mlock, mremap in state folio=pmd}. */
     private static String after(State state) {
         String calls = state.moves().stream().map(move -> move.type().text()).collect(Collectors.joining(", "));
         return (calls.isEmpty() ? "" : "after " + calls + " ") + "in state " + state.start();
@@ -368,7 +389,9 @@ record SearchReport(
     }
 
     private static long count(List<Transition> transitions, Result result) {
-        return transitions.stream().filter(one -> one.result() == result).count();
+        return transitions.stream()
+                .filter(transition -> transition.result() == result)
+                .count();
     }
 
     private static String number(long value) {

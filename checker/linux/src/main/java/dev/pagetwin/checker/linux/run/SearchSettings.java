@@ -18,7 +18,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param mirror where a worker of the cluster fetches QEMU, if it has none
  * @param seeded whether the user has chosen the seed
- * @param strategies those that a check runs
+ * @param strategies the strategies that a check runs
  * @param resume the directory of {@code --resume}, or null
  * @param cluster null to search in this process
  */
@@ -32,7 +32,7 @@ public record SearchSettings(
     /** The seed of a search without {@code --seed}, and of every index. */
     public static final long DEFAULT_SEED = 0;
 
-    /** {@code kernels} are those of the campaign, with the VMs of this process. */
+    /** Returns an engine on the cluster, or else one that uses the VMs of {@code kernels} in this process. */
     Engine engine(Campaign campaign, Kernels kernels, RunContext context) {
         Cluster remote = cluster;
         int threads = threads(context);

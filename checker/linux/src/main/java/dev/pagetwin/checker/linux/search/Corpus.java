@@ -10,6 +10,7 @@ import dev.pagetwin.checker.linux.vm.Code;
 import dev.pagetwin.spec.syscall.Call;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.HashMap;
@@ -21,22 +22,28 @@ import java.util.Set;
 import java.util.function.BinaryOperator;
 import java.util.stream.IntStream;
 
-/** All that the strategies of one search have learnt together. Not thread-safe. */
+/** All that the sources of one search have learnt together. Not thread-safe. */
 public final class Corpus {
     /** Later transitions are only counted, unless they are of interest. */
     private static final int MAX_KEPT = 300_000;
 
+    /** Added to the rank of an idle transition: any difference in its many calls gives it a new path. */
+    private static final int IDLE_RANK_PENALTY = 2;
+
     /** How near a transition has come to the patch. */
     public enum Distance {
-        /** It ran a changed instruction, differs from the base, or there is no patch. */
+        /** The call ran a changed instruction, differs from the base, or there is no patch. */
         HIT,
-        /** It entered a changed function. */
+        /** The call entered a changed function. */
         NEAR,
         FAR
     }
 
     /** A transition that was the first to do something. The lower its rank, the more that matters. */
     public record Entry(Transition transition, Distance distance, int rank) {}
+
+    /** A path through the patch, with the circumstances that make it count as another. */
+    private record PathKey(int path, boolean differs, boolean idle, boolean injected) {}
 
     private final Kernels kernels;
     private final boolean indexing;
@@ -45,8 +52,9 @@ public final class Corpus {
     private final Map<State, Transition> transitions = new LinkedHashMap<>();
     private final Set<State> failedPrivately = new HashSet<>();
     private final List<Entry> entries = new ArrayList<>();
-    private final Set<List<Object>> seen = new HashSet<>();
-    private final Map<Distance, BitSet> code = new EnumMap<>(Distance.class);
+    private final Map<PathKey, PathHistory> paths = new HashMap<>();
+    private final Set<String> differingObservables = new HashSet<>();
+    private final Map<Distance, BitSet> codeByDistance = new EnumMap<>(Distance.class);
     private final Map<Call, Distance> distances = new HashMap<>();
 
     /** By the id of a value: how many calls that can reach the patch were made with it, and how many took each path. */
@@ -55,10 +63,10 @@ public final class Corpus {
     private final Map<Integer, int[]> takenByPath = new HashMap<>();
     private final BitSet inChangedFunctions = new BitSet();
     private final BitSet ranPlainly = new BitSet();
-    private final Map<List<Object>, Integer> smallest = new HashMap<>();
+
     private final Set<State> racedStates = new HashSet<>();
     private long stepsAtNewPath;
-    private boolean entered;
+    private boolean enteredChangedFunction;
     private boolean hit;
     private boolean changesBehaviour;
 
@@ -73,21 +81,23 @@ public final class Corpus {
         return indexing;
     }
 
+    /** The valid start states of the kernel under test. */
     public StartStates valid() {
         return valid;
     }
 
     /** The instructions that the calls of transitions have run. */
     public BitSet ranByCalls() {
-        BitSet all = new BitSet();
-        code.values().forEach(all::or);
-        return all;
+        BitSet ran = new BitSet();
+        codeByDistance.values().forEach(ran::or);
+        return ran;
     }
 
     public Kernels kernels() {
         return kernels;
     }
 
+    /** Learns from the result of a job. */
     public void add(JobResult result) {
         total.coverage().or(result.coverage());
         total.branches().addAll(result.branches());
@@ -98,85 +108,95 @@ public final class Corpus {
         result.transitions().forEach(made -> add(made.transition(), made.code()));
     }
 
-    private void add(Transition one, Code ran) {
-        if (one.result() == Result.FAILED_PRIVATELY) {
-            failedPrivately.add(one.after());
-        }
-        boolean differs = !one.differences().isEmpty();
-        if (transitions.size() < MAX_KEPT || differs || one.failed()) {
-            transitions.merge(
-                    one.from().then(one.move()),
-                    one,
-                    (old, now) -> now.result().compareTo(old.result()) > 0 ? now : old);
-        }
-        if (one.failed()) {
+    private void add(Transition transition, Code ran) {
+        keepForReport(transition);
+        if (transition.failed()) {
             return;
         }
-        Distance distance = one.ranPatch() || differs || !kernels.directed()
-                ? Distance.HIT
-                : one.reach().context() != 0 ? Distance.NEAR : Distance.FAR;
-        if (!differs) {
-            distances.merge(one.move().kind(), distance, BinaryOperator.minBy(Comparator.naturalOrder()));
+        Distance distance = distanceOf(transition);
+        recordReach(transition, distance, ran);
+        countValues(transition, distance);
+        boolean newCode = ran.addTo(codeByDistance.computeIfAbsent(distance, absent -> new BitSet()));
+        Set<Novelty> novelties = recordNovelties(transition, ran, newCode);
+        if (!novelties.isEmpty()) {
+            int rank = Collections.min(novelties).ordinal() + (transition.idle() ? IDLE_RANK_PENALTY : 0);
+            entries.add(new Entry(transition, distance, rank));
         }
-        if (!one.idle() && distance(one.move()) != Distance.FAR) {
-            int[] taken = distance == Distance.FAR ? new int[tries.length] : takenWith(one);
-            for (Dimension.Value value : one.from().start().values()) {
-                tries[value.id()]++;
-                taken[value.id()]++;
-            }
+    }
+
+    private void keepForReport(Transition transition) {
+        if (transition.result() == Result.FAILED_PRIVATELY) {
+            failedPrivately.add(transition.after());
         }
-        hit |= one.ranPatch() && !one.move().injected();
-        if (!one.idle() && !one.move().injected()) {
+        if (transitions.size() < MAX_KEPT || transition.hasDifferences() || transition.failed()) {
+            transitions.merge(
+                    transition.from().then(transition.move()),
+                    transition,
+                    (earlier, later) -> later.result().compareTo(earlier.result()) > 0 ? later : earlier);
+        }
+    }
+
+    private Distance distanceOf(Transition transition) {
+        if (transition.ranPatch() || transition.hasDifferences() || !kernels.directed()) {
+            return Distance.HIT;
+        }
+        return transition.reach().context() != 0 ? Distance.NEAR : Distance.FAR;
+    }
+
+    private void recordReach(Transition transition, Distance distance, Code ran) {
+        if (!transition.hasDifferences()) {
+            distances.merge(transition.move().kind(), distance, BinaryOperator.minBy(Comparator.naturalOrder()));
+        }
+        if (!transition.idle() && transition.plain()) {
             ran.within(kernels.patch().changed()).addTo(ranPlainly);
         }
-        entered |= !one.idle() && distance != Distance.FAR;
-        changesBehaviour |= differs && one.ranPatch();
-        boolean newCode = ran.addTo(code.computeIfAbsent(distance, any -> new BitSet()));
-        int rank =
-                one.reach().context() == 0 && !one.ranPatch() && !differs ? newCode ? 0 : -1 : rank(one, ran, newCode);
-        if (rank >= 0) {
-            // Any difference in the many calls that an idle transition stands for gives it a new path.
-            entries.add(new Entry(one, distance, rank + (one.idle() ? 2 : 0)));
+        hit |= transition.ranPatch() && transition.plain();
+        enteredChangedFunction |= !transition.idle() && distance != Distance.FAR;
+        changesBehaviour |= transition.hasDifferences() && transition.ranPatch();
+    }
+
+    /** Collects the counts for {@link #keepsPath}. */
+    private void countValues(Transition transition, Distance distance) {
+        if (transition.idle() || distance(transition.move()) == Distance.FAR) {
+            return;
+        }
+        for (Dimension.Value value : transition.from().start().values()) {
+            tries[value.id()]++;
+            if (distance != Distance.FAR) {
+                takenWith(transition)[value.id()]++;
+            }
         }
     }
 
-    /** The position of the first thing that is new about a transition, or -1. */
-    private int rank(Transition one, Code ran, boolean newCode) {
-        Reach reach = one.reach();
-        List<Object> path =
-                List.of(reach.path(), reach.differs(), one.idle(), one.move().injected());
-        Call kind =
-                one.move().injected() ? Call.of(one.move().type()) : one.move().kind();
-        boolean simpler = one.size() < smallest.getOrDefault(path, Integer.MAX_VALUE);
-        if (one.ranPatch() && !one.idle() && !one.move().injected() && !smallest.containsKey(path)) {
-            stepsAtNewPath = total.statistics().get(Counter.STEPS);
+    /** Returns all that is new about a transition. Away from the patch, only new code counts. */
+    private Set<Novelty> recordNovelties(Transition transition, Code ran, boolean newCode) {
+        Reach reach = transition.reach();
+        if (reach.context() == 0 && !transition.ranPatch() && !transition.hasDifferences()) {
+            return newCode ? Set.of(Novelty.NEW_PATH) : Set.of();
         }
-        smallest.merge(path, one.size(), Math::min);
-        boolean newDifference = false;
-        for (Behaviour.Difference difference : one.differences()) {
-            newDifference |= isNew(difference.observable().name());
+        PathKey key = new PathKey(
+                reach.path(),
+                reach.differs(),
+                transition.idle(),
+                transition.move().injected());
+        Set<Novelty> found =
+                paths.computeIfAbsent(key, absent -> new PathHistory()).add(transition);
+        if (found.contains(Novelty.NEW_PATH) && transition.ranPatch() && !transition.idle() && transition.plain()) {
+            stepsAtNewPath = total.steps();
         }
-        boolean newValue = isNew(path, "after", one.from().last().type());
-        boolean newValueForType = false;
-        for (Dimension.Value value : one.from().start().values()) {
-            newValue |= isNew(path, value);
-            newValueForType |= isNew(path, value, kind.type());
+        for (Behaviour.Difference difference : transition.differences()) {
+            if (differingObservables.add(difference.observable().name())) {
+                found.add(Novelty.NEW_PATH);
+            }
         }
-        boolean newNearby = newCode && ran.within(kernels.patch().functions()).addTo(inChangedFunctions);
-        return List.of(
-                        isNew(path) | newDifference | newNearby,
-                        isNew(path, kind.type()) | simpler,
-                        isNew(path, reach.context()),
-                        newCode | isNew(path, kind) | newValue,
-                        isNew(path, reach.context(), kind.type()) | newValueForType)
-                .indexOf(true);
+        if (newCode) {
+            boolean nearPatch = ran.within(kernels.patch().functions()).addTo(inChangedFunctions);
+            found.add(nearPatch ? Novelty.NEW_PATH : Novelty.NEW_DETAIL);
+        }
+        return found;
     }
 
-    private boolean isNew(Object... feature) {
-        return seen.add(List.of(feature));
-    }
-
-    /** It only grows. */
+    /** The transitions that were new in some way, in the order of their discovery. The list only grows. */
     public List<Entry> entries() {
         return entries;
     }
@@ -187,16 +207,20 @@ public final class Corpus {
      * function has not run.
      */
     public Distance maxUsefulDistance() {
-        BitSet ran = total.coverage();
-        int[] functions = kernels.patch().functions().bounds();
-
-        if (!entered
-                || IntStream.range(0, functions.length / 2)
-                        .anyMatch(i ->
-                                ran.get(functions[2 * i], functions[2 * i + 1]).isEmpty())) {
+        if (!enteredChangedFunction || !eachChangedFunctionRan()) {
             return Distance.FAR;
         }
         return kernels.patch().changed().missingIn(ranPlainly) > 0 ? Distance.NEAR : Distance.HIT;
+    }
+
+    private boolean eachChangedFunctionRan() {
+        int[] bounds = kernels.patch().functions().bounds();
+        for (int i = 0; i < bounds.length; i += 2) {
+            if (total.coverage().get(bounds[i], bounds[i + 1]).isEmpty()) {
+                return false;
+            }
+        }
+        return true;
     }
 
     /** The nearest that such a move has come to the patch, in any state. */
@@ -205,16 +229,20 @@ public final class Corpus {
     }
 
     /** An estimate of the chance that a transition keeps its path if its start state gets another value. It may exceed 1. */
-    public double keepsPath(Transition one, Dimension.Value other) {
-        int[] taken = takenWith(one);
-        int own = one.from().start().values().get(other.dimension()).id();
-        return (taken[other.id()] + 0.5) / (tries[other.id()] * (taken[own] + 1.0) / (tries[own] + 1) + 0.5);
+    public double keepsPath(Transition transition, Dimension.Value other) {
+        int[] taken = takenWith(transition);
+        int own = transition.from().start().values().get(other.dimension()).id();
+        // The added constants make the estimate 1 for a value that has not been tried.
+        double rateWithOwnValue = (taken[own] + 1.0) / (tries[own] + 1);
+        double expected = tries[other.id()] * rateWithOwnValue;
+        return (taken[other.id()] + 0.5) / (expected + 0.5);
     }
 
-    private int[] takenWith(Transition one) {
-        return takenByPath.computeIfAbsent(one.reach().path(), any -> new int[tries.length]);
+    private int[] takenWith(Transition transition) {
+        return takenByPath.computeIfAbsent(transition.reach().path(), absent -> new int[tries.length]);
     }
 
+    /** Whether a move has been made in a state. */
     public boolean made(State from, Move move) {
         return transitions.containsKey(from.then(move));
     }
@@ -231,7 +259,7 @@ public final class Corpus {
 
     /** Whether a plain call has taken a new path through the patch in the last third of the search. */
     public boolean findsNewPaths() {
-        return 3 * stepsAtNewPath > 2 * total.statistics().get(Counter.STEPS);
+        return 3 * stepsAtNewPath > 2 * total.steps();
     }
 
     /** Whether the calls that lead to a state may show a security bug. */
@@ -242,19 +270,21 @@ public final class Corpus {
     /** How many transitions differ from the base, and cannot be shown. */
     public long privateDifferences() {
         return transitions.values().stream()
-                .filter(one -> !one.differences().isEmpty() && isPrivate(one.after()))
+                .filter(transition -> !transition.differences().isEmpty() && isPrivate(transition.after()))
                 .count();
     }
 
-    /** Shortest first. One that goes on from a private failure counts as one too, even if it was made before. */
+    /** All kept transitions, shortest first. A transition after a private failure counts as such a failure too. */
     public List<Transition> transitions() {
         return transitions.values().stream()
-                .map(one -> isPrivate(one.after()) ? one.with(Result.FAILED_PRIVATELY) : one)
-                .sorted(Comparator.comparingInt(one -> one.program().calls().size()))
+                .map(transition ->
+                        isPrivate(transition.after()) ? transition.with(Result.FAILED_PRIVATELY) : transition)
+                .sorted(Comparator.comparingInt(
+                        transition -> transition.program().calls().size()))
                 .toList();
     }
 
-    /** The sum of all results, without their transitions, leads, schedules and failures. */
+    /** The sum of all results, without their transitions, random calls, schedules and failures. */
     public JobResult total() {
         return total;
     }

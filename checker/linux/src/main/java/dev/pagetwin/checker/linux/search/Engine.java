@@ -1,6 +1,8 @@
 package dev.pagetwin.checker.linux.search;
 
 import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.vm.GuestException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Map;
@@ -18,7 +20,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public interface Engine extends AutoCloseable {
     void submit(Job job);
 
-    /** Waits for the oldest job. After a stop its result may be incomplete. Throws what a {@code Runner} may. */
+    /**
+     * Waits for the result of the oldest job. After a stop the result may be incomplete.
+     *
+     * @throws GuestException if QEMU fails
+     * @throws Runner.Crash if the kernel crashes with no program running
+     */
     JobResult take();
 
     /** Gives up the other jobs, and waits until their VMs are free. */
@@ -36,7 +43,7 @@ public interface Engine extends AutoCloseable {
         public Threads(Kernels kernels, int threads, Stop stop) {
             AtomicBoolean ended = new AtomicBoolean();
             this.closed = ended;
-            this.newWorker = any -> new Worker(kernels, () -> ended.get() || stop.requested());
+            this.newWorker = thread -> new Worker(kernels, () -> ended.get() || stop.requested());
             this.helpers = threads > 1 ? Executors.newFixedThreadPool(threads - 1) : null;
         }
 
@@ -52,8 +59,13 @@ public interface Engine extends AutoCloseable {
 
         @Override
         public JobResult take() {
-            // A task that another thread has begun returns at once.
-            pending.stream().takeWhile(any -> !pending.element().isDone()).forEach(FutureTask::run);
+            // This thread works until the oldest job is done. A task that another thread has begun returns at once.
+            for (FutureTask<JobResult> task : pending) {
+                if (pending.element().isDone()) {
+                    break;
+                }
+                task.run();
+            }
             try {
                 return pending.remove().get();
             } catch (ExecutionException | InterruptedException e) {

@@ -22,10 +22,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param transitions each with the kernel code that its call ran
  * @param randomCalls the calls of whole programs, each with the code that it was the first of its program to run
- * @param changedRaces those whose outcome the base cannot have
+ * @param changedRaces the races whose outcome the base cannot have
  * @param errors a failure of QEMU that has cut the job short after it had found something
  * @param coverage the instructions that ran on the kernel under test
- * @param branches the outcomes of those that the patch has changed; those of the base have negative numbers
+ * @param branches the outcomes of the branches that the patch has changed; those of the base have negative numbers
  */
 public record JobResult(
         List<Made> transitions,
@@ -67,10 +67,14 @@ public record JobResult(
         return statistics.get(strategy.tests());
     }
 
-    /** {@code key} identifies the state that it has reached; it is empty unless the pages were compared. */
+    /**
+     * A transition, with the kernel code that its call ran.
+     *
+     * @param key identifies the state after the call; empty unless the pages were compared
+     */
     public record Made(Transition transition, Code code, String key) {}
 
-    /** The call is the last move of the state. */
+    /** A call of a random program, as the last move of a state, with the kernel code that it ran. */
     public record RandomCall(State after, Code code) {}
 
     /**
@@ -81,7 +85,7 @@ public record JobResult(
      */
     public record Schedule(State from, Race race, Reach reach, Code code, int outcome, int points) {}
 
-    /** The differences are those from the same schedule on the base. */
+    /** A race whose outcome the base cannot have, with its differences from the same schedule on the base. */
     public record ChangedRace(State from, Race race, List<Behaviour.Difference> differences) {}
 
     /** Runs of a litmus test that have one outcome, with the first of them and the code that its calls ran. */
@@ -91,7 +95,11 @@ public record JobResult(
         }
     }
 
-    /** The failures of a FAIL are reported like all others. The code is all that it ran, if there is no patch. */
+    /**
+     * The verdict on a counterexample. Its failures are among those of the job.
+     *
+     * @param code all kernel code that it ran; empty if there is a patch
+     */
     public record Replayed(String name, Verdict verdict, String message, Code code) {}
 
     /**

@@ -7,7 +7,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * The kernel under test, and the one that it is compared with. Their images should keep VMs for the next user.
  *
- * @param features those of the kernel under test
+ * @param features the features of the kernel under test
  */
 public record Kernels(Capabilities features, Patch patch, Vm.Image tested, Vm.@Nullable Image base) {
     /** Whether there is a base to compare with. */

@@ -16,13 +16,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Runs programs one after the other to the exit of their processes, and reads the leak counters. A race or an injected
  * failure hits its place again only in the first.
  *
- * @param transitions those that the programs stand for, or none
+ * @param transitions the transitions that the programs stand for, or none
  */
 public record LeakCheck(List<Program> programs, List<Transition> transitions) implements Job {
-    /** Null if there are no transitions. */
+    /** Returns the job that checks these transitions with their read-back, or null if there are none. */
     public static @Nullable LeakCheck of(List<Transition> transitions, Capabilities kernel) {
         List<Program> programs = transitions.stream()
-                .map(one -> one.space(kernel))
+                .map(transition -> transition.space(kernel))
                 .map(space -> space.program(space.readBack()))
                 .toList();
         return programs.isEmpty() ? null : new LeakCheck(programs, transitions);
@@ -42,7 +42,7 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
         }
     }
 
-    /** Reports all failures, and returns the outcomes. After a crash the rest starts again from the initial state. */
+    /** Runs programs, reports their failures and leaks, and returns their outcomes. A crash resets the kernel. */
     public static List<Outcome> test(Worker worker, List<Program> programs) {
         Runner runner = worker.tested().runner();
         List<Outcome> outcomes = new ArrayList<>();
@@ -80,7 +80,8 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
             worker.result().failures().add(new JobResult.Failed(finding));
         } else if ((crash != null || !raised.isEmpty()) && !worker.requested()) {
             List<Program> rest = new ArrayList<>(programs);
-            for (Program suspect : programs.size() == 1 ? List.<Program>of() : runner.suspects(programs, raised)) {
+            List<Program> suspects = programs.size() == 1 ? List.of() : runner.suspects(programs, raised);
+            for (Program suspect : suspects) {
                 if (failsAfterCalls(worker, List.of(suspect))) {
                     rest.remove(suspect);
                 }
@@ -93,6 +94,7 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
         }
     }
 
+    /** Repeats programs, and reports the leaks and crashes that show after their last call. Returns whether there are any. */
     private static boolean failsAfterCalls(Worker worker, List<Program> programs) {
         List<Program> earlier = programs.subList(0, programs.size() - 1);
         Outcome outcome = worker.tested().runner().check(earlier, programs.get(earlier.size()), Runner.LEAK_READINGS);

@@ -14,10 +14,10 @@ import java.util.stream.IntStream;
  * @param old the instructions of the base that the patch changes or deletes
  */
 public record Patch(Code changed, Code functions, Code old) {
-    /** All code is of equal interest. */
+    /** No patch: all code is of equal interest. */
     public static final Patch NONE = new Patch(Code.NONE, Code.NONE, Code.NONE);
 
-    /** {@code functions} are all those of the patched kernel. */
+    /** Finds the changed functions among {@code functions}, which are all functions of the patched kernel. */
     public static Patch of(BitSet changed, List<KernelFunction> functions, BitSet old) {
         Code code = Code.of(changed);
         int[] bounds = functions.stream()

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.linux.search;
 
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.vm.Footprint;
+import dev.pagetwin.checker.linux.vm.GuestException;
 import dev.pagetwin.checker.linux.vm.Trace;
 import dev.pagetwin.checker.linux.vm.Vm;
 import dev.pagetwin.spec.syscall.Arg;
@@ -33,7 +34,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public record PreemptionPoints(
         NavigableMap<Integer, List<Integer>> accesses, List<Integer> unlocks, int end, boolean complete) {
-    /** Of the call with this index, from 0. Null unless it returns when it runs alone. */
+    /**
+     * Finds the points of the call at {@code index}, counted from 0. Returns null if the call does not return when run alone.
+     *
+     * @throws GuestException if QEMU fails
+     * @throws Runner.Crash if the kernel crashes with no program running
+     */
     public static @Nullable PreemptionPoints of(Runner runner, Program program, int index) {
         Call setup = program.setup();
         Call call = program.calls().get(index).with(Arg.KILL, 0);
@@ -47,19 +53,7 @@ public record PreemptionPoints(
         IntUnaryOperator delay = time -> Math.max(0, Math.min(Arg.DELAY.max(), time - latency));
         Profile recorded = Objects.requireNonNullElse(
                 record(runner.image(), new Program(setup.with(Arg.CPUS, 1), earlier), call), real);
-        NavigableMap<Integer, Integer> drift = drift(recorded, real);
-        Map<Integer, Integer> sections = new HashMap<>();
-        NavigableMap<Integer, List<Integer>> accesses = new TreeMap<>();
-        for (Footprint.Touch touch : recorded.footprint().touches()) {
-            Map.Entry<Integer, Integer> shift = drift.floorEntry(touch.time());
-            if (shift != null) {
-                int time = delay.applyAsInt(touch.time() + shift.getValue());
-                accesses.computeIfAbsent(
-                                setup.has(Arg.CPUS) ? time : sections.computeIfAbsent(touch.section(), any -> time),
-                                any -> new ArrayList<>())
-                        .add(touch.instruction());
-            }
-        }
+        NavigableMap<Integer, List<Integer>> accesses = accesses(recorded, real, delay, setup.has(Arg.CPUS));
         // A load or store that does not enter the kernel has no footprint.
         boolean complete = recorded.footprint().complete()
                 || call.type().access() && real.points().isEmpty();
@@ -71,6 +65,24 @@ public record PreemptionPoints(
         return new PreemptionPoints(accesses, unlocks, delay.applyAsInt(real.length() + Math.abs(latency)), complete);
     }
 
+    /** Groups the recorded accesses by delay. One CPU cannot preempt an atomic section, so its accesses share the first delay. */
+    private static NavigableMap<Integer, List<Integer>> accesses(
+            Profile recorded, Profile real, IntUnaryOperator toDelay, boolean twoCpus) {
+        NavigableMap<Integer, Integer> drift = drift(recorded, real);
+        Map<Integer, Integer> sectionStarts = new HashMap<>();
+        NavigableMap<Integer, List<Integer>> accesses = new TreeMap<>();
+        for (Footprint.Touch touch : recorded.footprint().touches()) {
+            Map.Entry<Integer, Integer> shift = drift.floorEntry(touch.time());
+            if (shift != null) {
+                int exact = toDelay.applyAsInt(touch.time() + shift.getValue());
+                int delay = twoCpus ? exact : sectionStarts.computeIfAbsent(touch.section(), absent -> exact);
+                accesses.computeIfAbsent(delay, absent -> new ArrayList<>()).add(touch.instruction());
+            }
+        }
+        return accesses;
+    }
+
+    /** Profiles a call on a VM that records its accesses. Returns null if the kernel has no such VM. */
     private static @Nullable Profile record(Vm.Image image, Program path, Call call) {
         Vm.Image recording = image.recording();
         if (recording == null) {
@@ -98,7 +110,7 @@ public record PreemptionPoints(
         return drift;
     }
 
-    /** Those of the first sweep, ascending. */
+    /** The delays of the first sweep, ascending: the start, the end, each shared access and each unlock. */
     public IntStream first() {
         return Stream.of(List.of(0, end), List.copyOf(accesses.keySet()), unlocks)
                 .flatMap(List::stream)
@@ -107,7 +119,7 @@ public record PreemptionPoints(
                 .sorted();
     }
 
-    /** At most so many instructions, spread evenly, without those of the first sweep. */
+    /** The delays of the second sweep: up to {@code limit}, spread evenly, without those of the first. */
     public IntStream second(int limit) {
         int count = Math.min(limit, end);
         int[] done = first().toArray();

@@ -12,7 +12,7 @@ import java.util.List;
  * @param footprint empty unless the VM records them
  */
 public record Profile(List<Trace.Point> points, int length, Footprint footprint) {
-    /** The window of a race mostly opens within so many instructions of the code that forgot it. */
+    /** The window of a race mostly opens within this many instructions of the code that forgot it. */
     private static final int NEAR = 4000;
 
     /** About the instructions that it takes to find a page table and lock it. */
@@ -22,13 +22,13 @@ public record Profile(List<Trace.Point> points, int length, Footprint footprint)
         return points.stream().anyMatch(Trace.Point::inPatch);
     }
 
-    /** A moment just before some changed code, or before the lock that it holds, so that it finds what another thread has done. */
+    /** Draws a moment just before some changed code, or before the lock that it holds, so that it finds what another thread has done. */
     public int drawBeforePatch(Dice dice) {
         List<Trace.Point> changed = points.stream().filter(Trace.Point::inPatch).toList();
         return changed.isEmpty() ? draw(dice) : dice.of(changed).delay() - dice.below(dice.oneIn(4) ? NEAR : LOCKING);
     }
 
-    /** A moment for an interrupt. Each is possible, but those near changed code and after an unlock are more likely. */
+    /** Draws a moment for an interrupt. Each is possible, but those near changed code and after an unlock are more likely. */
     public int draw(Dice dice) {
         List<Trace.Point> changed = points.stream().filter(Trace.Point::inPatch).toList();
         if (!changed.isEmpty() && !dice.oneIn(4)) {

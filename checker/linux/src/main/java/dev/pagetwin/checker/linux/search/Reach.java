@@ -23,13 +23,17 @@ public record Reach(int path, int context, List<Integer> sites, boolean differs)
         return new Reach(hash(sites), ran.within(patch.functions()).path(), sites, false);
     }
 
-    /** A patch that deletes a condition has no branch to tell apart the cases that it treats alike. The base still has it. */
-    Reach withBase(Code old, List<Trace.Branch> branches, boolean other) {
-        List<Integer> all = new ArrayList<>(sites);
-        sites(old, branches).forEach(site -> all.add(~site));
-        return new Reach(hash(all), context, all, other);
+    /**
+     * Adds the base's path through its old code, as negative sites. A patch that deletes a condition has no branch to tell
+     * apart the cases that it now treats alike, but the base has.
+     */
+    Reach withBase(Code old, List<Trace.Branch> branches, boolean baseDiffers) {
+        List<Integer> ofBoth = new ArrayList<>(sites);
+        sites(old, branches).forEach(site -> ofBoth.add(~site));
+        return new Reach(hash(ofBoth), context, ofBoth, baseDiffers);
     }
 
+    /** Each instruction has three site numbers: for a bound of the code that ran, a branch not taken, and a branch taken. */
     private static Stream<Integer> sites(Code changed, List<Trace.Branch> branches) {
         return Stream.concat(
                         IntStream.of(changed.bounds()).mapToObj(bound -> 3 * bound),
@@ -38,6 +42,7 @@ public record Reach(int path, int context, List<Integer> sites, boolean differs)
                 .sorted();
     }
 
+    /** The hash is 0 only if there is no site. */
     private static int hash(List<Integer> sites) {
         return sites.isEmpty() ? 0 : sites.hashCode() << 1 | 1;
     }

@@ -18,9 +18,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** One kernel in one job. It counts its work, which does not depend on earlier jobs. Not thread-safe. */
 public final class Subject {
-    /** Its mmap takes longer than the delay. */
+    /** The races that measure {@link #latency}. Each mmap takes longer than its delay. */
     private static final Program TIMED =
             Program.parse("setup pages=64" + "; mmap len=64 populate=yes race=1 delay=3000; sleep".repeat(5));
+
+    private static final int RUNNER_COST_PER_STEP = 3;
 
     private final Runner runner;
     private final Consumer<Outcome> listener;
@@ -39,7 +41,7 @@ public final class Subject {
         this.startCost = runner.cost();
     }
 
-    /** For whole programs, whose work counts too. */
+    /** Returns the runner for whole programs. Their work counts too, and they leave the entered state. */
     public Runner runner() {
         entered = null;
         return runner;
@@ -49,9 +51,9 @@ public final class Subject {
         return instructions / SearchBudget.STEP_INSTRUCTIONS + steps(runner.cost() - startCost);
     }
 
-    /** Converts a {@link Runner#cost}. */
+    /** Converts a {@link Runner#cost} to steps. */
     public static long steps(long cost) {
-        return cost / 3;
+        return cost / RUNNER_COST_PER_STEP;
     }
 
     /** Goes to the state after a program. The second time that costs only a restore. */
@@ -92,11 +94,7 @@ public final class Subject {
         Outcome outcome = earlier == null ? enter(path) : runner().pauseAfter(earlier, path);
         Map<String, Long> before = Map.of();
         if (outcome.paused()) {
-            Program counting = path.then(whole.calls().stream()
-                    .skip(index)
-                    .filter(call -> call.is(Arg.VIEW, "system"))
-                    .map(call -> call.with(Arg.MM, whole.calls().get(index - 1).mm()))
-                    .toList());
+            Program counting = path.then(counterReads(whole, index));
             if (!counting.equals(path)) {
                 outcome = resume(path, counting);
                 before =
@@ -108,6 +106,15 @@ public final class Subject {
             outcome = resume(path, whole);
         }
         return new Observed(outcome, Behaviour.of(whole, outcome.trace(), index, before), before);
+    }
+
+    /** The calls after call {@code index} that read the system's counters, made by that call's process. */
+    private static List<Call> counterReads(Program program, int index) {
+        return program.calls().stream()
+                .skip(index)
+                .filter(call -> call.is(Arg.VIEW, "system"))
+                .map(call -> call.with(Arg.MM, program.calls().get(index - 1).mm()))
+                .toList();
     }
 
     /** Makes a call alone after a path. Null unless it returns. {@code judge} gets the outcome, which may be a crash. */

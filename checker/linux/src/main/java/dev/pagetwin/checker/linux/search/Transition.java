@@ -41,10 +41,10 @@ public record Transition(
         PASSED,
         /** The program ended early for a reason that the specification allows. */
         ABANDONED,
-        /** It has passed on both kernels, and all observables were compared. */
+        /** The program has passed on both kernels, and all observables were compared. */
         COMPARED,
         FAILED,
-        /** It may be a security bug, so no report may name the call. */
+        /** The failure may be a security bug, so no report may name the call. */
         FAILED_PRIVATELY
     }
 
@@ -52,11 +52,12 @@ public record Transition(
         return program.calls().get(program.calls().size() - 1);
     }
 
-    /** How far its state is from the default. A call counts like two values. */
+    /** How far the state is from the default. A call counts like two values. */
     public int size() {
         return from.start().unusual().size() + 2 * from.depth();
     }
 
+    /** Whether the transition only builds its state and reads it back; see {@link Move#IDLE}. */
     public boolean idle() {
         return move.equals(Move.IDLE);
     }
@@ -75,13 +76,19 @@ public record Transition(
         return idle() ? from : from.then(move);
     }
 
-    /** It is computed again, since the VMAs after each transition would take much memory. */
+    /** Computes the address space after the call. Keeping one for each transition would take much memory. */
     public AddressSpace space(Capabilities kernel) {
         return Optional.ofNullable(AddressSpace.of(kernel, from.then(move))).orElseThrow();
     }
 
+    /** Returns a copy with another result, and without observations. */
     Transition with(Result other) {
         return new Transition(from, move, program, reach, steps, other, List.of(), List.of(), null);
+    }
+
+    /** Whether a full comparison has found differences from the base. */
+    public boolean hasDifferences() {
+        return !differences.isEmpty();
     }
 
     public boolean failed() {

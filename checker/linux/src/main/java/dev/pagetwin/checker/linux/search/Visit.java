@@ -21,44 +21,65 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Makes calls in one state, each from the same snapshot. */
 public final class Visit {
     /** What follows a call. The rules and invariants judge the call itself in any case. */
     public enum Checks {
-        /** The pages are swapped out and read back, if the call ran the patch. */
+        /** If the call ran the patch, the pages are swapped out and read back. */
         DIRECTED,
-        /** The same after any call: an earlier one may have done the harm. */
+        /** The pages are swapped out and read back after any call, since an earlier one may have done the harm. */
         READ_BACK,
-        /** As {@link #COMPARE}, if the call ran the patch. */
+        /** If the call ran the patch, the kernels are compared as for {@link #COMPARE}. */
         COMPARE_DIRECTED,
-        /** The base, if there is one, does the same. VMAs and counters are read too, and all is compared. */
-        COMPARE
+        /** Both kernels make the call and the read-back, and all their observables are compared. */
+        COMPARE;
+
+        boolean onlyIfPatchRan() {
+            return this == DIRECTED || this == COMPARE_DIRECTED;
+        }
+
+        boolean compares() {
+            return this == COMPARE || this == COMPARE_DIRECTED;
+        }
     }
 
     /** Moves to make in a state. */
     public record Plan(State state, List<Move> moves, Checks checks) {}
 
-    /** The job of some visits. Each makes its first move, and the others until it has had its part of so many steps. */
+    /** A job of several visits. Each makes one move, and further ones until it has had its part of the {@code steps}. */
     public record Batch(List<Plan> plans, long steps) implements Job {
         @Override
         public void run(Worker worker) {
-            // One stall costs many jobs, so a failure ends the batch once it is over its steps.
-            List<JobResult.Failed> failures = worker.result().failures();
-            for (int i = 0; i < plans.size() && !worker.spent(failures.isEmpty() ? Long.MAX_VALUE : steps); i++) {
-                Plan plan = plans.get(i);
-                Visit visit = enter(worker, plan.state);
-                for (Move move : plan.moves) {
-                    if (visit == null
-                            || visit.make(move, plan.checks) != null && worker.spent(steps / plans.size() * (i + 1))) {
-                        break;
-                    }
+            for (int i = 0; i < plans.size() && !worker.requested(); i++) {
+                // One stall costs as much as many jobs, so after a failure the remaining plans get no extra steps.
+                if (!worker.result().failures().isEmpty() && worker.spent(steps)) {
+                    return;
+                }
+                visit(worker, plans.get(i), steps / plans.size() * (i + 1));
+            }
+        }
+
+        private static void visit(Worker worker, Plan plan, long stepLimit) {
+            Visit visit = enter(worker, plan.state);
+            if (visit == null) {
+                return;
+            }
+            for (Move move : plan.moves) {
+                if (visit.make(move, plan.checks) != null && worker.spent(stepLimit)) {
+                    return;
                 }
             }
         }
     }
+
+    /**
+     * A call that has run on the kernel under test, and has yet to be judged.
+     *
+     * @param code the kernel code that the call ran
+     */
+    private record MadeCall(Transition transition, AddressSpace after, Outcome outcome, Code code) {}
 
     private final Worker worker;
     private final State state;
@@ -73,7 +94,7 @@ public final class Visit {
         this.path = space.program();
     }
 
-    /** Null if the state cannot be reached. A failure on the way is reported. */
+    /** Builds a state on the kernel under test. Returns null if that ends early, and reports any failure. */
     public static @Nullable Visit enter(Worker worker, State state) {
         AddressSpace space = AddressSpace.of(worker.kernels().features(), state);
         if (space == null) {
@@ -96,68 +117,118 @@ public final class Visit {
         return space;
     }
 
-    /** Adds a transition to the job's result, and returns its last outcome. Null if the call is impossible or a repeat, or has nothing left to inject. */
+    /**
+     * Makes a move, and adds its transition to the job's result.
+     *
+     * @return the last outcome on the kernel under test; null if the call is impossible or a repeat, or has no failure left to inject
+     */
     public @Nullable Outcome make(Move move, Checks checks) {
+        MadeCall call = runCall(move);
+        if (call == null) {
+            return null;
+        }
+        Transition transition = call.transition;
+        if (checks.onlyIfPatchRan() && !transition.ranPatch() && !transition.idle()) {
+            return addMiss(call);
+        }
+        Subject base = Transition.comparable(state.moves()) && transition.plain() ? worker.base() : null;
+        if (base != null && checks.compares() && call.outcome.failure() == null) {
+            return compare(transition, call.code, call.after, base);
+        }
+        boolean baseHasPath = transition.ranPatch()
+                && !transition.idle()
+                && !worker.kernels().patch().old().isEmpty();
+        return readBack(call, baseHasPath ? base : null, checks.compares());
+    }
+
+    /** The number of the call in its program, counted from 1. */
+    private int callNumber() {
+        return path.calls().size() + 1;
+    }
+
+    private static Program withObservation(AddressSpace after) {
+        return after.program(after.observation(false));
+    }
+
+    /** Runs a move on the kernel under test. An idle move includes the observation and the read-back. */
+    private @Nullable MadeCall runCall(Move move) {
         Call call = space.place(move);
         AddressSpace after = made.add(call) ? space.then(List.of(call)) : null;
         if (after == null) {
             return null;
         }
         boolean idle = move.equals(Move.IDLE);
-        int index = path.calls().size() + 1;
-        Program observed = after.program(after.observation(false));
-        Outcome ours = worker.tested().run(path, idle ? observed.then(after.readBack()) : after.program());
-        Trace trace = ours.trace();
-        Trace.Completion done = trace.completion(index);
-        if (call.has(Arg.FAIL_NTH) && ours.failure() == null && done != null && !done.injected()) {
+        Program program = idle ? withObservation(after).then(after.readBack()) : after.program();
+        Outcome outcome = worker.tested().run(path, program);
+        Trace trace = outcome.trace();
+        Trace.Completion completion = trace.completion(callNumber());
+        if (call.has(Arg.FAIL_NTH) && outcome.failure() == null && completion != null && !completion.injected()) {
             return null;
         }
-        Code code = idle ? trace.code() : trace.code(index, index);
+        Code code = idle ? trace.code() : trace.code(callNumber(), callNumber());
         Reach reach = Reach.of(worker.kernels().patch(), code, trace.branches());
         int steps = (int) (trace.instructions() / SearchBudget.STEP_INSTRUCTIONS);
-        boolean missed = reach.path() == 0 && !idle && (checks == Checks.DIRECTED || checks == Checks.COMPARE_DIRECTED);
-        boolean comparing = checks.compareTo(Checks.COMPARE_DIRECTED) >= 0 && !missed;
-        Subject base = Transition.comparable(state.moves()) && !move.injected() ? worker.base() : null;
-        Transition bare = new Transition(
+        Transition transition = new Transition(
                 state, move, after.program(), reach, steps, Result.MISSED_PATCH, List.of(), List.of(), null);
-        if (base != null && comparing && ours.failure() == null) {
-            return compare(bare, code, after, base);
-        }
-        boolean paired = base != null
-                && reach.path() != 0
-                && !idle
-                && !worker.kernels().patch().old().isEmpty();
-        if (!missed && !idle && ours.paused()) {
-            ours = worker.tested()
-                    .resume(path, (paired || comparing ? observed : after.program()).then(after.readBack()));
+        return new MadeCall(transition, after, outcome, code);
+    }
+
+    /** Adds a call that did not run the patch, without looking at its effect. */
+    private Outcome addMiss(MadeCall call) {
+        Outcome outcome = call.outcome;
+        boolean mayRegress = Regression.possible(outcome, callNumber())
+                && !outcome.trace()
+                        .code()
+                        .within(worker.kernels().patch().changed())
+                        .isEmpty();
+        Result result = judgeWithBaseIf(mayRegress, outcome);
+        add(call.transition.with(result == Result.PASSED ? Result.MISSED_PATCH : result), call.code, "");
+        return outcome;
+    }
+
+    /**
+     * Reads the pages back after a call, and adds its transition.
+     *
+     * @param base if not null, it makes the call too, to show its path through the old code
+     * @param needsKey whether to compute the {@link JobResult.Made#key} of the state after the call
+     */
+    private Outcome readBack(MadeCall call, @Nullable Subject base, boolean needsKey) {
+        Transition bare = call.transition;
+        boolean observes = bare.idle() || base != null || needsKey;
+        Program program = observes ? withObservation(call.after) : call.after.program();
+        Outcome ours = call.outcome;
+        if (!bare.idle() && ours.paused()) {
+            ours = worker.tested().resume(path, program.then(call.after.readBack()));
         }
         List<PageState> pages = List.of();
-        boolean baseFails = false;
-        if (idle || paired || comparing) {
-            Behaviour now = Behaviour.of(observed, ours.trace(), index, Map.of());
+        Reach reach = bare.reach();
+        boolean asksBase = Regression.possible(ours, bare.idle() ? 1 : callNumber());
+        if (observes) {
+            Behaviour now = Behaviour.of(program, ours.trace(), callNumber(), Map.of());
             pages = now.pages();
-            if (paired && base != null) {
-                Outcome theirs = base.run(path, observed);
-                Trace old = theirs.trace();
-                baseFails = theirs.failure() != null;
-                Behaviour was = Behaviour.of(observed, old, index, Map.of());
-                reach = onBase(reach, old, !now.differencesFrom(was).isEmpty());
+            if (base != null) {
+                Outcome theirs = base.run(path, program);
+                Behaviour was = Behaviour.of(program, theirs.trace(), callNumber(), Map.of());
+                reach = onBase(reach, theirs.trace(), !now.differencesFrom(was).isEmpty());
+                asksBase |= theirs.failure() != null;
             }
         }
-        Code changed = worker.kernels().patch().changed();
-        boolean doubted = Regression.possible(ours, idle ? 1 : index)
-                && worker.base() != null
-                && (!missed || !trace.code().within(changed).isEmpty());
-        Subject asked = ours.failure() != null || baseFails || doubted ? worker.base() : null;
-        Result result = judge(ours, asked == null ? null : asked.run(path, ours.program()));
-        result = missed && result == Result.PASSED ? Result.MISSED_PATCH : result;
-        String key = comparing ? after.key(pages) : "";
-        add(new Transition(state, move, after.program(), reach, steps, result, pages, List.of(), null), code, key);
+        Result result = judgeWithBaseIf(asksBase, ours);
+        Transition transition =
+                new Transition(state, bare.move(), bare.program(), reach, bare.steps(), result, pages, List.of(), null);
+        add(transition, call.code, needsKey ? call.after.key(pages) : "");
         return ours;
     }
 
+    /** Judges an outcome. The base runs the same program if that is {@code wanted}, or if the program has failed. */
+    private Result judgeWithBaseIf(boolean wanted, Outcome ours) {
+        Subject base = wanted || ours.failure() != null ? worker.base() : null;
+        return judge(ours, base == null ? null : base.run(path, ours.program()));
+    }
+
+    /** Adds the call's path through the base's old code to a reach. */
     private Reach onBase(Reach reach, Trace old, boolean differs) {
-        int index = path.calls().size() + 1;
+        int index = callNumber();
         return reach.withBase(
                 old.code(index, index).within(worker.kernels().patch().old()), old.branches(index, index), differs);
     }
@@ -165,14 +236,20 @@ public final class Visit {
     /** Reports failures and regressions. A transition goes on after a regression, since the judge has yet to confirm it. */
     private Result judge(Outcome ours, @Nullable Outcome theirs) {
         worker.report(List.of(), ours, theirs);
-        if (Stream.concat(Stream.of(ours), Stream.ofNullable(theirs))
-                .anyMatch(outcome -> outcome.failures().stream().anyMatch(Failure::sensitive))) {
+        if (isSensitive(ours) || theirs != null && isSensitive(theirs)) {
             return Result.FAILED_PRIVATELY;
         }
         if (ours.failure() == null && theirs != null) {
             worker.compare(ours, theirs);
         }
-        return ours.failure() != null ? Result.FAILED : ours.paused() ? Result.PASSED : Result.ABANDONED;
+        if (ours.failure() != null) {
+            return Result.FAILED;
+        }
+        return ours.paused() ? Result.PASSED : Result.ABANDONED;
+    }
+
+    private static boolean isSensitive(Outcome outcome) {
+        return outcome.failures().stream().anyMatch(Failure::sensitive);
     }
 
     /** The program on which two kernels are compared. */
@@ -180,6 +257,7 @@ public final class Visit {
         return after.program(after.observation(true)).then(after.readBack());
     }
 
+    /** Makes a call again on both kernels with all observables, and adds its transition. */
     private Outcome compare(Transition bare, Code code, AddressSpace after, Subject base) {
         Subject.Observed now = worker.tested().observe(null, path, compared(after));
         Subject.Observed was = base.observe(null, path, compared(after));
@@ -203,32 +281,37 @@ public final class Visit {
         return now.outcome();
     }
 
+    /** What the call has cost on both kernels, or null if that cannot be compared. */
     private @Nullable Costs costs(
             Transition bare, Subject.Observed now, Subject.Observed was, List<Behaviour.Difference> differences) {
-        Trace.Cost ours = now.outcome().trace().cost(path.calls().size() + 1);
-        Trace.Cost theirs = was.outcome().trace().cost(path.calls().size() + 1);
+        Trace.Cost ours = now.outcome().trace().cost(callNumber());
+        Trace.Cost theirs = was.outcome().trace().cost(callNumber());
         // A call with another result has done other work.
         boolean comparable = !bare.move().has(CallRow.Flag.MACHINE_WIDE)
                 && !bare.move().has(CallRow.Flag.NOT_COMPARED)
                 && differences.stream()
-                        .allMatch(one -> one.observable().category().compareTo(Observable.Category.DATA) > 0);
-        return ours == null || theirs == null || !bare.ranPatch() || bare.idle() || !comparable
-                ? null
-                : Costs.of(
-                        new Costs.Reading(
-                                ours,
-                                now.behaviour(),
-                                now.before(),
-                                now.outcome().monitoring().rules()),
-                        new Costs.Reading(
-                                theirs,
-                                was.behaviour(),
-                                was.before(),
-                                was.outcome().monitoring().rules()));
+                        .allMatch(difference ->
+                                difference.observable().category().compareTo(Observable.Category.DATA) > 0);
+        if (ours == null || theirs == null || !bare.ranPatch() || bare.idle() || !comparable) {
+            return null;
+        }
+        return Costs.of(
+                new Costs.Reading(
+                        ours,
+                        now.behaviour(),
+                        now.before(),
+                        now.outcome().monitoring().rules()),
+                new Costs.Reading(
+                        theirs,
+                        was.behaviour(),
+                        was.before(),
+                        was.outcome().monitoring().rules()));
     }
 
     private void add(Transition transition, Code code, String key) {
         worker.result().transitions().add(new JobResult.Made(transition, code, key));
-        worker.count(Counter.TRANSITIONS, transition.move().injected() ? 0 : 1);
+        if (transition.plain()) {
+            worker.count(Counter.TRANSITIONS, 1);
+        }
     }
 }

@@ -40,7 +40,12 @@ public final class Worker implements Stop {
         this.tested = new Subject(testedRunner, any -> {});
     }
 
-    /** Throws what a {@link Runner} may. */
+    /**
+     * Runs a job. If QEMU fails after the job has found a failure, the result has the error.
+     *
+     * @throws GuestException if QEMU fails
+     * @throws Runner.Crash if the kernel crashes with no program running
+     */
     public JobResult run(Job job) {
         result = JobResult.empty();
         try (Runner ours = testedRunner;
@@ -65,6 +70,7 @@ public final class Worker implements Stop {
         return result;
     }
 
+    /** Adds the branches of the base, with negative numbers to tell them from those of the patched kernel. */
     private void addOldBranches(Outcome outcome) {
         outcome.trace()
                 .branches()
@@ -83,22 +89,23 @@ public final class Worker implements Stop {
         return base;
     }
 
+    /** The result of the current job, for the job to fill. */
     public JobResult result() {
         return result;
     }
 
-    /** See {@link Subject#profile}; of the kernel under test. */
+    /** Times a call on the kernel under test, and reports any failure. See {@link Subject#profile}. */
     public @Nullable Profile profile(Program path, Call call) {
         return tested.profile(path, call, outcome -> report(List.of(), outcome, null));
     }
 
-    /** See {@link Subject#latency}; of the kernel under test. */
+    /** The {@link Subject#latency} of the kernel under test, measured once for each number of CPUs. */
     public int latency(int cpus) {
         Call setup = Call.of(CallType.SETUP).with(Arg.SWAP, kernels.features().anySwapDevice());
         return latencies.computeIfAbsent(cpus, any -> tested.latency(Race.onCpus(setup, cpus)));
     }
 
-    /** Whether the job has used so many steps, or is to stop. */
+    /** Whether the job has used {@code limit} steps, or a stop is requested. */
     public boolean spent(long limit) {
         return steps() >= limit || requested();
     }

@@ -55,9 +55,12 @@ final class CoveringArray {
         if (plainest != null) {
             ordered.add(plainest);
         }
-        
-// A budget seldom reaches the last states. Halved ones can wait, since the search also gets to them by varying others.
-List<StartState> shuffled = dice.shuffled(states); shuffled.sort(Comparator.comparing(state -> state.halvedValue() != null)); ordered.addAll(shuffled);
+
+        // A budget seldom reaches the last states. Halved ones can wait, since the search also gets to them by varying
+        // others.
+        List<StartState> shuffled = dice.shuffled(states);
+        shuffled.sort(Comparator.comparing(state -> state.halvedValue() != null));
+        ordered.addAll(shuffled);
         return List.copyOf(ordered);
     }
 

@@ -23,7 +23,7 @@ public class IndexTest {
     public static final Index INDEX = build();
 
     private static Index build() {
-        Index.Builder builder = new Index.Builder(FakeVm.functions(), Progress.NONE, Stop.NEVER);
+        IndexBuilder builder = new IndexBuilder(FakeVm.functions(), Progress.NONE, Stop.NEVER);
         FakeSearch.of("warning made_up on mlock", null)
                 .until(any -> false)
                 .make(Checks.DIRECTED, "default; madvise.cold fail-nth=1", "default; fork; fork; madvise.cold")

@@ -207,6 +207,5 @@ public class StartStatesTest {
     void khugepagedIsAMoveWhereItCanCollapseToMthp() {
         StartState pending = VALID.vary(StartState.DEFAULT, StartState.valuesIn("khugepaged=pending"));
         assertThat(Alphabet.of(FEATURES, new State(pending)).all()).contains(Move.parse("khugepaged"));
-        
     }
 }

@@ -12,6 +12,7 @@ import java.net.URISyntaxException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.CodeSource;
+import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -20,10 +21,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param base the kernel without the patch under test, or null
  */
 public record Campaign(VmConfig vm, @Nullable VmConfig base, Capabilities kernel, Patch patch) {
-    /** Another version of pagetwin may plan, observe or judge otherwise. */
+    /** Identifies this build of pagetwin. Another may plan, observe or judge otherwise. */
     private static final String VERSION = version();
 
-    /** Of all that the result of a job depends on. */
+    /** A digest of all that the result of a job depends on. */
     String digest() {
         VmConfig unpatched = base;
         return Digest.of(
@@ -32,6 +33,12 @@ public record Campaign(VmConfig vm, @Nullable VmConfig base, Capabilities kernel
                 unpatched == null ? "" : digest(unpatched),
                 kernel.missing().keySet().toString(),
                 Codec.encode(patch));
+    }
+
+    /** The VM of the kernel under test, followed by that of the base if there is one. */
+    List<VmConfig> vms() {
+        VmConfig unpatched = base;
+        return unpatched == null ? List.of(vm) : List.of(vm, unpatched);
     }
 
     private static String digest(VmConfig vm) {
@@ -43,7 +50,7 @@ public record Campaign(VmConfig vm, @Nullable VmConfig base, Capabilities kernel
                 vm.settings().toString());
     }
 
-    /** Of the jar. Classes in a directory have none. */
+    /** The digest of pagetwin's jar, or empty if its classes are in a directory. */
     private static String version() {
         try {
             CodeSource code = Campaign.class.getProtectionDomain().getCodeSource();
@@ -55,6 +62,11 @@ public record Campaign(VmConfig vm, @Nullable VmConfig base, Capabilities kernel
         }
     }
 
+    /**
+     * Reads a kernel image or another input.
+     *
+     * @throws BadInput if the file cannot be read
+     */
     static byte[] bytes(Path input) {
         try {
             return Files.readAllBytes(input);

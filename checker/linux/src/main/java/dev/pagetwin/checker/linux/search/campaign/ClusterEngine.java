@@ -8,15 +8,15 @@ import dev.pagetwin.checker.linux.search.JobResult;
 import dev.pagetwin.checker.linux.setup.KernelCache;
 import dev.pagetwin.checker.linux.setup.Mirror;
 import dev.pagetwin.checker.linux.vm.GuestException;
+import dev.pagetwin.checker.linux.vm.VmConfig;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.UUID;
-import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /** Runs jobs on a cluster, all that are waiting at a time. Each is a function of its input, so a lost one just runs again. */
 public final class ClusterEngine implements Engine {
@@ -30,9 +30,11 @@ public final class ClusterEngine implements Engine {
     /** Workers in this process use {@code cache}; the others have their own. {@code width} tasks run at a time. */
     public ClusterEngine(Cluster cluster, int width, Campaign campaign, KernelCache cache, Mirror mirror, Stop stop) {
         HashMap<String, Cluster.Job<byte[]>> files = new HashMap<>();
-        Stream.concat(Stream.of(campaign.vm()), Stream.ofNullable(campaign.base()))
-                .flatMap(vm -> Stream.of(vm.image(), vm.initramfs()))
-                .forEach(file -> files.computeIfAbsent(file.toString(), name -> cluster.share(Campaign.bytes(file))));
+        for (VmConfig vm : campaign.vms()) {
+            for (Path file : List.of(vm.image(), vm.initramfs())) {
+                files.computeIfAbsent(file.toString(), name -> cluster.share(Campaign.bytes(file)));
+            }
+        }
         this.cluster = cluster;
         this.width = width;
         this.shipment = new Shipment(
@@ -58,12 +60,14 @@ public final class ClusterEngine implements Engine {
     /** The jobs are dealt out in turn, since neighbours are equally slow. */
     private void runWaiting() {
         int tasks = Math.min(width, waiting.size());
-        List<RemoteBatch> dealt = IntStream.range(0, tasks)
-                .mapToObj(first -> IntStream.iterate(first, i -> i < waiting.size(), i -> i + tasks)
-                        .mapToObj(waiting::get)
-                        .toList())
-                .map(jobs -> new RemoteBatch(shipment, Codec.encode(new Codec.Jobs(jobs)), driver))
-                .toList();
+        List<RemoteBatch> dealt = new ArrayList<>();
+        for (int task = 0; task < tasks; task++) {
+            List<Job> jobs = new ArrayList<>();
+            for (int i = task; i < waiting.size(); i += tasks) {
+                jobs.add(waiting.get(i));
+            }
+            dealt.add(new RemoteBatch(shipment, Codec.encode(new Codec.Jobs(jobs)), driver));
+        }
         try {
             List<String[]> replies = cluster.run(dealt);
             for (int i = 0; i < waiting.size(); i++) {

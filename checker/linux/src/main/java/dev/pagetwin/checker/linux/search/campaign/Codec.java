@@ -70,7 +70,7 @@ final class Codec {
         }
     }
 
-    /** From its name, a NUL and its text. */
+    /** Parses a counterexample from its name, a NUL and its text. */
     private static KernelInput input(String text) {
         String[] parts = text.split("\0", 2);
         try {
@@ -88,7 +88,11 @@ final class Codec {
         return FORMAT.encode(value);
     }
 
-    /** Throws {@link FormatException} unless this version of pagetwin could have written the text. */
+    /**
+     * The inverse of {@link #encode}.
+     *
+     * @throws FormatException unless this version of pagetwin could have written the text
+     */
     static <T extends Record> T decode(String text, Class<T> type) {
         return FORMAT.decode(text, type);
     }
@@ -96,7 +100,8 @@ final class Codec {
     /** The lengths of the gaps and of the runs of set bits, in turn. Coverage has few, among millions of bits. */
     private static String ranges(BitSet bits) {
         StringJoiner lengths = new StringJoiner(" ");
-        for (int end = 0, start; (start = bits.nextSetBit(end)) >= 0; ) {
+        int end = 0;
+        for (int start = bits.nextSetBit(0); start >= 0; start = bits.nextSetBit(end)) {
             lengths.add(Integer.toString(start - end));
             end = bits.nextClearBit(start);
             lengths.add(Integer.toString(end - start));
@@ -104,6 +109,7 @@ final class Codec {
         return lengths.toString();
     }
 
+    /** The inverse of {@link #ranges}. */
     private static BitSet bits(String ranges) {
         BitSet bits = new BitSet();
         String[] lengths = ranges.split(" ");

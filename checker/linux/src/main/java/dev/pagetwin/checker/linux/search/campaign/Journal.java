@@ -2,7 +2,6 @@ package dev.pagetwin.checker.linux.search.campaign;
 
 import dev.pagetwin.checker.common.host.Digest;
 import dev.pagetwin.checker.common.stop.Stop;
-import dev.pagetwin.checker.linux.search.Counter;
 import dev.pagetwin.checker.linux.search.Engine;
 import dev.pagetwin.checker.linux.search.Job;
 import dev.pagetwin.checker.linux.search.JobResult;
@@ -20,13 +19,24 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public final class Journal implements Engine {
     private record Pending(String name, @Nullable JobResult saved) {}
 
+    /** The properties of a transition that decide where the corpus keeps its code. */
+    private record Kind(boolean failed, boolean ranPatch, boolean enteredChangedFunction, boolean differs) {
+        static Kind of(Transition transition) {
+            return new Kind(
+                    transition.failed(),
+                    transition.ranPatch(),
+                    transition.reach().context() != 0,
+                    transition.hasDifferences());
+        }
+    }
+
     private final Store store;
     private final Engine engine;
     private final Stop stop;
     private final Deque<Pending> pending = new ArrayDeque<>();
     private final BitSet coverage = new BitSet();
-    private final Map<List<Object>, BitSet> code = new HashMap<>();
-    /** Of all jobs so far, since a saved result lacks the kernel code that earlier ones have. */
+    private final Map<Kind, BitSet> codeByKind = new HashMap<>();
+    /** The digest of all jobs so far. It names a saved result, which lacks the kernel code that earlier results have. */
     private String digest = "";
 
     private long reused;
@@ -57,27 +67,25 @@ public final class Journal implements Engine {
         if (saved == null && !stop.requested() && result.errors().isEmpty()) {
             store.write(oldest.name, result);
         }
-        reused += saved == null ? 0 : saved.statistics().get(Counter.STEPS);
+        if (saved != null) {
+            reused += saved.steps();
+        }
         return result;
     }
 
-    /** It is most of a result, and the corpus asks only whether it is new for such a transition. */
+    /** Removes the kernel code that earlier results have. Code is most of a result, and the corpus needs only what is new. */
     private void dropKnownCode(JobResult result) {
         result.coverage().andNot(coverage);
         coverage.or(result.coverage());
         result.transitions().replaceAll(made -> {
-            Transition one = made.transition();
-            List<Object> kind = List.of(
-                    one.failed(),
-                    one.ranPatch(),
-                    one.reach().context() == 0,
-                    one.differences().isEmpty());
-            boolean isNew = made.code().addTo(code.computeIfAbsent(kind, any -> new BitSet()));
-            return isNew ? made : new JobResult.Made(one, Code.NONE, made.key());
+            Transition transition = made.transition();
+
+            boolean isNew = made.code().addTo(codeByKind.computeIfAbsent(Kind.of(transition), absent -> new BitSet()));
+            return isNew ? made : new JobResult.Made(transition, Code.NONE, made.key());
         });
     }
 
-    /** The steps that were read and not made. */
+    /** The steps of the results that were read from the store. */
     public long reused() {
         return reused;
     }

@@ -31,6 +31,11 @@ final class RecordFormat {
         return gson.toJson(value);
     }
 
+    /**
+     * The inverse of {@link #encode}.
+     *
+     * @throws FormatException unless this version could have written the text
+     */
     public <T extends Record> T decode(String json, Class<T> type) {
         T value;
         try {
@@ -58,7 +63,12 @@ final class RecordFormat {
         return "{\"checksum\":\"" + Digest.of(json) + CONTENT + json + END;
     }
 
-    /** Reads a file of at most {@code limit} bytes, and returns the text for {@link #decode}. */
+    /**
+     * Reads a file, and returns the text for {@link #decode}.
+     *
+     * @throws IOException if the file cannot be read
+     * @throws FormatException if it has more than {@code limit} bytes, or a wrong checksum
+     */
     public static String read(Path file, int limit) throws IOException {
         byte[] bytes;
         try (InputStream in = Files.newInputStream(file)) {

@@ -23,12 +23,17 @@ record RemoteBatch(Shipment shipment, String encoded, Cluster.Callback driver) i
     private static final long serialVersionUID = 1L;
     private static final int ATTEMPTS = 3;
 
-    /** {@code crash} is a crash of the kernel with no program running. */
+    /** A job's result, or else an error of QEMU or a crash of the kernel with no program running. */
     record Reply(
             @Nullable JobResult result,
             String error,
             @Nullable Failure crash) {
-        /** Throws what a local job does. */
+        /**
+         * Returns the result, or throws what the job would have thrown in this process.
+         *
+         * @throws GuestException if QEMU fails
+         * @throws Runner.Crash if the kernel crashes with no program running
+         */
         JobResult orThrow() {
             if (result == null) {
                 throw crash == null ? new GuestException(error) : new Runner.Crash(crash);
@@ -43,8 +48,10 @@ record RemoteBatch(Shipment shipment, String encoded, Cluster.Callback driver) i
         List<Reply> replies = new ArrayList<>();
         Reply last = null;
         for (Job job : Codec.decode(encoded, Codec.Jobs.class).jobs()) {
-            // The search ends at the first error.
-            last = last != null && last.result == null ? last : run(job, stop);
+            // The search ends at the first error, so the remaining jobs only repeat it.
+            if (last == null || last.result != null) {
+                last = run(job, stop);
+            }
             replies.add(last);
         }
         return replies.stream().map(Codec::encode).toArray(String[]::new);

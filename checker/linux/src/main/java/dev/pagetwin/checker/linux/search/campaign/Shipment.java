@@ -9,6 +9,7 @@ import dev.pagetwin.checker.linux.search.Worker;
 import dev.pagetwin.checker.linux.setup.KernelCache;
 import dev.pagetwin.checker.linux.setup.Mirror;
 import dev.pagetwin.checker.linux.setup.Setup;
+import dev.pagetwin.checker.linux.vm.GuestException;
 import dev.pagetwin.checker.linux.vm.VmConfig;
 import dev.pagetwin.checker.linux.vm.VmPool;
 import java.io.IOException;
@@ -22,7 +23,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentLinkedDeque;
-import java.util.stream.Stream;
 
 /**
  * A campaign on its way to a worker, which shares no file system with the driver. The worker keeps its guests booted
@@ -32,13 +32,18 @@ import java.util.stream.Stream;
  * @param files the kernel images and initramfs, by their paths on the driver
  */
 record Shipment(UUID id, String encoded, HashMap<String, Cluster.Job<byte[]>> files) implements Serializable {
+    /** Identifies this process, so that a worker can tell whether it runs in the driver's. */
     static final UUID PROCESS = UUID.randomUUID();
+
     private static final long serialVersionUID = 1L;
 
-    /** At most one. Its lock also keeps a thread that waits for the cache's file lock from releasing another's. */
+    /**
+     * The guests of at most one shipment. The map's lock also keeps a thread that waits for the cache's file lock from releasing
+     * another thread's.
+     */
     private static final Map<UUID, Installed> INSTALLED = new HashMap<>();
 
-    /** {@code process} and {@code cache} are the driver's. */
+    /** A campaign, with the identity, the cache and the mirror of the driver's process. */
     record Origin(Campaign campaign, UUID process, Path cache, Mirror mirror) {}
 
     private record Installed(Kernels kernels, List<VmPool> pools, List<Path> files, Deque<Worker> idle) {
@@ -48,7 +53,14 @@ record Shipment(UUID id, String encoded, HashMap<String, Cluster.Job<byte[]>> fi
         }
     }
 
-    /** May throw {@link SetupException}, and what a {@link Runner} does. */
+    /**
+     * Runs a job in this process, which installs the kernels first if it has not yet.
+     *
+     * @throws IOException if the kernels cannot be stored
+     * @throws SetupException if QEMU cannot be fetched
+     * @throws GuestException if QEMU fails
+     * @throws Runner.Crash if the kernel crashes with no program running
+     */
     JobResult run(Job job, Stop stop) throws IOException {
         Installed guests = installed(stop);
         Worker idle = guests.idle.poll();
@@ -58,10 +70,13 @@ record Shipment(UUID id, String encoded, HashMap<String, Cluster.Job<byte[]>> fi
         return result;
     }
 
-    /** Ends the guests that this process has for it. */
+    /** Ends the guests that this process has for this shipment. */
     void release() {
         synchronized (INSTALLED) {
-            Stream.ofNullable(INSTALLED.remove(id)).forEach(Installed::close);
+            Installed guests = INSTALLED.remove(id);
+            if (guests != null) {
+                guests.close();
+            }
         }
     }
 
@@ -85,8 +100,7 @@ record Shipment(UUID id, String encoded, HashMap<String, Cluster.Job<byte[]>> fi
         Campaign campaign = origin.campaign();
         List<Path> copies = new ArrayList<>();
         List<VmPool> pools = new ArrayList<>();
-        for (VmConfig vm : Stream.concat(Stream.of(campaign.vm()), Stream.ofNullable(campaign.base()))
-                .toList()) {
+        for (VmConfig vm : campaign.vms()) {
             pools.add(new VmPool(setup.adopt(vm, receive(vm.image(), copies), receive(vm.initramfs(), copies))));
         }
         Kernels kernels =

@@ -22,7 +22,7 @@ public final class Store {
         this.problems = problems;
     }
 
-    /** Null if the file is missing or damaged. Its work is then done again. */
+    /** Reads a record. Returns null if its file is missing or damaged, so that the work is done again. */
     public <T extends Record> @Nullable T read(String name, Class<T> type) {
         try {
             return Codec.decode(RecordFormat.read(directory.resolve(name), MAX_BYTES), type);
@@ -31,7 +31,7 @@ public final class Store {
         }
     }
 
-    /** Replaces the file atomically. */
+    /** Replaces the file of a record atomically. After the first error, which is reported, nothing more is written. */
     public void write(String name, Record content) {
         try {
             if (writable) {

@@ -10,6 +10,7 @@ import dev.pagetwin.checker.linux.search.JobResult;
 import dev.pagetwin.checker.linux.search.Profile;
 import dev.pagetwin.checker.linux.search.SearchBudget;
 import dev.pagetwin.checker.linux.search.Source;
+import dev.pagetwin.checker.linux.search.Transition;
 import dev.pagetwin.checker.linux.search.Visit;
 import dev.pagetwin.checker.linux.search.Worker;
 import dev.pagetwin.checker.linux.state.AddressSpace;
@@ -30,16 +31,17 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Fails each allocation and each swap I/O of a call in turn, and kills its process in it.  */
 public final class FaultInjection implements Source {
-    /** The further allocations of a call are mostly a loop over its pages. */
+    /** How many failures one sweep injects. The further allocations of a call are mostly a loop over its pages. */
     private static final int MAX_FAILURES = 24;
 
     /** While changed code has not run, one call of each type goes on up to this allocation. */
     private static final int LAST_FAILURE = 160;
 
     private static final int KILLS = 4;
+    private static final int SWEEP_STEPS = 4 * SearchBudget.JOB;
 
     /** What fails, in the order of a transition's turns. */
-    enum Fault {
+    enum Injection {
         ALLOCATION_OR_IO,
         KILL,
         /** After an I/O error the specification lets a call fail for good, so this is judged more strictly. */
@@ -70,11 +72,11 @@ public final class FaultInjection implements Source {
                 .collect(Collectors.toCollection(ArrayDeque::new));
         this.calls = new CorpusQueue(
                 corpus,
-                Fault.values().length,
-                one -> !one.idle()
-                        && !one.move().injected()
-                        && !one.call().has(Arg.ERROR)
-                        && !one.move().has(CallRow.Flag.NO_INJECTION));
+                Injection.values().length,
+                transition -> !transition.idle()
+                        && !transition.move().injected()
+                        && !transition.call().has(Arg.ERROR)
+                        && !transition.move().has(CallRow.Flag.NO_INJECTION));
     }
 
     @Override
@@ -87,12 +89,16 @@ public final class FaultInjection implements Source {
             State seed = seeds.poll();
             return seed == null ? null : sweep(seed.before(), seed.last());
         }
-        State from = next.transition().from();
-        Move move = next.transition().move();
+        return sweep(next.transition(), Injection.values()[next.earlier()]);
+    }
+
+    private Job sweep(Transition transition, Injection injection) {
+        State from = transition.from();
+        Move move = transition.move();
         List<Dimension.Value> wanted =
                 List.of(Dimension.value("io=fallible"), from.start().get("folio"));
         StartState fallible = corpus.valid().vary(from.start(), wanted);
-        return switch (Fault.values()[next.earlier()]) {
+        return switch (injection) {
             case ALLOCATION_OR_IO -> sweep(fallible == null ? from : new State(fallible, from.moves()), move);
             // Another process has to be left.
             case KILL -> sweep(from.then(Move.parse("fork")), move.with(Arg.KILL, 1));
@@ -104,23 +110,28 @@ public final class FaultInjection implements Source {
         return new Sweep(from, move, dice.seed(), corpus.indexing() ? Visit.Checks.DIRECTED : Visit.Checks.READ_BACK);
     }
 
-    /** With {@link Arg#KILL} it tries a few delays, and else each value of {@link Arg#FAIL_NTH} after the move's. */
+    /** Kills a call at a few moments if its move has {@link Arg#KILL}. Otherwise tries each {@link Arg#FAIL_NTH} after the move's. */
     record Sweep(State from, Move move, long seed, Visit.Checks checks) implements Job {
         @Override
         public void run(Worker worker) {
             Visit visit = Visit.enter(worker, from);
-            if (visit != null && move.call().has(Arg.KILL)) {
+            if (visit == null) {
+                return;
+            }
+            if (move.call().has(Arg.KILL)) {
                 kill(worker, visit);
-            } else if (visit != null) {
+            } else {
                 fail(worker, visit);
             }
         }
 
         private void fail(Worker worker, Visit visit) {
             int done = move.call().get(Arg.FAIL_NTH);
-            for (int nth = done + 1; nth <= done + MAX_FAILURES && !worker.spent(4 * SearchBudget.JOB); nth++) {
+            for (int nth = done + 1; nth <= done + MAX_FAILURES && !worker.spent(SWEEP_STEPS); nth++) {
                 Outcome outcome = visit.make(move.with(Arg.FAIL_NTH, nth), checks);
-                worker.count(Counter.INJECTED, outcome == null ? 0 : 1);
+                if (outcome != null) {
+                    worker.count(Counter.INJECTED, 1);
+                }
                 if (outcome == null || outcome.crashed()) {
                     return;
                 }
@@ -134,36 +145,40 @@ public final class FaultInjection implements Source {
             Dice dice = new Dice(seed);
             for (int i = 0; profile != null && i < KILLS && !worker.spent(SearchBudget.JOB); i++) {
                 Outcome outcome = visit.make(move.with(Arg.DELAY, profile.draw(dice)), checks);
-                worker.count(Counter.INJECTED, outcome == null ? 0 : 1);
+                if (outcome != null) {
+                    worker.count(Counter.INJECTED, 1);
+                }
             }
         }
     }
 
     @Override
     public void learn(Job job, JobResult result) {
-        sweeps += job instanceof Sweep ? 1 : 0;
-        injected += result.statistics().get(Counter.INJECTED);
-        if (job instanceof Sweep sweep && result.statistics().get(Counter.CAPPED) > 0) {
-            int more = (int) result.statistics().get(Counter.INJECTED);
-            int done = sweep.move.call().get(Arg.FAIL_NTH) + more;
-            if (more > 0
-                    && done < LAST_FAILURE
-                    && corpus.kernels()
-                                    .patch()
-                                    .changed()
-                                    .missingIn(corpus.total().coverage())
-                            > 0
-                    && longSweeps
-                            .computeIfAbsent(sweep.move.type(), any -> sweep.from)
-                            .equals(sweep.from)) {
-                unfinished.add(new Sweep(sweep.from, sweep.move.with(Arg.FAIL_NTH, done), sweep.seed, sweep.checks));
-            } else {
-                capped++;
-            }
+        Sweep sweep = (Sweep) job;
+        int injectedNow = (int) result.statistics().get(Counter.INJECTED);
+        sweeps++;
+        injected += injectedNow;
+        if (result.statistics().get(Counter.CAPPED) == 0) {
+            return;
+        }
+        int lastFailed = sweep.move.call().get(Arg.FAIL_NTH) + injectedNow;
+        if (injectedNow > 0 && lastFailed < LAST_FAILURE && mayGoOn(sweep)) {
+            unfinished.add(new Sweep(sweep.from, sweep.move.with(Arg.FAIL_NTH, lastFailed), sweep.seed, sweep.checks));
+        } else {
+            capped++;
         }
     }
 
-    /** The calls that wait are taken to have as many as the others. */
+    /** While changed code has not run, the first capped sweep of each type of call goes on. */
+    private boolean mayGoOn(Sweep sweep) {
+        if (corpus.kernels().patch().changed().missingIn(corpus.total().coverage()) == 0) {
+            return false;
+        }
+        State chosen = longSweeps.computeIfAbsent(sweep.move.type(), absent -> sweep.from);
+        return chosen.equals(sweep.from);
+    }
+
+    /** Assumes that each waiting call has as many failures to inject as the average so far. */
     @Override
     public long possible() {
         return injected + (calls.waiting() + seeds.size()) * injected / Math.max(1, sweeps);

@@ -33,20 +33,30 @@ import java.util.stream.IntStream;
  */
 final class ProgramGenerator {
     private static final CallType[] TYPES = CallType.values();
+    /** The most pages that one access uses. */
     private static final int MAX_ACCESS = 32;
-    /** In a range of PMDs, where longer accesses would only cost time. */
+    /** The limit in a range of PMDs, where longer accesses would only cost time. */
     private static final int MAX_ACCESS_IF_LARGE = 4;
+
+    private static final int ATTEMPTS_PER_CALL = 20;
+    private static final int FEW_FILES = 2, SOME_FILES = 6, MOSTLY_FILES = 40;
 
     private final Capabilities kernel;
     private final Dice dice;
     private final List<Call> calls = new ArrayList<>();
+    /** The weight of each type of call, by its ordinal. */
     private final int[] weights;
 
+    /** The weight of each value of {@link Arg#MAP}. */
     private final int[] backings;
+    /** How many mappings in four have {@code PROT_MTE}. */
     private final int taggedInFour;
+    /** Whether the program stores few different values, so that KSM can merge its pages. */
     private final boolean fewValues;
 
+    /** How many ranges in eight have the size of a folio. */
     private final int wholeFoliosInEight;
+
     private final int maxAccess;
     private final boolean wide;
     private final boolean guests;
@@ -56,9 +66,10 @@ final class ProgramGenerator {
     private boolean sharing;
 
     private Memory memory;
+    /** The pages of the last call, which the next one tends to use. */
     private Range focus = new Range(0, 0, 1);
 
-    /** What the calls of the {@code model} use is used often. */
+    /** Draws the traits of a program. The features that {@code model} uses become likely. */
     private ProgramGenerator(Capabilities kernel, Dice dice, Program model) {
         Call setup = model.setup();
         this.kernel = kernel;
@@ -68,14 +79,18 @@ final class ProgramGenerator {
         this.maxAccess = setup.get(Arg.PAGES) > 8 * MAX_ACCESS ? MAX_ACCESS_IF_LARGE : MAX_ACCESS;
 
         this.wide = model.uses(Arg.WIDE) || !setup.has(Arg.LOW) && dice.oneIn(setup.has(Arg.HUGETLB) ? 4 : 10);
-        int files = setup.has(Arg.FILE) ? 40 : model.uses(Arg.MAP) ? 6 : dice.of(0, 0, 0, 2, 6, 40, 40);
+        int files = drawFileWeight(model, dice);
         this.backings = setup.is(Arg.FILE, "text")
                 ? new int[] {1, 1, 12, 0}
                 : new int[] {12, 2 * files, dice.of(0, 1, 3) * files, dice.oneIn(12) ? 6 : 0};
         this.guests = model.calls().stream().anyMatch(call -> call.type().byGuest());
-        this.taggedInFour = guests
-                ? dice.of(0, 0, 0, 2)
-                : maxAccess < MAX_ACCESS ? dice.of(4, 2, 0, 0, 0) : dice.of(4, 4, 4, 2, 1, 0, 0);
+        if (guests) {
+            this.taggedInFour = dice.of(0, 0, 0, 2);
+        } else if (maxAccess < MAX_ACCESS) {
+            this.taggedInFour = dice.of(4, 2, 0, 0, 0);
+        } else {
+            this.taggedInFour = dice.of(4, 4, 4, 2, 1, 0, 0);
+        }
         this.fewValues = dice.oneIn(taggedInFour < 4 ? 2 : 8);
         this.wholeFoliosInEight = setup.has(Arg.ORDER) ? dice.of(maxAccess < MAX_ACCESS ? 7 : 2, 5, 7) : 0;
         Set<CallRow.Condition> conditions = Condition.of(setup, kernel.pmdOrder(), files > 0, fewValues, wide);
@@ -83,6 +98,14 @@ final class ProgramGenerator {
             conditions.add(Condition.GUEST);
         }
         this.weights = CallWeights.draw(dice, conditions);
+    }
+
+    /** Draws how often the program maps its file; 0 for never. */
+    private static int drawFileWeight(Program model, Dice dice) {
+        if (model.setup().has(Arg.FILE)) {
+            return MOSTLY_FILES;
+        }
+        return model.uses(Arg.MAP) ? SOME_FILES : dice.of(0, 0, 0, FEW_FILES, SOME_FILES, MOSTLY_FILES, MOSTLY_FILES);
     }
 
     /** The part of a range that accesses use. */
@@ -108,7 +131,7 @@ final class ProgramGenerator {
         }
     }
 
-    /** A program that goes on from another with about so many calls, and then reads its pages back. */
+    /** Continues a program with about {@code count} calls, and then reads its pages back. */
     static Program after(Program start, int count, List<CallType> favoured, Capabilities kernel, Dice dice) {
         ProgramGenerator generator = new ProgramGenerator(kernel, dice, start);
         favoured.forEach(generator::favour);
@@ -119,14 +142,15 @@ final class ProgramGenerator {
                             .orElseThrow());
         }
         for (int attempt = 0;
-                attempt < 20 * count && generator.calls.size() < start.calls().size() + count;
+                attempt < ATTEMPTS_PER_CALL * count
+                        && generator.calls.size() < start.calls().size() + count;
                 attempt++) {
             generator.propose(generator.draw(TYPES[dice.weighted(generator.weights)]));
         }
         return generator.finish();
     }
 
-    /** {@code MADV_PAGEOUT} only sees what is mapped, and passes over what is mapped twice. */
+    /** Swaps pages out. {@code MADV_PAGEOUT} sees only mapped pages, and skips those that are mapped twice. */
     private void evict(Range range) {
         if (memory.alive(range.mm()) && !memory.hugetlb()) {
             if (memory.vma(range.mm(), range.va()).fileBacked()) {
@@ -173,14 +197,8 @@ final class ProgramGenerator {
         }
         boolean counted = memory.hugetlb() || calls.stream().anyMatch(call -> call.type() == CallType.MLOCK);
         for (int mm = 0; mm < Memory.PROCESSES; mm++) {
-            for (int va = 0, end; memory.alive(mm) && va < memory.pages(); va = end + 1) {
-                end = va;
-                while (end < memory.pages()
-                        && touched.get(end)
-                        && memory.vma(mm, end).permits(Vma.Flag.READ)) {
-                    end++;
-                }
-                readBack(new Range(mm, va, end - va));
+            if (memory.alive(mm)) {
+                readTouchedPages(mm);
             }
             if (counted) {
                 add(Call.of(memory.unchecked() || memory.hugetlb() ? CallType.MUNMAP_ALL : CallType.VMLCK)
@@ -188,6 +206,20 @@ final class ProgramGenerator {
             }
         }
         return new Program(memory.setup(), calls);
+    }
+
+    private void readTouchedPages(int mm) {
+        int first = 0;
+        while (first < memory.pages()) {
+            int end = first;
+            while (end < memory.pages()
+                    && touched.get(end)
+                    && memory.vma(mm, end).permits(Vma.Flag.READ)) {
+                end++;
+            }
+            readBack(new Range(mm, first, end - first));
+            first = end + 1;
+        }
     }
 
     /** Adds a call, mostly after the calls that it needs in order to do something. */
@@ -208,6 +240,11 @@ final class ProgramGenerator {
                 add(on(vma.has(Vma.Flag.GUARD) ? CallType.GUARD_REMOVE : CallType.MPROTECT, sameVma(call)));
             }
         }
+        addWithPrerequisites(call, vma);
+    }
+
+    /** Adds a call after the calls that its type needs. {@code vma} has its first page. */
+    private void addWithPrerequisites(Call call, Vma vma) {
         switch (call.type()) {
             case UFFD_MOVE -> {
                 if (vma.anonymous() && !call.range().overlaps(call.destination())) {
@@ -265,6 +302,7 @@ final class ProgramGenerator {
         }
     }
 
+    /** The whole VMA that has a call's first page. */
     private Range sameVma(Call call) {
         IntPredicate continues = va -> va > 0
                 && va < memory.pages()
@@ -295,6 +333,7 @@ final class ProgramGenerator {
         return mm;
     }
 
+    /** Draws a call of a type, mostly near the pages of the last call. */
     private Call draw(CallType type) {
         int mm = process(8);
         int len = length(type);
@@ -333,7 +372,7 @@ final class ProgramGenerator {
         return Math.min(len, type.access() || type == CallType.UFFD_COPY ? Math.min(pages, maxAccess) : pages);
     }
 
-    /** In a large range, only pages near the ends of its halves are used, so that calls meet. */
+    /** Draws a page. In a large range it is near an end of one half, so that calls meet. */
     private int anyPage() {
         int pages = memory.pages();
         return pages <= 4 * MAX_ACCESS
@@ -341,7 +380,7 @@ final class ProgramGenerator {
                 : Math.floorMod(dice.of(0, pages / 2) + dice.below(12) - 4, pages);
     }
 
-    /** Often right beside the source, where VMAs merge. */
+    /** Draws where to move a range: often right beside it, where VMAs merge. */
     private int destination(Range source) {
         int to = source.va();
         for (int attempt = 0; attempt < 6 && Math.abs(to - source.va()) < source.len(); attempt++) {
@@ -351,11 +390,13 @@ final class ProgramGenerator {
         return to;
     }
 
+    /** Moves a range into the test range, and mostly aligns it if its length is a power of two. Returns its first page. */
     private int fit(int va, int len) {
         int aligned = Integer.bitCount(len) == 1 && !dice.oneIn(6) ? va & -len : va;
         return Math.min(aligned, memory.pages() - len);
     }
 
+    /** Draws one argument of a call whose earlier arguments are set. */
     private int value(Arg arg, Call call, Range range) {
         CallType type = call.type();
         Vma vma = memory.vma(range.mm(), range.va());
@@ -373,15 +414,7 @@ final class ProgramGenerator {
             case ENDS_WP -> vma.has(Vma.Flag.UFFD_WP) && kernel.has(Feature.UFFD_ENDS_WP) ? 1 : 0;
             case NORESERVE -> dice.oneIn(memory.unchecked() ? 3 : 20) ? 1 : 0;
             case GROWSDOWN -> memory.unchecked() && !memory.hugetlb() && !call.has(Arg.MAP) && dice.oneIn(4) ? 1 : 0;
-            case DEVICE ->
-                memory.unchecked()
-                                && !memory.hugetlb()
-                                && call.has(Arg.MAP)
-                                && kernel.has(Feature.DEVICE)
-                                && memory.pages() <= 2 * MAX_ACCESS
-                                && dice.oneIn(4)
-                        ? 1
-                        : 0;
+            case DEVICE -> mayMapDevice(call) && dice.oneIn(4) ? 1 : 0;
             case WIDE ->
                 wide && range.end() == memory.pages() && !call.has(Arg.POPULATE) && !call.has(Arg.DEVICE) ? 1 : 0;
             case COUNT -> dice.oneIn(6) ? 70 : dice.logarithmic(3);
@@ -413,5 +446,13 @@ final class ProgramGenerator {
                         : memory.setup().get(arg);
             default -> dice.below(arg.max() + 1);
         };
+    }
+
+    private boolean mayMapDevice(Call mmap) {
+        return memory.unchecked()
+                && !memory.hugetlb()
+                && mmap.has(Arg.MAP)
+                && kernel.has(Feature.DEVICE)
+                && memory.pages() <= 2 * MAX_ACCESS;
     }
 }

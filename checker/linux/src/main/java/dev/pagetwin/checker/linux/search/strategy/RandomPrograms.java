@@ -33,11 +33,11 @@ import java.util.BitSet;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.EnumSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -45,37 +45,36 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * call that reaches new code is made again as a transition, and so joins the corpus.
  */
 public final class RandomPrograms implements Source {
-    private static final int PROGRAMS = 4, CALLS = 30;
+    private static final int PROGRAMS = 4, CALLS = 30, FEW_CALLS = 4;
 
     private final Corpus corpus;
     private final List<StartState> starts;
     private final Dice dice;
     private final CorpusQueue states;
     private final BitSet ran = new BitSet();
-    private final Set<CallType> reaching = EnumSet.noneOf(CallType.class);
-    private final Deque<State> leads = new ArrayDeque<>();
+    private final Set<CallType> typesThatRanPatch = EnumSet.noneOf(CallType.class);
+    private final Deque<State> promisingCalls = new ArrayDeque<>();
     private int batches;
 
     public RandomPrograms(Corpus corpus, List<StartState> starts, Dice dice) {
         this.corpus = corpus;
         this.starts = starts;
         this.dice = dice;
-        this.states = new CorpusQueue(
+        this.states = CorpusQueue.repeating(
                 corpus,
-                Integer.MAX_VALUE,
-                one -> !one.move().injected() && one.from().depth() < CALLS);
+                transition -> !transition.move().injected() && transition.from().depth() < CALLS);
     }
 
     @Override
     public @Nullable Job next() {
-        if (!leads.isEmpty()) {
-            return join(leads.remove());
+        if (!promisingCalls.isEmpty()) {
+            return asTransition(promisingCalls.remove());
         }
         List<State> from = new ArrayList<>();
         Set<CallType> favoured = new TreeSet<>();
-        for (Transition one : states.next(PROGRAMS / 2)) {
-            from.add(dice.oneIn(2) ? one.from() : one.after());
-            favoured.add(one.move().type());
+        for (Transition transition : states.next(PROGRAMS / 2)) {
+            from.add(dice.oneIn(2) ? transition.from() : transition.after());
+            favoured.add(transition.move().type());
         }
         while (from.size() < PROGRAMS) {
             from.add(new State(dice.of(starts)));
@@ -86,23 +85,24 @@ public final class RandomPrograms implements Source {
                 Objects.requireNonNullElse(corpus.valid().vary(state.start(), device), state.start()), state.moves()));
         // Once zswap has been on, the kernel reads no large folio from swap for the rest of the batch.
         from.sort(Comparator.comparing(state -> state.start().is("zswap=on")));
+        batches++;
+        // A batch counts as two jobs, so every other one gets two CPUs.
         int cpus = corpus.indexing()
                 ? 1
-                : SearchBudget.cpus(2 * ++batches, corpus.kernels().features());
+                : SearchBudget.cpus(2 * batches, corpus.kernels().features());
         return new Batch(from, List.copyOf(favoured), cpus, dice.seed());
     }
 
-    /** Most of the earlier calls do not matter, so the lead is first made after only the last few. */
-    private static Job join(State lead) {
-        List<Move> earlier = lead.before().moves();
-        return new Visit.Batch(
-                IntStream.of(1, 4, earlier.size())
-                        .map(count -> Math.max(0, earlier.size() - count))
-                        .distinct()
-                        .mapToObj(first -> new State(lead.start(), earlier.subList(first, earlier.size())))
-                        .map(state -> new Visit.Plan(state, List.of(lead.last()), Visit.Checks.DIRECTED))
-                        .toList(),
-                SearchBudget.JOB);
+    /** Makes a call of a random program as a transition. Few earlier calls matter, so it first keeps only the last ones. */
+    private static Job asTransition(State afterCall) {
+        List<Move> earlier = afterCall.before().moves();
+        Set<Visit.Plan> plans = new LinkedHashSet<>();
+        for (int kept : List.of(1, FEW_CALLS, earlier.size())) {
+            State state =
+                    new State(afterCall.start(), earlier.subList(Math.max(0, earlier.size() - kept), earlier.size()));
+            plans.add(new Visit.Plan(state, List.of(afterCall.last()), Visit.Checks.DIRECTED));
+        }
+        return new Visit.Batch(List.copyOf(plans), SearchBudget.JOB);
     }
 
     /** One program from each state. The guest with two CPUs also poisons free pages, and charges kernel memory. */
@@ -133,13 +133,13 @@ public final class RandomPrograms implements Source {
                 Outcome outcome = outcomes.get(i);
                 worker.result().statistics().addRandomProgram(outcome);
                 if (outcome.failure() == null) {
-                    addLeads(worker, starts.get(i), outcome);
+                    addCalls(worker, starts.get(i), outcome);
                     compare(worker, outcome);
                 }
             }
         }
 
-        private void addLeads(Worker worker, Start start, Outcome outcome) {
+        private void addCalls(Worker worker, Start start, Outcome outcome) {
             State state = start.state;
             for (int call = start.calls + 1; call <= outcome.judged(); call++) {
                 state = state.then(Move.of(outcome.program().calls().get(call - 1), CallTable.Part.GIVEN));
@@ -153,14 +153,14 @@ public final class RandomPrograms implements Source {
             }
         }
 
-        /** Without all that entitles two kernels to differ: see {@link Compatibility#comparableCalls}. */
+        /** Looks for regressions on one CPU, where two kernels must agree. See {@link Compatibility#comparableCalls}. */
         private static void compare(Worker worker, Outcome outcome) {
             Subject base = worker.base();
             Call setup = outcome.program().setup().with(Arg.CPUS, 1).with(Arg.KMEM, false);
             Program program = new Program(setup, outcome.program().calls());
             if (base != null && Regression.possible(outcome, 1)) {
                 Outcome theirs = base.runner().run(program);
-                // Ours has run after other programs.
+                // The first outcome came after other programs, so a regression must repeat without them.
                 Outcome ours = Regression.between(theirs, outcome) == null
                         ? outcome
                         : worker.tested().runner().run(program);
@@ -173,16 +173,18 @@ public final class RandomPrograms implements Source {
     @Override
     public void learn(Job job, JobResult result) {
         ran.or(corpus.ranByCalls());
-        List<JobResult.RandomCall> best = result.randomCalls().stream()
-                .sorted(Comparator.comparingInt(lead -> -lead.code().missingIn(ran)))
+        List<JobResult.RandomCall> byNewCode = result.randomCalls().stream()
+                .sorted(Comparator.comparingInt(call -> -call.code().missingIn(ran)))
                 .toList();
-        for (int i = 0; i < best.size() && leads.size() < PROGRAMS; i++) {
-            JobResult.RandomCall lead = best.get(i);
-            Move move = lead.after().last();
+        for (int i = 0; i < byNewCode.size() && promisingCalls.size() < PROGRAMS; i++) {
+            JobResult.RandomCall call = byNewCode.get(i);
+            Move move = call.after().last();
             boolean hit =
-                    !lead.code().within(corpus.kernels().patch().changed()).isEmpty();
-            if (lead.code().addTo(ran) | (hit && reaching.add(move.type()))) {
-                leads.add(lead.after());
+                    !call.code().within(corpus.kernels().patch().changed()).isEmpty();
+            boolean newCode = call.code().addTo(ran);
+            boolean newCallInPatch = hit && typesThatRanPatch.add(move.type());
+            if (newCode || newCallInPatch) {
+                promisingCalls.add(call.after());
             }
         }
     }

@@ -44,6 +44,7 @@ public final class SavedPrograms implements Source {
         return batch.isEmpty() ? null : new Batch(List.copyOf(batch));
     }
 
+    /** Replays some counterexamples, and records the code that each runs. */
     record Batch(List<KernelInput> inputs) implements Job {
         @Override
         public void run(Worker worker) {

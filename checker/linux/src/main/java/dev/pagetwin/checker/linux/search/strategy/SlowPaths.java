@@ -14,6 +14,7 @@ import dev.pagetwin.checker.linux.search.JobResult;
 import dev.pagetwin.checker.linux.search.LeakCheck;
 import dev.pagetwin.checker.linux.search.SearchBudget;
 import dev.pagetwin.checker.linux.search.Source;
+import dev.pagetwin.checker.linux.search.Transition;
 import dev.pagetwin.checker.linux.search.Worker;
 import dev.pagetwin.checker.linux.state.AddressSpace;
 import dev.pagetwin.checker.linux.state.Dimension;
@@ -32,13 +33,13 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.EnumSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -47,6 +48,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public final class SlowPaths implements Source {
     private static final int GIGANTIC_PER_JOB = 8;
+    private static final int FAILING_TAG_BUFFER = 8;
 
     private static final Call HIBERNATE = Call.of(CallType.HIBERNATE);
 
@@ -54,6 +56,7 @@ public final class SlowPaths implements Source {
     private static final List<String> DIMENSIONS =
             List.of("folio", "guest", "place", "backing", "contents", "tags", "sharing", "vma");
 
+    /** A slow path, with the feature that it needs and a pattern for its source files. */
     enum Path {
         HIBERNATION(Feature.HIBERNATION, "^kernel/power/|^arch/arm64/.*(hibernate|suspend|sleep|trans_pgd|/mte\\.)"),
         GIGANTIC(Feature.GIGANTIC, "hugetlb");
@@ -69,8 +72,8 @@ public final class SlowPaths implements Source {
 
     private final Corpus corpus;
     private final Capabilities kernel;
-    private final long start;
-    private final Set<Path> reached = EnumSet.noneOf(Path.class);
+    private final long firstStep;
+    private final Set<Path> relevant = EnumSet.noneOf(Path.class);
     private final Deque<Path> untried = new ArrayDeque<>();
     private final Deque<Run> hibernations = new ArrayDeque<>();
     private final CorpusQueue onHugetlb;
@@ -80,73 +83,107 @@ public final class SlowPaths implements Source {
     private boolean resumes = true;
 
     /**
-     * @param files those that the patch changes, relative to the tree
+     * Plans the slow paths that the kernel has.
+     *
+     * @param files the files that the patch changes, relative to the tree
      * @param asked whether the user wants all paths, whatever the patch
      */
     public SlowPaths(Corpus corpus, Collection<String> files, boolean asked) {
         this.corpus = corpus;
         this.kernel = corpus.kernels().features();
-        this.start = asked ? 0 : SearchBudget.BEFORE_SLOW_PATHS;
-        this.onHugetlb = new CorpusQueue(
-                corpus, 1, one -> one.program().uses(Arg.HUGETLB) && !one.move().injected());
+        this.firstStep = asked ? 0 : SearchBudget.BEFORE_SLOW_PATHS;
+        this.onHugetlb = CorpusQueue.once(
+                corpus,
+                transition -> transition.program().uses(Arg.HUGETLB)
+                        && !transition.move().injected());
         for (Path path : Path.values()) {
             if (kernel.has(path.feature)) {
                 boolean named = files.stream().anyMatch(path.files.asPredicate());
-                (asked || named || files.isEmpty() ? reached : untried).add(path);
+                if (asked || named || files.isEmpty()) {
+                    relevant.add(path);
+                } else {
+                    untried.add(path);
+                }
             }
         }
         planHibernations();
     }
 
-    /** Few will run. So the promise's many kinds of page come first, and the dimensions take turns with their least usual values. */
+    /** Plans all hibernations. Few will run, so the promise's programs, which have many kinds of page, come first. */
     private void planHibernations() {
-        Promise.ALL.stream()
-                .flatMap(promise -> promise.programs().stream())
-                .filter(program -> program.uses(Arg.RAM) && kernel.lacks(program) == null)
-                .forEach(program -> hibernations.add(new Run(Path.HIBERNATION, List.of(program), false)));
+        for (Promise promise : Promise.ALL) {
+            for (Program program : promise.programs()) {
+                if (program.uses(Arg.RAM) && kernel.lacks(program) == null) {
+                    hibernations.add(new Run(Path.HIBERNATION, List.of(program), false));
+                }
+            }
+        }
+        Deque<Call> checkedForLeaks = new ArrayDeque<>(List.of(
+                HIBERNATE.with(Arg.FAIL_NTH, FAILING_TAG_BUFFER), HIBERNATE, HIBERNATE.with(Arg.NO_ROOM, true)));
+        StartState manyPages = StartState.parse(kernel.has(Feature.MTHP) ? "folio=contpte" : "default");
+        for (StartState state : statesWithTags()) {
+            planHibernation(state, HIBERNATE, false);
+            if (!checkedForLeaks.isEmpty()) {
+                planHibernation(manyPages, checkedForLeaks.remove(), true);
+            }
+        }
+    }
+
+    /** One state for each value of the {@link #DIMENSIONS}. The dimensions take turns, and start with their least usual values. */
+    private Set<StartState> statesWithTags() {
         List<Dimension.Value> values = new ArrayList<>();
         DIMENSIONS.forEach(name -> values.addAll(valuesLike(StartState.DEFAULT.get(name))));
         values.sort(Comparator.comparingInt(
                 value -> valuesLike(value).size() - valuesLike(value).indexOf(value)));
-        Deque<Call> endings = new ArrayDeque<>(
-                List.of(HIBERNATE.with(Arg.FAIL_NTH, 8), HIBERNATE, HIBERNATE.with(Arg.NO_ROOM, true)));
-        StartState manyPages = StartState.parse(kernel.has(Feature.MTHP) ? "folio=contpte" : "default");
-        values.stream()
-                .flatMap(value -> Stream.ofNullable(corpus.valid().vary(StartState.DEFAULT, List.of(value))))
-                .filter(one -> !one.is("tags=none") || one.is("guest=tagging"))
-                .distinct()
-                .forEach(one -> {
-                    hibernation(one, HIBERNATE, false);
-                    Stream.ofNullable(endings.poll()).forEach(call -> hibernation(manyPages, call, true));
-                });
+        Set<StartState> states = new LinkedHashSet<>();
+        for (Dimension.Value value : values) {
+            StartState state = corpus.valid().vary(StartState.DEFAULT, List.of(value));
+            if (state != null && (!state.is("tags=none") || state.is("guest=tagging"))) {
+                states.add(state);
+            }
+        }
+        return states;
     }
 
     private static List<Dimension.Value> valuesLike(Dimension.Value value) {
         return Dimension.ALL.get(value.dimension()).values();
     }
 
-    private void hibernation(StartState in, Call call, boolean leaks) {
-        Stream.ofNullable(program(new State(in), setup -> setup.with(Arg.RAM, "large"), List.of(call)))
-                .forEach(program -> hibernations.add(new Run(Path.HIBERNATION, List.of(program), leaks)));
+    private void planHibernation(StartState state, Call call, boolean checksLeaks) {
+        Program program = program(new State(state), setup -> setup.with(Arg.RAM, "large"), List.of(call));
+        if (program != null) {
+            hibernations.add(new Run(Path.HIBERNATION, List.of(program), checksLeaks));
+        }
     }
 
-    /** Makes transitions on hugetlb again, with pages of contiguous PMDs. */
+    /** Makes transitions on hugetlb again, with pages of contiguous PMDs. Returns null if none is waiting. */
     private @Nullable Run gigantic() {
         List<Program> programs = new ArrayList<>();
-        for (CorpusQueue.Turn turn; programs.size() < GIGANTIC_PER_JOB && (turn = onHugetlb.nextTurn()) != null; ) {
-            State after = turn.transition().after();
-            StartState single = corpus.valid().vary(after.start(), List.of(Dimension.value("folio=hugetlb-pmd")));
-            Program program = single == null
-                    ? null
-                    : program(
-                            new State(single, after.moves()),
-                            setup -> setup.with(Arg.RAM, "gigantic").with(Arg.HUGETLB, Arg.HUGETLB.max()),
-                            List.of());
-            Stream.ofNullable(program).forEach(programs::add);
+        while (programs.size() < GIGANTIC_PER_JOB) {
+            Transition transition = onHugetlb.poll();
+            if (transition == null) {
+                break;
+            }
+            Program program = withGiganticPage(transition.after());
+            if (program != null) {
+                programs.add(program);
+            }
         }
         return programs.isEmpty() ? null : new Run(Path.GIGANTIC, programs, false);
     }
 
+    private @Nullable Program withGiganticPage(State state) {
+        StartState singlePage = corpus.valid().vary(state.start(), List.of(Dimension.value("folio=hugetlb-pmd")));
+        if (singlePage == null) {
+            return null;
+        }
+        return program(
+                new State(singlePage, state.moves()),
+                setup -> setup.with(Arg.RAM, "gigantic").with(Arg.HUGETLB, Arg.HUGETLB.max()),
+                List.of());
+    }
+
+    /** The calls of a state, {@code more} calls and the read-back, in a larger guest. Null if they cannot be made. */
     private @Nullable Program program(State state, Function<Call, Call> resize, List<Call> more) {
         AddressSpace small = AddressSpace.of(kernel, state);
         AddressSpace large = small == null
@@ -160,15 +197,23 @@ public final class SlowPaths implements Source {
     /** A path has one job at a time, so that it needs only one guest. */
     @Override
     public @Nullable Job next() {
-        long spent = corpus.total().statistics().get(Counter.STEPS);
-        if (spent < start) {
+        long spent = corpus.total().steps();
+        if (spent < firstStep) {
             return null;
         }
         // The search has gone on beyond its usual budget, and a changed function has still not run.
-        boolean tries = spent > SearchBudget.FOR_PATCH.steps() && corpus.maxUsefulDistance() == Corpus.Distance.FAR;
-        Stream<Path> due = reached.stream().filter(path -> !running.contains(path));
-        for (Path path : Stream.concat(Stream.ofNullable(tries ? untried.poll() : null), due)
-                .toList()) {
+        boolean triesOtherPath =
+                spent > SearchBudget.FOR_PATCH.steps() && corpus.maxUsefulDistance() == Corpus.Distance.FAR;
+        List<Path> due = new ArrayList<>();
+        if (triesOtherPath && !untried.isEmpty()) {
+            due.add(untried.remove());
+        }
+        for (Path path : relevant) {
+            if (!running.contains(path)) {
+                due.add(path);
+            }
+        }
+        for (Path path : due) {
             Run job = path == Path.HIBERNATION ? hibernations.poll() : gigantic();
             if (job != null) {
                 ranBefore = (BitSet) corpus.total().coverage().clone();
@@ -179,14 +224,16 @@ public final class SlowPaths implements Source {
         return null;
     }
 
-    record Run(Path path, List<Program> programs, boolean leaks) implements Job {
+    /** Runs whole programs on the guest of a slow path. */
+    record Run(Path path, List<Program> programs, boolean checksLeaks) implements Job {
 
         @Override
         public void run(Worker worker) {
             for (int i = 0; i < programs.size() && !worker.requested(); i++) {
                 Program program = programs.get(i);
-                (leaks ? LeakCheck.test(worker, List.of(program)) : List.of(once(worker, program)))
-                        .forEach(ours -> finish(worker, ours));
+                List<Outcome> outcomes =
+                        checksLeaks ? LeakCheck.test(worker, List.of(program)) : List.of(once(worker, program));
+                outcomes.forEach(outcome -> finish(worker, outcome));
             }
         }
 
@@ -217,15 +264,15 @@ public final class SlowPaths implements Source {
         Code changed = corpus.kernels().patch().changed();
         abandoned += run.programs.size() - result.statistics().get(Counter.SLOW_PROGRAMS);
         if (Code.of(result.coverage()).within(changed).missingIn(ranBefore) > 0) {
-            reached.add(run.path);
+            relevant.add(run.path);
         }
         running.remove(run.path);
         if (run.path == Path.HIBERNATION
-                && !run.leaks
+                && !run.checksLeaks
                 && result.failures().isEmpty()
                 && corpus.total().statistics().get(CounterGroup.PROMISE, Feature.HIBERNATION.text()) == 0) {
             resumes = false;
-            reached.remove(run.path);
+            relevant.remove(run.path);
         }
     }
 
@@ -241,6 +288,6 @@ public final class SlowPaths implements Source {
     }
 
     private String reason(Path path) {
-        return reached.contains(path) ? "" : ", since the patch is elsewhere";
+        return relevant.contains(path) ? "" : ", since the patch is elsewhere";
     }
 }

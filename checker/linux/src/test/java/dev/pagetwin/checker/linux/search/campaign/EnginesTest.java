@@ -211,7 +211,7 @@ class EnginesTest {
         FakeSearch search = search(wire, STEPS);
         assertThat(search.result()).isEqualTo(EXPECTED);
         assertThat(wire.kinds)
-                .contains("Visit$Batch", "LeakCheck", "RaceComparison", "Races$Sample")
+                .contains("Visit$Batch", "LeakCheck", "RaceComparison", "ManySchedules$Sample", "ManyStates$Batch")
                 .contains("FaultInjection$Sweep", "RandomPrograms$Batch", "SavedPrograms$Batch");
         assertThat(search.results)
                 .anyMatch(result -> !result.randomCalls().isEmpty())

@@ -7,6 +7,7 @@ import dev.pagetwin.checker.linux.compare.Change;
 import dev.pagetwin.checker.linux.replay.KernelInput;
 import dev.pagetwin.checker.linux.search.CounterGroup;
 import dev.pagetwin.checker.linux.search.FakeSearch;
+import dev.pagetwin.checker.linux.search.JobResult;
 import dev.pagetwin.checker.linux.search.Source;
 import dev.pagetwin.checker.linux.search.Statistics;
 import dev.pagetwin.checker.linux.search.Strategy;
@@ -15,6 +16,7 @@ import dev.pagetwin.checker.linux.search.Visit;
 import dev.pagetwin.checker.linux.search.Visit.Checks;
 import dev.pagetwin.checker.linux.state.Dice;
 import dev.pagetwin.checker.linux.state.Move;
+import dev.pagetwin.checker.linux.state.State;
 import dev.pagetwin.checker.linux.triage.Bug;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
@@ -243,5 +245,49 @@ class StrategiesTest {
         assertThat(search.corpus.findsNewPaths()).isFalse();
         search.make(Checks.DIRECTED, "default; fork; madvise.cold");
         assertThat(search.corpus.findsNewPaths()).isTrue();
+    }
+
+    @Test
+    void halfOfTheRaceBudgetGoesToManyStates() {
+        FakeSearch search = search("").make(Checks.DIRECTED, CHANGED).check(3_000, Strategy.RACES);
+        State known = State.parse(CHANGED).before();
+        long stepsElsewhere = search.results.stream()
+                .filter(result -> result.schedules().stream()
+                        .anyMatch(schedule -> !schedule.from().equals(known)))
+                .mapToLong(JobResult::steps)
+                .sum();
+        assertThat(stepsElsewhere).isBetween(1_200L, 1_800L);
+        assertThat(search.corpus.racedStates()).isGreaterThan(20);
+    }
+
+    @Test
+    void aRaceIsFoundInAStateThatTheCorpusLacks() {
+        FakeSearch search = search("warning made_up on setup zswap=yes, madvise.cold race=1")
+                .make(Checks.DIRECTED, CHANGED)
+                .check(FakeSearch.AMPLE, Strategy.RACES);
+        assertThat(search.blamed().program().toString()).contains("zswap=yes", "race=");
+    }
+
+    @Test
+    void eachBackingAndFolioSizeRacesEquallyOften() {
+        FakeSearch search = search("")
+                .make(
+                        Checks.DIRECTED,
+                        CHANGED,
+                        "swap=brd; madvise.cold",
+                        "tags=none; madvise.cold",
+                        "backing=shared; madvise.cold");
+        Source races = new ManyStates(new RacePlanner(search.corpus, new Dice(1)));
+        assertThat(Stream.generate(races::next).limit(10).flatMap(job -> ((ManyStates.Batch) job).targets().stream()))
+                .hasSize(30)
+                .filteredOn(target -> target.state().start().is("backing=shared"))
+                .hasSize(15);
+    }
+
+    @Test
+    void aBugThatNeedsDifferingNeighboursIsFound() {
+        FakeSearch search = search("warning made_up on madvise.free va=2 len=2, madvise.cold len=4")
+                .check(FakeSearch.AMPLE, Strategy.DIRECTED);
+        assertThat(search.blamed().program().toString()).contains("madvise.free");
     }
 }

@@ -1,0 +1,211 @@
+package dev.pagetwin.checker.linux.search;
+
+import dev.pagetwin.checker.common.result.Progress;
+import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.oracle.KernelFunction;
+import dev.pagetwin.checker.linux.state.Dimension;
+import dev.pagetwin.checker.linux.state.StartState;
+import dev.pagetwin.checker.linux.state.State;
+import dev.pagetwin.checker.linux.triage.Finding;
+import dev.pagetwin.checker.linux.vm.Code;
+import dev.pagetwin.spec.syscall.Arg;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.BiConsumer;
+
+/** Collects the results of a search of the base, and makes an {@link Index} of them. */
+public final class IndexBuilder implements Scheduler.Listener {
+    /** Further paths through a function count only if they run new instructions. */
+    private static final int MAX_PATHS = 64;
+
+    /** A plain call that the specification judges is worth more than any saving of steps. */
+    private static final long IDLE_COST = 4L << 32, INJECTED_COST = 2L << 32, UNCHECKED_COST = 1L << 32;
+
+    /**
+     * A transition that the index may keep.
+     *
+     * @param after the state whose last move is the call
+     * @param traits a bit for each value of the start state, and one for the type of call; empty unless the call is plain and judged
+     */
+    private record Candidate(State after, boolean idle, long cost, BitSet traits) {
+        static Candidate of(Transition transition) {
+            long penalty = (transition.idle() ? IDLE_COST : 0)
+                    + (transition.move().injected() ? INJECTED_COST : 0)
+                    + (transition.program().uses(Arg.UNCHECKED) ? UNCHECKED_COST : 0);
+            BitSet traits = new BitSet();
+            if (penalty == 0) {
+                transition.from().start().values().forEach(value -> traits.set(value.id()));
+                traits.set(Dimension.VALUES.size() + transition.move().type().ordinal());
+            }
+            long cost = penalty + transition.steps() + transition.size();
+            return new Candidate(transition.from().then(transition.move()), transition.idle(), cost, traits);
+        }
+    }
+
+    /** The transitions that are kept for one path through a function. */
+    private static final class FunctionPath {
+        final List<Candidate> withNewTrait = new ArrayList<>();
+        final BitSet traits = new BitSet();
+        Candidate cheapest;
+        boolean ranNewCode;
+
+        FunctionPath(Candidate first) {
+            this.cheapest = first;
+        }
+
+        /** The cheapest state may hide the harm of a patch, or the patch may depend on its caller. So others are kept too. */
+        void keepIfNewTrait(Candidate candidate) {
+            int known = traits.cardinality();
+            traits.or(candidate.traits);
+            if (ranNewCode && traits.cardinality() > known) {
+                withNewTrait.add(candidate);
+            }
+        }
+    }
+
+    /** What has entered one function. The keys are values of {@link Code#path}. */
+    private static final class Visitors {
+        final Map<Integer, FunctionPath> paths = new LinkedHashMap<>();
+
+        /** The first counterexample on each path, as a position among the passing ones. */
+        final Map<Integer, Integer> counterexamples = new LinkedHashMap<>();
+    }
+
+    private final List<KernelFunction> functions;
+    private final int[] functionStarts;
+    private final Progress progress;
+    private final Stop stop;
+    private final SortedMap<Integer, Visitors> visitorsByFunction = new TreeMap<>();
+    private final List<String> passing = new ArrayList<>();
+    private final Map<String, Finding> failuresByTitle = new LinkedHashMap<>();
+    private final BitSet ranByCalls = new BitSet();
+    private final BitSet ranByAnyTransition = new BitSet();
+
+    /** {@code functions} are all functions of the base, in ascending order. */
+    public IndexBuilder(List<KernelFunction> functions, Progress progress, Stop stop) {
+        this.functions = functions;
+        this.functionStarts = functions.stream().mapToInt(KernelFunction::start).toArray();
+        this.progress = progress;
+        this.stop = stop;
+    }
+
+    @Override
+    public boolean requested() {
+        return stop.requested();
+    }
+
+    @Override
+    public void progress(long spent, long budget) {
+        progress.at("indexing the base, once", spent, budget);
+    }
+
+    @Override
+    public long take(Strategy strategy, JobResult result) {
+        for (JobResult.Failed failed : result.failures()) {
+            Failure failure = failed.ours().get(0);
+            failuresByTitle.putIfAbsent(failure.title(), new Finding(failed.earlier(), failed.program(), failure));
+        }
+        for (JobResult.Made made : result.transitions()) {
+            if (!made.transition().failed()) {
+                Candidate candidate = Candidate.of(made.transition());
+                forEachFunction(made.code(), (visitors, code) -> add(visitors.paths, code, candidate));
+            }
+        }
+        for (JobResult.Replayed file : result.replayed()) {
+            if (file.verdict() == Verdict.PASS) {
+                forEachFunction(
+                        file.code(),
+                        (visitors, code) -> visitors.counterexamples.putIfAbsent(code.path(), passing.size()));
+                passing.add(file.name());
+            }
+        }
+        return 0;
+    }
+
+    /** Splits code by function, and passes each part on with the visitors of its function. */
+    private void forEachFunction(Code code, BiConsumer<Visitors, Code> action) {
+        int[] bounds = code.bounds();
+        int function = 0;
+        for (int i = 0; i < bounds.length; i += 2) {
+            function = Math.max(function, functionAt(bounds[i]));
+            while (function < functions.size() && functionStarts[function] < bounds[i + 1]) {
+                Visitors visitors = visitorsByFunction.computeIfAbsent(function, absent -> new Visitors());
+                action.accept(visitors, functions.get(function).partOf(code));
+                function++;
+            }
+        }
+    }
+
+    /** The position of the last function that starts at or before an instruction, or -1. */
+    private int functionAt(int instruction) {
+        int found = Arrays.binarySearch(functionStarts, instruction);
+        return found >= 0 ? found : ~found - 1;
+    }
+
+    private void add(Map<Integer, FunctionPath> paths, Code code, Candidate candidate) {
+        FunctionPath path = paths.get(code.path());
+        if (path == null) {
+            boolean newCode = markRun(code, candidate);
+            // An idle transition joins the paths of many calls, so it counts only for new instructions.
+            if (!newCode && (candidate.idle || paths.size() >= MAX_PATHS)) {
+                return;
+            }
+            path = new FunctionPath(candidate);
+            path.ranNewCode = newCode;
+            paths.put(code.path(), path);
+        } else if (candidate.cost < path.cheapest.cost) {
+            path.cheapest = candidate;
+            path.ranNewCode |= markRun(code, candidate);
+        }
+        path.keepIfNewTrait(candidate);
+    }
+
+    /** Returns whether the code is new. Code that only idle transitions have run is still new for a call. */
+    private boolean markRun(Code code, Candidate candidate) {
+        boolean isNew = code.addTo(ranByAnyTransition);
+        return candidate.idle ? isNew : code.addTo(ranByCalls);
+    }
+
+    /** The cheapest program of each path, those with new code first, and then the others. */
+    private static List<State> programsOf(Visitors visitors) {
+        List<FunctionPath> paths = new ArrayList<>(visitors.paths.values());
+        paths.sort(Comparator.comparing((FunctionPath path) -> !path.ranNewCode)
+                .thenComparingLong(path -> path.cheapest.cost));
+        List<Candidate> kept = new ArrayList<>();
+        paths.forEach(path -> kept.add(path.cheapest));
+        kept.addAll(
+                Index.interleave(paths.stream().map(path -> path.withNewTrait).toList()));
+        return kept.stream().map(Candidate::after).toList();
+    }
+
+    /** Makes the index of a search that had these start states, and counterexamples of these names. */
+    public Index build(List<StartState> starts, List<String> counterexamples) {
+        Map<State, Integer> programNumbers = new LinkedHashMap<>();
+        List<Index.Row> rows = new ArrayList<>();
+        for (Map.Entry<Integer, Visitors> function : visitorsByFunction.entrySet()) {
+            Visitors visitors = function.getValue();
+            int[] programs = programsOf(visitors).stream()
+                    .mapToInt(state -> programNumbers.computeIfAbsent(state, absent -> programNumbers.size()))
+                    .toArray();
+            int[] files = visitors.counterexamples.values().stream()
+                    .mapToInt(Integer::intValue)
+                    .toArray();
+            if (programs.length + files.length > 0) {
+                rows.add(new Index.Row(functions.get(function.getKey()), programs, files));
+            }
+        }
+        List<String> texts =
+                programNumbers.keySet().stream().map(State::toString).toList();
+        int[] positions = passing.stream().mapToInt(counterexamples::indexOf).toArray();
+        return new Index(starts, texts, positions, rows, List.copyOf(failuresByTitle.values()));
+    }
+}
