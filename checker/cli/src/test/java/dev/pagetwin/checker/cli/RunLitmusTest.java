@@ -12,6 +12,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@code run} and {@code check --run} from a litmus test to the exit code, on a tree that has a bug of its own. */
 @Tag("slow")
@@ -68,7 +70,7 @@ class RunLitmusTest {
     @Test
     void aFailingRaceHasTwoColumnsAndACounterexample() {
         assertThat(run(ExitCode.FAIL, "warning new_bug on munmap race=1, load", "mmap; load race=1 delay=*; munmap"))
-                .contains("thread 1 | thread 2", "found 1 new failure: WARNING in new_bug")
+                .contains("thread 1 | thread 2", "when call 2 began", "found 1 new failure: WARNING in new_bug")
                 .containsPattern("written to \\S+\\.cex");
     }
 
@@ -144,5 +146,12 @@ class RunLitmusTest {
         assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.FAIL);
         assertThat(ran.words())
                 .contains("Found by: " + test, "1 of 1 changed line ran", "the search, because of --fail-fast");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"stall", "panic"})
+    void theLinesOfACallThatNeverReturnsHaveRun(String effect) {
+        assertThat(run(ExitCode.FAIL, effect + " new_bug on munmap len=5", "munmap len=5"))
+                .contains("the calls ran mm/munmap.c:", "1 of 1 changed line ran");
     }
 }

@@ -28,10 +28,6 @@ public record Preemption(int call, List<Frame> frames) {
      * @param calling whether that is a return address
      */
     public record Frame(String function, int start, int instruction, boolean calling) {
-        /** The instruction whose source line stands for this frame. */
-        public int site() {
-            return calling ? instruction - 1 : instruction;
-        }
 
         /** The frame as the kernel prints it, where (P) marks an exact PC. */
         String text() {

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.litmus;
 
+import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.linux.observe.Answer;
 import java.util.Collection;
 import java.util.List;
@@ -7,62 +8,74 @@ import java.util.Map;
 import java.util.function.IntPredicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * What a litmus test says about its outcomes.
  *
- * @param line in the file, from 1
- * @param only the values of the variables to which it is limited
- * @param terms all have to match
+ * @param line the claim's line in the file, from 1
+ * @param limits for each variable that the claim names, the values to which it is limited
+ * @param terms an outcome matches if all of these do
  */
-public record Claim(int line, String text, Kind kind, Map<String, List<String>> only, List<Term> terms) {
-    /** Each holds case by case. */
+public record Claim(int line, String text, Kind kind, Map<String, List<String>> limits, List<Term> terms) {
+    /** What must be true of the outcomes of each case. */
     public enum Kind {
         /** No outcome matches, on any page. */
         FORBID,
         /** Every outcome matches, on every page. */
         REQUIRE,
-        /** The same for the state that a question is about. A case that misses it is inconclusive. */
+        /** As {@link #REQUIRE}, for the state that a question is about. A case that misses this state is inconclusive. */
         ASSUME,
         /** Some outcome matches, on some page. */
-        EXISTS
+        EXISTS;
+
+        /** The kind that a line with this first word has, or null if the line is no claim. */
+        static @Nullable Kind named(String word) {
+            for (Kind kind : values()) {
+                if (Output.lower(kind).equals(word)) {
+                    return kind;
+                }
+            }
+            return null;
+        }
     }
 
-    /** A fact of a call, counted from 0, has one of some values; or none of them, if it is {@code negated}. */
-    public record Term(int call, String fact, boolean negated, List<String> values) {
-        private boolean matches(Answer answer, int page) {
-            List<String> seen = answer.values(call, fact);
+    /** Says that a fact has one of some values or, if {@code negated}, none of them. */
+    public record Term(Fact fact, boolean negated, List<String> values) {
+        private boolean matches(Answer outcome, int page) {
+            List<String> seen = fact.valuesIn(outcome);
             return values.contains(seen.get(page % seen.size())) != negated;
         }
     }
 
-    boolean covers(Litmus.Case one) {
-        return only.entrySet().stream()
-                .allMatch(limit -> limit.getValue().contains(one.values().getOrDefault(limit.getKey(), "")));
+    boolean covers(Litmus.Case testCase) {
+        return testCase.isWithin(limits);
     }
 
-    /** Whether it holds for a case that has these outcomes. */
-    boolean holds(Collection<Answer> answers) {
+    /** Whether the claim holds for a case that has these outcomes. */
+    boolean holds(Collection<Answer> outcomes) {
         return switch (kind) {
-            case FORBID -> answers.stream().noneMatch(this::matches);
-            case REQUIRE, ASSUME -> answers.stream().allMatch(this::matches);
-            case EXISTS -> answers.stream().anyMatch(this::matches);
+            case FORBID -> outcomes.stream().noneMatch(this::matches);
+            case REQUIRE, ASSUME -> outcomes.stream().allMatch(this::matches);
+            case EXISTS -> outcomes.stream().anyMatch(this::matches);
         };
     }
 
+    private boolean matches(Answer outcome) {
+        Map<Integer, List<Term>> byCall = terms.stream().collect(Collectors.groupingBy(term -> term.fact.call()));
+        return byCall.values().stream().allMatch(callTerms -> matchTogether(callTerms, outcome));
+    }
+
     /** The terms about one call have to match on the same page. */
-    private boolean matches(Answer answer) {
-        return terms.stream().collect(Collectors.groupingBy(Term::call)).values().stream()
-                .allMatch(some -> {
-                    IntStream pages = IntStream.range(
-                            0,
-                            some.stream()
-                                    .mapToInt(term ->
-                                            answer.values(term.call, term.fact).size())
-                                    .max()
-                                    .orElse(0));
-                    IntPredicate all = page -> some.stream().allMatch(term -> term.matches(answer, page));
-                    return kind == Kind.REQUIRE || kind == Kind.ASSUME ? pages.allMatch(all) : pages.anyMatch(all);
-                });
+    private boolean matchTogether(List<Term> callTerms, Answer outcome) {
+        int pages = 0;
+        for (Term term : callTerms) {
+            pages = Math.max(pages, term.fact.valuesIn(outcome).size());
+        }
+        IntPredicate pageMatches = page -> callTerms.stream().allMatch(term -> term.matches(outcome, page));
+        if (kind == Kind.REQUIRE || kind == Kind.ASSUME) {
+            return IntStream.range(0, pages).allMatch(pageMatches);
+        }
+        return IntStream.range(0, pages).anyMatch(pageMatches);
     }
 }

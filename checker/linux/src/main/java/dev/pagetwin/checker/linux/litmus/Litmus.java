@@ -5,14 +5,14 @@ import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Program;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.IntStream;
 
 /**
  * A litmus test: a question to a kernel, as a program with ranges.
  *
- * @param name that of its file
+ * @param name the name of the test's file
  * @param question the comment at its top, or empty
  * @param labels the name of each call, by default its number
  * @param calls the text of each call, with its variables
@@ -24,39 +24,67 @@ public record Litmus(
 
     static final int MAX_CASES = 10_000;
 
-    /** In place of a call's index. */
+    /** Stands for a call's index where there is no such call. */
     static final int NO_CALL = -1;
 
     /**
-     * One program.
+     * The program for one combination of values.
      *
-     * @param values of the variables, in the order of the file
+     * @param values the value of each variable, in the order of the file
      * @param injected the index from 0 of the call with {@code fail-nth=*}, or -1
-     * @param preempted the same for {@code delay=*}
+     * @param preempted the index from 0 of the call with {@code delay=*}, or -1
      */
     public record Case(Map<String, String> values, Program program, int injected, int preempted) {
-        /** A given delay or fail-nth hits another place in each build. */
+        /** Whether the case can be compared between kernels. A fixed delay or fail-nth hits another place in each build. */
         boolean comparable() {
-            return IntStream.range(0, program.calls().size()).noneMatch(i -> {
+            for (int i = 0; i < program.calls().size(); i++) {
                 Call call = program.calls().get(i);
-                return call.has(Arg.FAIL_NTH) && i != injected
-                        || (call.has(Arg.RACE) || call.has(Arg.KILL)) && i != preempted && call.type() != CallType.SLEEP
-                        || call.has(Arg.RESUME);
-            });
+                boolean fixedFailure = call.has(Arg.FAIL_NTH) && i != injected;
+                boolean interrupted = (call.has(Arg.RACE) || call.has(Arg.KILL)) && call.type() != CallType.SLEEP;
+                boolean fixedDelay = interrupted && i != preempted || call.has(Arg.RESUME);
+                if (fixedFailure || fixedDelay) {
+                    return false;
+                }
+            }
+            return true;
+        }
+
+        /** Whether each of some variables has one of its given values. */
+        boolean isWithin(Map<String, List<String>> limits) {
+            return limits.entrySet().stream()
+                    .allMatch(limit -> limit.getValue().contains(values.getOrDefault(limit.getKey(), "")));
         }
     }
 
-    /** @throws BadInput with file, line, column, what was found and what was expected */
+    /**
+     * Parses the text of a file.
+     *
+     * @throws BadInput with file, line, column, what was found and what was expected
+     */
     public static Litmus parse(String name, String text) {
         return new LitmusParser(name).parse(text);
     }
 
-    /** Such as {@code to=33..47 n=1,15}; empty if there is no variable. */
-    String describe(List<Case> some) {
+    /** This test with only some of its cases. */
+    public Litmus withCases(List<Case> kept) {
+        return new Litmus(name, question, labels, calls, kept, claims);
+    }
+
+    /** Whether a call has {@code delay=*}. */
+    public boolean sweepsDelay() {
+        return cases.stream().anyMatch(testCase -> testCase.preempted != NO_CALL);
+    }
+
+    /** The name without its directory. */
+    public String fileName() {
+        return String.valueOf(Path.of(name).getFileName());
+    }
+
+    /** Names cases by their values, such as {@code to=33..47 n=1,15}. Empty if there is no variable. */
+    String describe(List<Case> chosen) {
+        List<String> variables = List.copyOf(cases.get(0).values.keySet());
         return String.join(
                 "; ",
-                Ranges.products(
-                        List.copyOf(cases.get(0).values.keySet()),
-                        some.stream().map(Case::values).toList()));
+                Ranges.products(variables, chosen.stream().map(Case::values).toList()));
     }
 }

@@ -7,78 +7,96 @@ import dev.pagetwin.checker.linux.search.CounterGroup;
 import dev.pagetwin.checker.linux.search.Job;
 import dev.pagetwin.checker.linux.search.JobResult;
 import dev.pagetwin.checker.linux.search.Worker;
+import dev.pagetwin.checker.linux.vm.Code;
 import dev.pagetwin.checker.linux.vm.Trace;
 import dev.pagetwin.spec.syscall.Arg;
-import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.BitSet;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Runs a variant with each of some delays, or once as it is if there are none. */
+/** The job that runs a variant with each of some delays, or once as it is if there are none. */
 record Schedules(Variant variant, List<Integer> delays) implements Job {
-
-    /** A bug fails many neighbouring schedules, and each stall costs seconds. */
+    /** A bug fails many neighbouring schedules, so a job ends after this many failures. */
     private static final int MAX_FAILURES = 3;
 
     @Override
     public void run(Worker worker) {
-        BitSet ran = new BitSet();
-        Map<Answer, Integer> places = new HashMap<>();
-        List<JobResult.Answered> answers = worker.result().answers();
         List<Program> programs = delays.isEmpty()
                 ? List.of(variant.program())
-                : delays.stream().map(variant::at).toList();
-        for (Program program : programs) {
-            if (worker.requested() || worker.result().failures().size() >= MAX_FAILURES) {
-                worker.count(CounterGroup.NO_OUTCOME, "were left out after a failure", worker.requested() ? 0 : 1);
-                continue;
-            }
-            Outcome outcome =
-                    delays.isEmpty() ? whole(worker, program) : worker.tested().run(variant.path(), program);
+                : delays.stream().map(variant::withDelay).toList();
+        BitSet ran = new BitSet();
+        for (int i = 0; i < programs.size() && !worker.requested(); i++) {
+            Outcome outcome = execute(worker, programs.get(i));
             worker.report(List.of(), outcome, null);
-            count(worker, outcome);
-            if (outcome.failure() != null || outcome.abandoned() != null) {
-                worker.count(
-                        CounterGroup.NO_OUTCOME,
-                        (outcome.failure() != null ? "failed" : "ended early: " + outcome.abandoned()),
-                        1);
-                continue;
-            }
-            Answer answer = Answer.of(program, outcome.trace(), variant.numbers());
-            Integer place = places.putIfAbsent(answer, answers.size());
-            if (outcome.trace().addCoverageTo(ran) || place == null) {
-                answers.add(new JobResult.Answered(
-                        program,
-                        answer,
-                        1,
-                        outcome.trace()
-                                .code(variant.preempted() + 1, program.calls().size())));
-            } else {
-                answers.set(place, answers.get(place).plus(1));
+            count(worker, outcome.trace());
+            addAnswer(worker, programs.get(i), outcome, ran);
+            // Each stall costs seconds, and the user hears of none until the job ends.
+            if (outcome.trace().end() == Trace.End.STALLED
+                    || worker.result().failures().size() >= MAX_FAILURES) {
+                worker.count(CounterGroup.NO_OUTCOME, "were left out after a failure", programs.size() - i - 1);
+                return;
             }
         }
     }
 
-    private static Outcome whole(Worker worker, Program program) {
+    private Outcome execute(Worker worker, Program program) {
+        if (!delays.isEmpty()) {
+            return worker.tested().run(variant.path(), program);
+        }
         Outcome outcome = worker.runWhole(program);
         worker.compare(outcome);
         return outcome;
     }
 
-    private void count(Worker worker, Outcome outcome) {
+    /** Adds a run to the job's result. Runs with the same outcome are merged, unless they reach code that is not in {@code ran}. */
+    private void addAnswer(Worker worker, Program program, Outcome outcome, BitSet ran) {
+        List<JobResult.Answered> answers = worker.result().answers();
+        Trace trace = outcome.trace();
+        if (outcome.failure() != null || outcome.abandoned() != null) {
+            worker.count(
+                    CounterGroup.NO_OUTCOME,
+                    outcome.failure() != null ? "failed" : "ended early: " + outcome.abandoned(),
+                    1);
+            // The run counts for no outcome, but the code that it reached has run.
+            answers.add(new JobResult.Answered(program, new Answer(List.of()), 0, codeOfCalls(trace)));
+            return;
+        }
+        Answer answer = Answer.of(program, trace, variant.numbers());
+        boolean reachedNewCode = trace.addCoverageTo(ran);
+        int earlier = answers.stream().map(JobResult.Answered::answer).toList().indexOf(answer);
+        if (reachedNewCode || earlier < 0) {
+            answers.add(new JobResult.Answered(program, answer, 1, codeOfCalls(trace)));
+        } else {
+            answers.set(earlier, answers.get(earlier).plus(1));
+        }
+    }
+
+    private Code codeOfCalls(Trace trace) {
+        return trace.code(variant.preempted() + 1, variant.program().calls().size());
+    }
+
+    private void count(Worker worker, Trace trace) {
         worker.count(Counter.LITMUS_RUNS, 1);
         for (int number : variant.numbers()) {
-            Call call = variant.program().calls().get(number - 1);
-            Trace.Completion one = outcome.trace().completion(number);
-            Trace.Completion two = outcome.trace().completion(number + 1);
-            worker.count(Counter.INJECTED, one != null && one.injected() ? 1 : 0);
-            if (call.has(Arg.RACE) && (delays.isEmpty() || number == variant.preempted() + 1)) {
-                worker.count(Counter.SCHEDULES, 1);
-                worker.count(Counter.ON_TWO_CPUS, variant.program().setup().get(Arg.CPUS) - 1);
-                worker.count(Counter.OVERLAPPED, one != null && two != null && one.overlaps(two) ? 1 : 0);
+            Trace.Completion completion = trace.completion(number);
+            if (completion != null && completion.injected()) {
+                worker.count(Counter.INJECTED, 1);
             }
+            boolean races = variant.program().calls().get(number - 1).has(Arg.RACE);
+            if (races && (delays.isEmpty() || number == variant.preempted() + 1)) {
+                countSchedule(worker, completion, trace.completion(number + 1));
+            }
+        }
+    }
+
+    private void countSchedule(Worker worker, Trace.@Nullable Completion first, Trace.@Nullable Completion second) {
+        worker.count(Counter.SCHEDULES, 1);
+        if (variant.program().setup().get(Arg.CPUS) > 1) {
+            worker.count(Counter.ON_TWO_CPUS, 1);
+        }
+        if (first != null && second != null && first.overlaps(second)) {
+            worker.count(Counter.OVERLAPPED, 1);
         }
     }
 }

@@ -10,7 +10,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -22,10 +21,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 record Variant(Program program, List<Integer> numbers, int preempted) {
     /** The program, unchecked if the specification leaves a race of it open. Null if the executor cannot run it. */
     static @Nullable Program runnable(Program program) {
-        return Stream.of(program, program.unchecked())
-                .filter(one -> one.defined().equals(one))
-                .findFirst()
-                .orElse(null);
+        if (program.defined().equals(program)) {
+            return program;
+        }
+        Program unchecked = program.unchecked();
+        return unchecked.defined().equals(unchecked) ? unchecked : null;
     }
 
     /** Whether the executor makes a call again if its injected failure has failed it. */
@@ -35,7 +35,7 @@ record Variant(Program program, List<Integer> numbers, int preempted) {
                 && (!program.uses(Arg.UNCHECKED) || call.type() == CallType.FORK);
     }
 
-    /** With the delays that it has. */
+    /** A program as the file has it, with no delay to sweep. */
     static Variant asWritten(Program program) {
         return new Variant(
                 Objects.requireNonNullElse(runnable(program), program),
@@ -43,7 +43,12 @@ record Variant(Program program, List<Integer> numbers, int preempted) {
                 Litmus.NO_CALL);
     }
 
-    /** The calls one after the other. */
+    /** A program without its races, which only the oracles judge. Its outcome is no outcome of the test. */
+    static Variant withoutOutcome(Program program) {
+        return new Variant(inSequence(program), List.of(), Litmus.NO_CALL);
+    }
+
+    /** A program with its calls one after the other. */
     static Program inSequence(Program program) {
         return program.map(call -> call.has(Arg.KILL)
                 ? call
@@ -51,23 +56,23 @@ record Variant(Program program, List<Integer> numbers, int preempted) {
     }
 
     /**
-     * Null if the executor cannot run it.
+     * Arranges a race for a sweep. Returns null if the executor cannot run it.
      *
      * @param first the index of the race's first call
      * @param role 0 for the race as written; n if its first call preempts the n-th of the second thread
      */
     static @Nullable Variant of(Program written, int first, int role, int cpus, Capabilities kernel) {
         List<Call> calls = new ArrayList<>(written.calls());
+        // For each of those calls, its index in the file.
         List<Integer> order =
                 new ArrayList<>(IntStream.range(0, calls.size()).boxed().toList());
         if (role > 0) {
+            Call preempting = calls.remove(first).with(Arg.RACE, 0).with(Arg.DELAY, 0);
+            int victim = first + role - 1;
             calls.set(
-                    first + role,
-                    calls.get(first + role)
-                            .with(Arg.RACE, 1)
-                            .with(Arg.RESUME, 0)
-                            .with(Arg.RESUME_FLUSH, 0));
-            calls.add(first + role, calls.remove(first).with(Arg.RACE, 0).with(Arg.DELAY, 0));
+                    victim,
+                    calls.get(victim).with(Arg.RACE, 1).with(Arg.RESUME, 0).with(Arg.RESUME_FLUSH, 0));
+            calls.add(victim + 1, preempting);
             order.add(first + role, order.remove(first));
         }
         calls.add(first, drain(written, calls.get(first).mm(), kernel));
@@ -81,7 +86,7 @@ record Variant(Program program, List<Integer> numbers, int preempted) {
         return program == null ? null : new Variant(program, numbers, numbers.get(first + role) - 1);
     }
 
-    /** Reclaim and migration do not see a page in an LRU batch. move_pages() drains them even for a hole. */
+    /** A call that drains the LRU batches, whose pages reclaim and migration do not see. move_pages() drains them even for a hole. */
     private static Call drain(Program program, int mm, Capabilities kernel) {
         int last = program.setup().get(Arg.PAGES) - 1;
         Call migrate = Call.of(CallType.MIGRATE).with(Arg.VA, last);
@@ -89,10 +94,10 @@ record Variant(Program program, List<Integer> numbers, int preempted) {
                 && program.calls().stream()
                         .allMatch(call ->
                                 Math.max(call.range().end(), call.destination().end()) <= last);
-        return (hole && kernel.lacks(program.setup(), migrate) == null
-                        ? migrate
-                        : Call.of(CallType.OBSERVE).with(Arg.VIEW, "system"))
-                .with(Arg.MM, mm);
+        if (hole && kernel.lacks(program.setup(), migrate) == null) {
+            return migrate.with(Arg.MM, mm);
+        }
+        return Call.of(CallType.OBSERVE).with(Arg.VIEW, "system").with(Arg.MM, mm);
     }
 
     /** The calls before the preempted one. */
@@ -100,7 +105,11 @@ record Variant(Program program, List<Integer> numbers, int preempted) {
         return program.first(preempted);
     }
 
-    Program at(int delay) {
+    boolean hasOutcome() {
+        return !numbers.isEmpty();
+    }
+
+    Program withDelay(int delay) {
         return program.with(preempted, call -> call.with(Arg.DELAY, delay));
     }
 }

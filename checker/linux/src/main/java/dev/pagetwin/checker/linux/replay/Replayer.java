@@ -21,7 +21,6 @@ import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Replays counterexamples of either format on a kernel. Its base, if it has one, says what is a regression. */
@@ -30,8 +29,10 @@ public record Replayer(Runner runner, @Nullable Runner base, Capabilities kernel
     public static final String NO_SLABS = "needs CONFIG_SLUB_DEBUG, and no KASAN";
 
     /**
+     * The result of a replay.
+     *
      * @param message what was tested, or the reason for a SKIP
-     * @param failures all that showed, whichever the file records; none unless the verdict is FAIL
+     * @param failures every failure that showed, whichever the file records; none unless the verdict is FAIL
      */
     public record Result(Verdict verdict, String message, List<Finding> failures) {
         Result(Verdict verdict, String message) {
@@ -39,37 +40,41 @@ public record Replayer(Runner runner, @Nullable Runner base, Capabilities kernel
         }
     }
 
-    /** Other timings are tried only if the program runs some of the {@code wanted} code, or that is empty. */
+    /**
+     * Replays an input. Other timings are tried only if its program runs some of the {@code wanted} code, or that is empty.
+     *
+     * @throws GuestException if QEMU fails
+     * @throws Runner.Crash if a kernel does not boot
+     */
     public Result replay(KernelInput input, Code wanted) {
         if (input instanceof KernelInput.Steps steps) {
             StepReplay.Result result = StepReplay.replay(runner, kernel, steps.cex());
-            return new Result(
-                    result.verdict(),
-                    result.message(),
-                    Stream.ofNullable(result.finding()).toList());
+            Finding finding = result.finding();
+            return new Result(result.verdict(), result.message(), finding == null ? List.of() : List.of(finding));
         }
         KernelCex cex = ((KernelInput.Calls) input).cex();
-        Finding recorded = cex.finding();
-        for (Program program : recorded.programs()) {
+        String need = unmetNeed(cex);
+        return need == null ? replayCalls(cex, wanted) : new Result(Verdict.SKIP, "needs " + need);
+    }
+
+    /** What a counterexample needs and this kernel lacks, or null. */
+    private @Nullable String unmetNeed(KernelCex cex) {
+        for (Program program : cex.finding().programs()) {
             Feature missing = kernel.lacks(program);
             if (missing != null) {
-                return new Result(
-                        Verdict.SKIP,
-                        "needs " + missing.text() + ": " + kernel.missing().get(missing));
+                return missing.text() + ": " + kernel.missing().get(missing);
             }
         }
-        if (cex.pageSize() != kernel.pageSize()) {
-            return new Result(Verdict.SKIP, "needs pages of " + cex.pageSize() / 1024 + " KB");
-        }
+        return cex.pageSize() == kernel.pageSize() ? null : "pages of " + cex.pageSize() / 1024 + " KB";
+    }
+
+    private Result replayCalls(KernelCex cex, Code wanted) {
+        Finding recorded = cex.finding();
         Timing.Replay replay = Timing.replay(runner, recorded, wanted);
         List<Finding> failures = new ArrayList<>(replay.failures());
-        Runner unpatched = base;
-        if (unpatched != null) {
-            Stream.ofNullable(new Regressions(runner, unpatched, kernel, Stop.NEVER)
-                            .in(recorded.earlier(), recorded.program()))
-                    .forEach(regression -> failures.add(0, regression));
-        } else if (Regression.shownBy(replay.exact(), recorded.failure())) {
-            failures.add(0, recorded);
+        Finding regression = regression(recorded, replay.exact());
+        if (regression != null) {
+            failures.add(0, regression);
         }
         String varied = replay.variants() == 0
                 ? ""
@@ -77,15 +82,29 @@ public record Replayer(Runner runner, @Nullable Runner base, Capabilities kernel
         return failures.isEmpty() ? passed(cex, replay.exact(), varied) : new Result(Verdict.FAIL, "", failures);
     }
 
-    /** The programs that an input stands for. Its replay must not be a SKIP. */
+    /**
+     * The programs that an input stands for.
+     *
+     * @throws IllegalArgumentException if its replay is a SKIP, since it has no translation
+     */
     public List<Program> programs(KernelInput input) {
+        if (input instanceof KernelInput.Calls calls) {
+            return calls.cex().finding().programs();
+        }
         try {
-            return input instanceof KernelInput.Steps steps
-                    ? List.of(Translator.translate(steps.cex(), kernel))
-                    : ((KernelInput.Calls) input).cex().finding().programs();
+            return List.of(Translator.translate(((KernelInput.Steps) input).cex(), kernel));
         } catch (Untranslatable e) {
             throw new IllegalArgumentException(input.name() + " is a SKIP", e);
         }
+    }
+
+    /** A call that works only on the base, or null. Without a base, only the recorded regression can be recognised. */
+    private @Nullable Finding regression(Finding recorded, Outcome outcome) {
+        Runner unpatched = base;
+        if (unpatched == null) {
+            return Regression.shownBy(outcome, recorded.failure()) ? recorded : null;
+        }
+        return new Regressions(runner, unpatched, kernel, Stop.NEVER).in(recorded.earlier(), recorded.program());
     }
 
     private Result passed(KernelCex cex, Outcome outcome, String varied) {

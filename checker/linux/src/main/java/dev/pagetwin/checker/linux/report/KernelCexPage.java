@@ -17,13 +17,28 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.StringJoiner;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The HTML report of a kernel counterexample. It is self-contained and has no script. */
 public final class KernelCexPage {
+    // The parts of kernel-cex.mustache.
+    private record StepRow(List<CallLine> calls, List<ProcessCell> cells, boolean fails) {}
+
+    private record CallLine(int n, String call, boolean racing, boolean here) {}
+
+    private record ProcessCell(List<String> vmas, boolean same) {}
+
+    private record LegendEntry(String term, String meaning) {}
+
     private KernelCexPage() {}
 
+    /**
+     * Renders the page.
+     *
+     * @throws IllegalArgumentException if the specification does not define a call of the program
+     */
     public static String html(KernelCex cex) {
         Program program = cex.finding().program();
         Failure failure = cex.finding().failure();
@@ -52,8 +67,8 @@ public final class KernelCexPage {
         model.put("events", events);
         model.put("hasStack", !failure.detail().isEmpty());
         model.put("stack", failure.detail().replace('\t', ' ').lines().toList());
-        List<Map<String, String>> legend = new ArrayList<>();
-        KernelCexText.legend(program).forEach((term, meaning) -> legend.add(Map.of("term", term, "meaning", meaning)));
+        List<LegendEntry> legend = new ArrayList<>();
+        KernelCexText.legend(program).forEach((term, meaning) -> legend.add(new LegendEntry(term, meaning)));
         model.put("legend", legend);
         model.put("replay", cex.replay());
         return Templates.page(KernelCexPage.class, "kernel-cex", model, "");
@@ -70,12 +85,13 @@ public final class KernelCexPage {
 
     private static String expected(Violation.Mismatch value) {
         return value.allowed().stream()
-                .map(one -> KernelCexText.value(value, one))
+                .map(allowed -> KernelCexText.value(value, allowed))
                 .collect(Collectors.joining(" or "));
     }
 
-    private static List<Map<String, Object>> steps(Program program, int failing, int processes) {
-        List<Map<String, Object>> rows = new ArrayList<>();
+    /** A row for each step, with the VMAs of each process after it. {@code failing} is the number of the failing call. */
+    private static List<StepRow> steps(Program program, int failing, int processes) {
+        List<StepRow> rows = new ArrayList<>();
         Memory before = Memory.initial(program.setup());
         int number = 1;
         for (Step step : program.steps()) {
@@ -84,23 +100,23 @@ public final class KernelCexPage {
                 throw new IllegalArgumentException("undefined call: " + step.first());
             }
             boolean fails = failing >= number && failing < number + step.calls().size();
-            List<Map<String, Object>> calls = new ArrayList<>();
+            List<CallLine> calls = new ArrayList<>();
             for (Call call : step.calls()) {
-                calls.add(Map.of(
-                        "n", number, "call", call.toString(), "racing", !calls.isEmpty(), "here", number == failing));
+                calls.add(new CallLine(number, call.toString(), !calls.isEmpty(), number == failing));
                 number++;
             }
-            List<Map<String, Object>> cells = new ArrayList<>();
+            List<ProcessCell> cells = new ArrayList<>();
             for (int mm = 0; mm < processes; mm++) {
                 List<String> vmas = vmas(after, mm);
-                cells.add(Map.of("vmas", vmas, "same", vmas.equals(vmas(before, mm))));
+                cells.add(new ProcessCell(vmas, vmas.equals(vmas(before, mm))));
             }
-            rows.add(Map.of("calls", calls, "cells", cells, "fails", fails));
+            rows.add(new StepRow(calls, cells, fails));
             before = after;
         }
         return rows;
     }
 
+    /** Describes the VMAs of a process, merging neighbouring pages that have the same attributes. */
     private static List<String> vmas(Memory memory, int mm) {
         if (!memory.alive(mm)) {
             return List.of("no process");
@@ -121,13 +137,17 @@ public final class KernelCexPage {
     }
 
     private static String attributes(Vma vma) {
-        return (vma.has(Vma.Flag.READ) ? "r" : "-")
-                + (vma.has(Vma.Flag.WRITE) ? "w " : "- ")
-                + Output.lower(vma.backing())
-                + (vma.fileBacked() ? " off=" + vma.offset() : "")
-                + Stream.of(Vma.Flag.values())
-                        .filter(flag -> vma.has(flag) && flag != Vma.Flag.READ && flag != Vma.Flag.WRITE)
-                        .map(flag -> " " + Output.lower(flag))
-                        .collect(Collectors.joining());
+        StringJoiner text = new StringJoiner(" ");
+        text.add((vma.has(Vma.Flag.READ) ? "r" : "-") + (vma.has(Vma.Flag.WRITE) ? "w" : "-"));
+        text.add(Output.lower(vma.backing()));
+        if (vma.fileBacked()) {
+            text.add("off=" + vma.offset());
+        }
+        for (Vma.Flag flag : Vma.Flag.values()) {
+            if (vma.has(flag) && flag != Vma.Flag.READ && flag != Vma.Flag.WRITE) {
+                text.add(Output.lower(flag));
+            }
+        }
+        return text.toString();
     }
 }

@@ -1,9 +1,11 @@
 package dev.pagetwin.checker.linux.report;
 
 import dev.pagetwin.checker.linux.compare.Change;
+import dev.pagetwin.checker.linux.observe.Behaviour;
 import dev.pagetwin.checker.linux.observe.PageState;
 import dev.pagetwin.checker.linux.search.Transition;
 import dev.pagetwin.checker.linux.state.State;
+import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -22,48 +24,63 @@ public final class Matrix {
         FAILED
     }
 
+    /** How each transition differs from the base, by {@link #keyOf}. */
     private final Map<State, String> changed = new HashMap<>();
+
     private final Map<State, List<Transition>> byState = new LinkedHashMap<>();
     private final Map<State, List<PageState>> pages = new HashMap<>();
 
     /** Each text is stored once, and named by its index. */
     private final Map<String, Integer> texts = new LinkedHashMap<>();
 
-    private Matrix(List<Transition> shown, List<Change> changes) {
-        for (Change change : changes) {
-            String name = change.difference().observable().name();
-            for (Transition one : change.transitions()) {
-                one.differences().stream()
-                        .filter(difference -> difference.observable().name().equals(name))
-                        .findFirst()
-                        .ifPresent(difference -> changed.put(one.from().then(one.move()), difference.toString()));
+    private Matrix() {}
+
+    private void addChange(Change change) {
+        String observable = change.difference().observable().name();
+        for (Transition transition : change.transitions()) {
+            for (Behaviour.Difference difference : transition.differences()) {
+                if (difference.observable().name().equals(observable)) {
+                    changed.put(keyOf(transition), difference.toString());
+                    break;
+                }
             }
         }
-        shown.forEach(one -> pages.put(one.after(), one.pages()));
-        shown.forEach(one ->
-                byState.computeIfAbsent(one.from(), any -> new ArrayList<>()).add(one));
     }
 
-    /** It has a table for each backing and folio size. */
+    private void addTransition(Transition transition) {
+        pages.put(transition.after(), transition.pages());
+        byState.computeIfAbsent(transition.from(), state -> new ArrayList<>()).add(transition);
+    }
+
+    /** Identifies a transition by the moves up to and including its own. */
+    private static State keyOf(Transition transition) {
+        return transition.from().then(transition.move());
+    }
+
+    /** Returns the data, with a table for each backing and folio size. */
     public static Record of(List<Transition> shown, List<Change> changes) {
-        Matrix matrix = new Matrix(shown, changes);
+        Matrix matrix = new Matrix();
+        changes.forEach(matrix::addChange);
+        shown.forEach(matrix::addTransition);
         Map<String, List<StateJson>> states = new TreeMap<>();
-        matrix.byState.forEach((state, made) -> states.computeIfAbsent(
-                        state.start().get("backing") + "," + state.start().get("folio"), any -> new ArrayList<>())
-                .add(matrix.state(state, made)));
+        matrix.byState.forEach((state, made) -> {
+            String table = state.start().get("backing") + "," + state.start().get("folio");
+            states.computeIfAbsent(table, name -> new ArrayList<>()).add(matrix.state(state, made));
+        });
         List<TableJson> tables = new ArrayList<>();
         states.forEach((name, rows) -> tables.add(new TableJson(name, rows)));
         return new Document(tables, new ArrayList<String>(matrix.texts.keySet()));
     }
 
     private StateJson state(State state, List<Transition> made) {
-        List<String> lines = made.get(0).program().toString().lines().toList();
-        List<String> path = lines.subList(0, lines.size() - 1);
+        Program program = made.get(0).program();
+        List<String> path =
+                program.first(program.calls().size() - 1).toString().lines().toList();
         List<Integer> cells = new ArrayList<>();
-        for (Transition one : made) {
-            cells.add(index(one.call().toString()));
-            cells.add(mark(one).ordinal());
-            cells.add(index(changed.getOrDefault(state.then(one.move()), "")));
+        for (Transition transition : made) {
+            cells.add(index(transition.call().toString()));
+            cells.add(mark(transition).ordinal());
+            cells.add(index(changed.getOrDefault(keyOf(transition), "")));
         }
         return new StateJson(
                 state.start().toString(),
@@ -83,13 +100,14 @@ public final class Matrix {
         if (transition.result() == Transition.Result.MISSED_PATCH) {
             return Mark.MISSED_PATCH;
         }
-        return changed.containsKey(transition.from().then(transition.move()))
-                ? Mark.CHANGED
-                : transition.ranPatch() ? Mark.RAN_PATCH : Mark.PASSED;
+        if (changed.containsKey(keyOf(transition))) {
+            return Mark.CHANGED;
+        }
+        return transition.ranPatch() ? Mark.RAN_PATCH : Mark.PASSED;
     }
 
     private int index(String text) {
-        return texts.computeIfAbsent(text, any -> texts.size());
+        return texts.computeIfAbsent(text, absent -> texts.size());
     }
 
     private record Document(List<TableJson> tables, List<String> texts) {}

@@ -28,7 +28,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param problems the tests that have failed or are inconclusive
  * @param header the few lines that precede the diff
- * @param coverage it has no hunks if there is no series
+ * @param coverage has no hunks if there is no series
  * @param matrix from {@link Matrix}; null if there was no breadth-first search
  */
 public record PatchPage(
@@ -40,11 +40,17 @@ public record PatchPage(
         List<String> summary,
         List<String> complete,
         @Nullable Record matrix) {
+    /** The unchanged lines that are shown on either side of a hunk. */
     private static final int CONTEXT = 3;
+
+    private static final int TAB_WIDTH = 8;
+
+    // The parts of patch.mustache. A look is a CSS class.
+    private record DiffRow(String look, String text) {}
 
     private record Test(String name, String text, boolean hasLines, List<String> lines, String page, String file) {}
 
-    private record Hunk(int id, String location, String result, String look, List<Map<String, String>> rows) {}
+    private record Hunk(int id, String location, String result, String look, List<DiffRow> rows) {}
 
     /** A self-contained page. It links to the files that {@link RunReport#writeHtml} puts beside it. */
     public String html() {
@@ -52,17 +58,15 @@ public record PatchPage(
         Map<String, Object> model = new HashMap<>();
         model.put("title", verdict);
         model.put("look", problems.isEmpty() ? "ran" : "verdict");
-        // One bug fails many replayed files, and only the first has a counterexample of its own.
         model.put(
                 "problems",
-                problems.stream().filter(this::leads).map(PatchPage::test).toList());
-        model.put(
-                "others",
-                problems.stream()
-                        .filter(test -> !leads(test))
-                        .map(PatchPage::test)
-                        .toList());
-        model.put("otherCount", problems.stream().filter(test -> !leads(test)).count());
+                problems.stream().filter(this::isUnfolded).map(PatchPage::test).toList());
+        List<Test> folded = problems.stream()
+                .filter(test -> !isUnfolded(test))
+                .map(PatchPage::test)
+                .toList();
+        model.put("others", folded);
+        model.put("otherCount", folded.size());
         model.put("header", header);
         model.put("changes", changes.stream().map(PatchPage::test).toList());
         model.put("changeCount", changes.size());
@@ -78,7 +82,8 @@ public record PatchPage(
         return Templates.page(PatchPage.class, "patch", model, data == null ? "" : "matrix.js");
     }
 
-    private boolean leads(TestResult test) {
+    /** Whether a problem is shown in full. One bug fails many replayed files, and only the first has a counterexample of its own. */
+    private boolean isUnfolded(TestResult test) {
         return test.counterexample() != null || test.equals(problems.get(0));
     }
 
@@ -94,41 +99,47 @@ public record PatchPage(
     }
 
     private static Hunk hunk(int id, HunkCoverage coverage) {
+        Optional<Status> worst =
+                coverage.lines().stream().map(ChangedLine::status).min(Comparator.naturalOrder());
+        String look = worst.map(PatchPage::style).orElse("context");
+        return new Hunk(id, coverage.location(), coverage.text(), look, diff(coverage));
+    }
+
+    /** The lines of a hunk. Its context ends at the neighbouring hunks. */
+    private static List<DiffRow> diff(HunkCoverage coverage) {
         Series.Hunk hunk = coverage.hunk();
         List<String> before = lines(coverage.file().before());
         List<String> after = lines(coverage.file().after());
-        List<Series.Hunk> all = coverage.file().hunks();
-        int index = all.indexOf(hunk);
-        int first = Math.max(
-                hunk.newFirst() - CONTEXT, index == 0 ? 1 : all.get(index - 1).newLast() + 1);
-        int last = Math.min(
-                hunk.newLast() + CONTEXT,
-                index + 1 == all.size() ? after.size() : all.get(index + 1).newFirst() - 1);
-        Map<Integer, Status> statuses = new HashMap<>();
-        coverage.lines().stream()
-                .filter(line -> !line.deleted())
-                .forEach(line -> statuses.put(line.number(), line.status()));
-        List<Map<String, String>> rows = new ArrayList<>();
-        for (int line = first; line < hunk.newFirst(); line++) {
+        List<Series.Hunk> fileHunks = coverage.file().hunks();
+        int index = fileHunks.indexOf(hunk);
+        int firstUnchanged = index == 0 ? 1 : fileHunks.get(index - 1).newLast() + 1;
+        int lastUnchanged = index + 1 == fileHunks.size()
+                ? after.size()
+                : fileHunks.get(index + 1).newFirst() - 1;
+
+        List<DiffRow> rows = new ArrayList<>();
+        for (int line = Math.max(hunk.newFirst() - CONTEXT, firstUnchanged); line < hunk.newFirst(); line++) {
             rows.add(row("context", "", line, " ", after));
         }
         for (int line = hunk.oldFirst(); line <= hunk.oldLast(); line++) {
             rows.add(row("deleted", "", line, "-", before));
         }
         for (int line = hunk.newFirst(); line <= hunk.newLast(); line++) {
-            Status status = coverage.deletion() ? null : statuses.get(line);
-            rows.add(
-                    status == null
-                            ? row("added", "", line, "+", after)
-                            : row(style(status), status.text(), line, "+", after));
+            rows.add(addedRow(coverage, line, after));
         }
-        for (int line = hunk.newLast() + 1; line <= last; line++) {
+        for (int line = hunk.newLast() + 1; line <= Math.min(hunk.newLast() + CONTEXT, lastUnchanged); line++) {
             rows.add(row("context", "", line, " ", after));
         }
-        Optional<Status> worst =
-                coverage.lines().stream().map(ChangedLine::status).min(Comparator.naturalOrder());
-        String look = worst.map(PatchPage::style).orElse("context");
-        return new Hunk(id, coverage.location(), coverage.text(), look, rows);
+        return rows;
+    }
+
+    private static DiffRow addedRow(HunkCoverage coverage, int number, List<String> file) {
+        for (ChangedLine line : coverage.lines()) {
+            if (line.number() == number && !line.deleted() && !coverage.deletion()) {
+                return row(style(line.status()), line.status().text(), number, "+", file);
+            }
+        }
+        return row("added", "", number, "+", file);
     }
 
     private static String style(Status status) {
@@ -139,11 +150,11 @@ public record PatchPage(
         };
     }
 
-    private static Map<String, String> row(String style, String label, int line, String sign, List<String> file) {
-        return Map.of(
-                "look", style, "text", "%-9s %5d %s%s".formatted(label, line, sign, expandTabs(file.get(line - 1))));
+    private static DiffRow row(String style, String label, int line, String sign, List<String> file) {
+        return new DiffRow(style, "%-9s %5d %s%s".formatted(label, line, sign, expandTabs(file.get(line - 1))));
     }
 
+    /** Decodes a file that has one character for each byte as UTF-8, and splits it. */
     private static List<String> lines(String bytes) {
         String text = new String(bytes.getBytes(ISO_8859_1), UTF_8).replaceFirst("\n\\z", "");
         return bytes.isEmpty() ? List.of() : List.of(text.split("\n", -1));
@@ -152,7 +163,7 @@ public record PatchPage(
     private static String expandTabs(String line) {
         StringBuilder text = new StringBuilder();
         for (char c : line.toCharArray()) {
-            text.append(c == '\t' ? " ".repeat(8 - text.length() % 8) : String.valueOf(c));
+            text.append(c == '\t' ? " ".repeat(TAB_WIDTH - text.length() % TAB_WIDTH) : String.valueOf(c));
         }
         return text.toString();
     }

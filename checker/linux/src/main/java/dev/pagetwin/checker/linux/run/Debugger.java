@@ -9,6 +9,7 @@ import dev.pagetwin.checker.linux.debug.Recording;
 import dev.pagetwin.checker.linux.kbuild.Build;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.triage.Bug;
 import dev.pagetwin.checker.linux.triage.Finding;
 import dev.pagetwin.spec.syscall.Program;
 import java.nio.file.Path;
@@ -25,6 +26,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Runs a program again after its verdict, for the kernel log, {@code --trace} and {@code --gdb}. */
 final class Debugger {
+    /** The files whose functions a trace shows, besides the changed files. */
     private static final Pattern MM =
             Pattern.compile("(mm/.*|arch/arm64/(mm/.*|kernel/mte)|kernel/fork|fs/(userfaultfd|hugetlbfs/.*))\\.[cS]");
 
@@ -52,25 +54,29 @@ final class Debugger {
         return recorders.computeIfAbsent(runner, Recorder::new);
     }
 
-    /** Puts log and trace between the calls that a failure lists. */
-    TestResult annotate(TestResult test, Finding finding) {
+    /** Puts the log and the trace between the calls in the result of a failure. */
+    TestResult annotate(TestResult test, Bug bug) {
+        Finding finding = bug.finding();
+        if (run.failures().of(bug).withheld(finding)) {
+            noteWithheld();
+            return test;
+        }
         String calls = String.join("\n", KernelCex.listing(finding.program()));
         String detail = test.detail();
-        int at = detail.lastIndexOf(calls);
-        // Redaction has left out the calls of a possible security bug.
-        String listing = at < 0 ? withheld() : listing(finding.programs(), finding.failure());
-        return listing.isEmpty()
-                ? test
-                : test.withDetail(detail.substring(0, at) + listing + detail.substring(at + calls.length()));
+        int start = detail.lastIndexOf(calls);
+        String listing = listing(finding.programs(), finding.failure());
+        if (start < 0 || listing.isEmpty()) {
+            return test;
+        }
+        return test.withDetail(detail.substring(0, start) + listing + detail.substring(start + calls.length()));
     }
 
-    /** In place of a {@link #listing} that must not be shown. */
-    String withheld() {
+    /** Says in the summary that a {@link #listing} must not be shown. */
+    void noteWithheld() {
         run.summary()
                 .line(
                         Topic.SKIPPED,
                         "the kernel log" + (request.trace() ? " and the trace" : "") + " of a possible security bug");
-        return "";
     }
 
     /** The calls of the last program with log and trace, or nothing if it has neither. */
@@ -79,12 +85,17 @@ final class Debugger {
         if (!tested.readsLog()) {
             run.summary().line(Topic.SKIPPED, "the kernel log: found no prb_reserve and prb_commit in kallsyms");
         }
-        Runner base = request.trace() ? run.base() : null;
         Recording recording = record(tested, BuiltSeries::patched, programs);
-        Recording ofBase = base == null ? null : record(recorder(base), BuiltSeries::first, programs);
-        return recording.log().isEmpty() && !request.trace()
-                ? ""
-                : String.join("\n", (failure == null ? recording : recording.upTo(failure)).lines(ofBase));
+        if (recording.log().isEmpty() && !request.trace()) {
+            return "";
+        }
+        if (failure != null) {
+            recording = recording.upTo(failure);
+        }
+        Runner base = run.base();
+        Recording ofBase =
+                base != null && request.trace() ? record(recorder(base), BuiltSeries::first, programs) : null;
+        return String.join("\n", recording.lines(ofBase));
     }
 
     private Recording record(Recorder recorder, Function<BuiltSeries, Build> kernel, List<Program> programs) {
@@ -105,9 +116,9 @@ final class Debugger {
         return new Stacks(kernel, tree.target().setup().toolchain()).files(functions);
     }
 
-    /** Those of some functions that a trace shows, with their files. */
-    private static Map<Integer, String> traced(BuiltSeries tree, Map<Integer, String> all) {
-        Map<Integer, String> files = new HashMap<>(all);
+    /** Keeps the functions that a trace shows. Both maps give the file of each function. */
+    private static Map<Integer, String> traced(BuiltSeries tree, Map<Integer, String> fileOfFunction) {
+        Map<Integer, String> files = new HashMap<>(fileOfFunction);
         Predicate<String> shown =
                 MM.asMatchPredicate().and(NOISE.asMatchPredicate().negate());
         files.values().removeIf(file -> !tree.changedFiles().contains(file) && !shown.test(file));
@@ -126,16 +137,19 @@ final class Debugger {
         int call = Objects.requireNonNullElse(gdb.before(), failing);
         List<String> commands = gdbCommands(gdb, recorder.functions(programs));
         run.context().progress().at("booting for gdb", 0, 0);
-        new GdbSession(run.target().vm(), recorder, commands, run.context().stop()).run(programs, call, script -> {
-            boolean isNative = "aarch64".equals(System.getProperty("os.arch"));
-            String command = (isNative ? "gdb" : "gdb-multiarch") + " -x " + script;
-            gdb.terminal().accept("""
+        new GdbSession(run.target().vm(), recorder, commands, run.context().stop())
+                .run(programs, call, script -> announceStop(gdb, call, script));
+    }
+
+    private void announceStop(DebugRequest.Gdb gdb, int call, Path script) {
+        boolean isNative = "aarch64".equals(System.getProperty("os.arch"));
+        String command = (isNative ? "gdb" : "gdb-multiarch") + " -x " + script;
+        gdb.terminal().accept("""
 
                     Stopped before call %d; --before picks another. In a second terminal, run
                       %s
                     The run is exact only up to this stop. From here on, timers and races may differ.""".formatted(call, command));
-            run.context().progress().at("waiting for " + command, 0, 0);
-        });
+        run.context().progress().at("waiting for " + command, 0, 0);
     }
 
     private List<String> gdbCommands(DebugRequest.Gdb gdb, Set<Integer> functions) {
@@ -143,13 +157,15 @@ final class Debugger {
         if (tree == null) {
             return List.of("echo An image has no symbols. Load yours with: file vmlinux\\n");
         }
-        List<Path> files = gdb.files().isEmpty()
-                ? traced(tree, files(tree, tree.patched(), functions)).values().stream()
-                        .filter(file -> file.endsWith(".c"))
-                        .distinct()
-                        .map(Path::of)
-                        .toList()
-                : gdb.files();
+        List<Path> files = gdb.files();
+        if (files.isEmpty()) {
+            Map<Integer, String> traced = traced(tree, files(tree, tree.patched(), functions));
+            files = traced.values().stream()
+                    .filter(file -> file.endsWith(".c"))
+                    .distinct()
+                    .map(Path::of)
+                    .toList();
+        }
         return tree.builder().debugInfo(tree.series(), files).gdbCommands();
     }
 }

@@ -16,7 +16,6 @@ import dev.pagetwin.checker.linux.triage.Judgement;
 import dev.pagetwin.checker.linux.triage.Shrinker;
 import dev.pagetwin.checker.linux.vm.Code;
 import dev.pagetwin.checker.model.cex.Counterexamples;
-import dev.pagetwin.spec.syscall.Program;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -44,66 +43,86 @@ final class KernelReplay {
         this.replayer = new Replayer(runner, base, run.features());
     }
 
-    /** If {@code strict}, a recorded behaviour change fails if the two kernels still differ. */
+    /** Replays each input. If {@code strict}, a recorded behaviour change fails if the two kernels still differ. */
     void replay(List<KernelInput> inputs, boolean strict, Debugger debugger) {
         OverallProgress.stage(context, 1);
         List<Finding> ofBase = new ArrayList<>();
-        BitSet changed = runner.image().changedCode();
-        Runner unpatched = base;
         for (int i = 0; i < inputs.size() && !context.stop().requested(); i++) {
-            KernelInput input = inputs.get(i);
             context.progress().at("replaying", i, inputs.size());
-            BitSet earlier = (BitSet) runner.coverage().clone();
-            runner.coverage().clear();
-            Replayer.Result result = replayer.replay(input, Code.NONE);
-            boolean passed = result.verdict() == Verdict.PASS;
-            int earlierOfBase = ofBase.size();
-            if (passed && unpatched != null && (changed.isEmpty() || changed.intersects(runner.coverage()))) {
-                ofBase.addAll(new Replayer(unpatched, null, run.features())
-                        .replay(input, Code.NONE)
-                        .failures());
-            }
-            runner.coverage().or(earlier);
-            if (result.verdict() == Verdict.FAIL) {
-                Finding shown = addFailures(input, result, debugger);
-                debugger.stopForGdb(shown.programs(), shown.failure());
-            } else if (result.verdict() == Verdict.SKIP) {
-                summary.add(TestResult.of(input.name(), Verdict.SKIP, result.message()));
-            } else {
-                List<Program> programs = replayer.programs(input);
-                Failure recorded = input instanceof KernelInput.Calls calls
-                        ? calls.cex().finding().failure()
-                        : null;
-                // The program may show a security bug of the base or, if there is none to ask, of another kernel.
-                boolean withheld = unpatched == null
-                        ? recorded != null && recorded.sensitive()
-                        : ofBase.stream().skip(earlierOfBase).anyMatch(one -> Redaction.withholds(one, false));
-                String listing = withheld ? debugger.withheld() : debugger.listing(programs, null);
-                if (passed && recorded != null && recorded.kind() == Failure.Kind.CHANGE) {
-                    addChange((KernelInput.Calls) input, strict, listing);
-                } else {
-                    summary.add(TestResult.of(input.name(), result.verdict(), result.message())
-                            .withDetail(listing));
-                }
-                debugger.stopForGdb(programs, recorded);
-            }
+            ofBase.addAll(replayInput(inputs.get(i), strict, debugger));
         }
         run.findFixed(ofBase);
     }
 
-    /** A known failure must not hide a new one. After that, the others are mostly its consequences. Returns the new one, or else the first. */
+    /** Replays and reports one input. If it passes, returns its failures on the base, which the series may have fixed. */
+    private List<Finding> replayInput(KernelInput input, boolean strict, Debugger debugger) {
+        BitSet ranEarlier = (BitSet) runner.coverage().clone();
+        runner.coverage().clear();
+        Replayer.Result result = replayer.replay(input, Code.NONE);
+        BitSet changed = runner.image().changedCode();
+        boolean mayRunPatch = changed.isEmpty() || changed.intersects(runner.coverage());
+        runner.coverage().or(ranEarlier);
+
+        if (result.verdict() == Verdict.FAIL) {
+            Finding shown = addFailures(input, result, debugger);
+            debugger.stopForGdb(shown.programs(), shown.failure());
+            return List.of();
+        }
+        if (result.verdict() == Verdict.SKIP) {
+            summary.add(TestResult.of(input.name(), Verdict.SKIP, result.message()));
+            return List.of();
+        }
+        boolean passed = result.verdict() == Verdict.PASS;
+        List<Finding> ofBase = passed && mayRunPatch ? failuresOnBase(input) : List.of();
+        String listing = listing(input, ofBase, debugger);
+        if (passed
+                && input instanceof KernelInput.Calls calls
+                && calls.recordedFailure().kind() == Failure.Kind.CHANGE) {
+            addChange(calls, strict, listing);
+        } else {
+            summary.add(TestResult.of(input.name(), result.verdict(), result.message())
+                    .withDetail(listing));
+        }
+        debugger.stopForGdb(replayer.programs(input), input.recordedFailure());
+        return ofBase;
+    }
+
+    private List<Finding> failuresOnBase(KernelInput input) {
+        Runner unpatched = base;
+        if (unpatched == null) {
+            return List.of();
+        }
+        return new Replayer(unpatched, null, run.features())
+                .replay(input, Code.NONE)
+                .failures();
+    }
+
+    /** The log and trace of an input that has not failed. Empty if it may show a security bug of the base or, without a base, of another kernel. */
+    private String listing(KernelInput input, List<Finding> ofBase, Debugger debugger) {
+        Failure recorded = input.recordedFailure();
+        boolean sensitiveElsewhere = base == null && recorded != null && recorded.sensitive();
+        if (sensitiveElsewhere || ofBase.stream().anyMatch(finding -> Redaction.withholds(finding, false))) {
+            debugger.noteWithheld();
+            return "";
+        }
+        return debugger.listing(replayer.programs(input), null);
+    }
+
+    /**
+     * Reports failures up to the first new one, since a known failure must not hide it and later ones are mostly its
+     * consequences. Returns the new failure, or else the first.
+     */
     private Finding addFailures(KernelInput input, Replayer.Result result, Debugger debugger) {
         for (Finding finding : result.failures()) {
             Judgement judgement = run.judge().judge(finding, false);
             Bug bug = RaceStacks.addTo(new Bug(judgement.finding().signature(), judgement, 1), runner, context.stop());
-            TestResult test = debugger.annotate(run.failures().replayed(input.name(), bug), bug.finding());
+            TestResult test = debugger.annotate(run.failures().replayed(input.name(), bug), bug);
             boolean varied = input instanceof KernelInput.Calls calls
                     && !calls.cex().finding().programs().containsAll(finding.programs());
-            run.add(
-                    bug,
-                    varied
-                            ? test.withDetail("With another delay or fail-nth than the file has:\n" + test.detail())
-                            : test);
+            if (varied) {
+                test = test.withDetail("With another delay or fail-nth than the file has:\n" + test.detail());
+            }
+            run.add(bug, test);
             if (context.fails(test)) {
                 return bug.finding();
             }
@@ -111,6 +130,7 @@ final class KernelReplay {
         return result.failures().get(0);
     }
 
+    /** Reports whether the two kernels still differ in what a file has recorded. */
     private void addChange(KernelInput.Calls input, boolean strict, String listing) {
         Finding change = input.cex().finding();
         run.releaseVms();
@@ -134,8 +154,13 @@ final class KernelReplay {
         }
     }
 
+    /**
+     * Shrinks the failure of an input, and writes it under the name of {@code file}.
+     *
+     * @throws BadInput if the input has a behaviour change, or a regression while there is no base
+     */
     void shrink(KernelInput.Calls input, Path file) {
-        Failure recorded = input.cex().finding().failure();
+        Failure recorded = input.recordedFailure();
         if (recorded.kind() == Failure.Kind.CHANGE) {
             throw new BadInput(input.name() + ": found a behaviour change, expected a failure");
         }
@@ -154,27 +179,35 @@ final class KernelReplay {
         Finding start = before.failures().get(0);
         context.progress().at("shrinking", 0, 0);
         Judgement judgement = run.judge().judge(start, base != null);
-        // The judge spends little on a known bug, but here the user has asked for it.
-        Finding shrunk = base != null
-                        && (judgement instanceof Judgement.New
-                                || start.failure().source() == Failure.Source.BASE)
-                ? judgement.finding()
-                : Shrinker.shrink(runner, run.features(), context.stop(), start, any -> true, any -> false);
-        if (base != null) {
-            summary.line(
-                    Topic.BASE,
-                    judgement instanceof Judgement.Known known
-                            ? known.rule().text()
-                            : judgement instanceof Judgement.Unconfirmed doubt
-                                    ? doubt.why().text()
-                                    : "does not have this failure");
+        Finding shrunk = judgement.finding();
+        boolean judgeHasShrunk = base != null
+                && (judgement instanceof Judgement.New || start.failure().source() == Failure.Source.BASE);
+        if (!judgeHasShrunk) {
+            // The judge spends little on a known bug, but here the user has asked for it.
+            shrunk = Shrinker.shrink(runner, run.features(), context.stop(), start, smaller -> true, smaller -> false);
         }
+        if (base != null) {
+            summary.line(Topic.BASE, aboutBase(judgement));
+        }
+        writeShrunk(start, shrunk, judgement, file);
+    }
+
+    private static String aboutBase(Judgement judgement) {
+        if (judgement instanceof Judgement.Known known) {
+            return known.rule().text();
+        }
+        if (judgement instanceof Judgement.Unconfirmed unconfirmed) {
+            return unconfirmed.why().text();
+        }
+        return "does not have this failure";
+    }
+
+    private void writeShrunk(Finding start, Finding shrunk, Judgement judgement, Path input) {
         KernelFailures rules = run.failures().of(new Bug(shrunk.signature(), judgement, 1));
-        Path output = rules.path(
-                shrunk,
-                file.toString().equals("-")
-                        ? KernelFailures.name(shrunk) + Counterexamples.ENDING
-                        : String.valueOf(file.getFileName()));
+        boolean fromStdin = input.toString().equals("-");
+        String name =
+                fromStdin ? KernelFailures.name(shrunk) + Counterexamples.ENDING : String.valueOf(input.getFileName());
+        Path output = rules.path(shrunk, name);
         String message = Phrases.count(shrunk.program().calls().size(), "call") + ", was "
                 + start.program().calls().size();
         if (rules.write(shrunk, output)) {

@@ -7,9 +7,10 @@ import dev.pagetwin.checker.linux.patch.Series;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.function.BiFunction;
-import java.util.function.Consumer;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /** Compiles the selftests that a series adds or changes. */
 final class Selftests {
@@ -19,10 +20,19 @@ final class Selftests {
     private static final Pattern OUR_LIMIT =
             Pattern.compile("No such file|not found|cannot find|No rule to make|(?i)Error 127");
 
-    private Selftests() {}
+    private final Series series;
+    private final BiFunction<Overlay, UserProgram, byte[]> build;
+    private final KernelSummary summary;
+    private final List<CompiledProgram> programs = new ArrayList<>();
+
+    private Selftests(Series series, BiFunction<Overlay, UserProgram, byte[]> build, KernelSummary summary) {
+        this.series = series;
+        this.build = build;
+        this.summary = summary;
+    }
 
     /** Whether the base has this selftest too. */
-    static boolean isOld(UserProgram program, List<Series.FileChange> changes) {
+    static boolean isInBase(UserProgram program, List<Series.FileChange> changes) {
         return program.tree() != null
                 && changes.stream()
                         .noneMatch(file ->
@@ -30,7 +40,7 @@ final class Selftests {
     }
 
     /**
-     * The summary names each changed file of the selftests that does not run.
+     * Compiles the changed selftests. The summary names each changed file of the selftests that does not run.
      *
      * @param named the programs that run anyway, maybe with arguments
      * @param build compiles a program in one version of the tree
@@ -42,40 +52,51 @@ final class Selftests {
             List<UserProgram> named,
             BiFunction<Overlay, UserProgram, byte[]> build,
             KernelSummary summary) {
-        List<CompiledProgram> programs = new ArrayList<>();
-        for (Series.FileChange file : series.changes()) {
-            if (!file.path().matches(UserProgram.SELFTESTS + ".*\\.([chS]|sh|py)")
-                    || file.after().isEmpty()
-                    || named.stream().anyMatch(one -> one.file().equals(Path.of(file.path())))) {
-                continue;
-            }
-            UserProgram program = new UserProgram(Path.of(file.path()), List.of(), tree);
-            Consumer<String> skip = reason -> summary.line(Topic.SKIPPED, program.name() + ": " + reason);
-            if (OTHER_ARCHITECTURE.matcher(file.path()).find()) {
-                skip.accept("for another architecture");
-            } else if (!UserProgram.hasMain(file.path(), file.after())) {
-                skip.accept("not a C program; --run takes the programs that it affects");
-            } else {
-                boolean old = isOld(program, series.changes());
-                try {
-                    programs.add(new CompiledProgram(program.name(), build.apply(series.patched(), program), old));
-                } catch (BadInput e) {
-                    boolean ours = e.lines().stream().anyMatch(OUR_LIMIT.asPredicate());
-                    if (!ours && (!old || compiles(() -> build.apply(series.base(), program)))) {
-                        throw e;
-                    }
-                    skip.accept("pagetwin cannot build it: "
-                            + e.lines().get(Math.min(1, e.lines().size() - 1)));
-                    summary.caveat(program.name() + " was not built");
-                }
+        Selftests selftests = new Selftests(series, build, summary);
+        Set<Path> namedFiles = named.stream().map(UserProgram::file).collect(Collectors.toSet());
+        for (Series.FileChange change : series.changes()) {
+            boolean isTestCode = change.path().matches(UserProgram.SELFTESTS + ".*\\.([chS]|sh|py)")
+                    && !change.after().isEmpty();
+            if (isTestCode && !namedFiles.contains(Path.of(change.path()))) {
+                selftests.add(new UserProgram(Path.of(change.path()), List.of(), tree), change);
             }
         }
-        return programs;
+        return selftests.programs;
     }
 
-    private static boolean compiles(Runnable build) {
+    private void add(UserProgram program, Series.FileChange change) {
+        if (OTHER_ARCHITECTURE.matcher(change.path()).find()) {
+            skip(program, "for another architecture");
+        } else if (!UserProgram.hasMain(change.path(), change.after())) {
+            skip(program, "not a C program; --run takes the programs that it affects");
+        } else {
+            compile(program);
+        }
+    }
+
+    private void compile(UserProgram program) {
+        boolean inBase = isInBase(program, series.changes());
         try {
-            build.run();
+            programs.add(new CompiledProgram(program.name(), build.apply(series.patched(), program), inBase));
+        } catch (BadInput error) {
+            List<String> lines = error.lines();
+            boolean ourLimit = lines.stream().anyMatch(OUR_LIMIT.asPredicate());
+            if (!ourLimit && (!inBase || compilesInBase(program))) {
+                throw error;
+            }
+            // The compiler's output starts on the second line.
+            skip(program, "pagetwin cannot build it: " + lines.get(Math.min(1, lines.size() - 1)));
+            summary.caveat(program.name() + " was not built");
+        }
+    }
+
+    private void skip(UserProgram program, String reason) {
+        summary.line(Topic.SKIPPED, program.name() + ": " + reason);
+    }
+
+    private boolean compilesInBase(UserProgram program) {
+        try {
+            build.apply(series.base(), program);
             return true;
         } catch (BadInput e) {
             return false;

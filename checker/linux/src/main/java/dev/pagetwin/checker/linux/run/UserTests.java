@@ -14,8 +14,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.stream.Stream;
+import java.util.Optional;
+import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -35,11 +37,14 @@ public record UserTests(
     /** What a PASS of {@code run} says. */
     static final String PASSED = "no new failure";
 
+    /** The part of the progress that the tests take if a search follows. */
+    private static final double SHARE_BEFORE_SEARCH = 0.2;
+
     /**
      * What {@code --linux} knows about its kernel.
      *
      * @param coverage null without a series
-     * @param ranOnBase receives the instructions that programs run there
+     * @param ranOnBase receives the instructions that programs run on the base
      */
     record Built(BuiltSeries kernels, @Nullable PatchCoverage coverage, BitSet ranOnBase) {}
 
@@ -51,25 +56,27 @@ public record UserTests(
      */
     public static UserTests read(List<Path> arguments, boolean exhaustive, @Nullable Path linux) {
         List<UserProgram> programs = new ArrayList<>();
-        List<Path> others = new ArrayList<>();
-        arguments.stream()
-                .distinct()
-                .forEach(one ->
-                        UserProgram.parse(one.toString(), linux).ifPresentOrElse(programs::add, () -> others.add(one)));
-        List<Litmus> litmus = others.stream()
-                .map(CexFiles::named)
-                .flatMap(path ->
-                        Files.isDirectory(path) ? CexFiles.below(path, Litmus.ENDING).stream() : Stream.of(path))
-                .distinct()
-                .map(UserTests::litmus)
-                .toList();
-        if (exhaustive && litmus.stream().flatMap(test -> test.cases().stream()).allMatch(one -> one.preempted() < 0)) {
+        Set<Path> litmusFiles = new LinkedHashSet<>();
+        for (Path argument : new LinkedHashSet<>(arguments)) {
+            Optional<UserProgram> program = UserProgram.parse(argument.toString(), linux);
+            if (program.isPresent()) {
+                programs.add(program.get());
+            } else {
+                litmusFiles.addAll(litmusFiles(CexFiles.named(argument)));
+            }
+        }
+        List<Litmus> litmus = litmusFiles.stream().map(UserTests::readLitmus).toList();
+        if (exhaustive && litmus.stream().noneMatch(Litmus::sweepsDelay)) {
             throw new BadInput("--exhaustive: has no effect without a litmus test that has delay=*");
         }
         return new UserTests(litmus, exhaustive, DebugRequest.NONE, programs, List.of());
     }
 
-    /** These tests with {@code --trace}. Throws {@link BadInput} if none is a litmus test. */
+    /**
+     * These tests with {@code --trace}.
+     *
+     * @throws BadInput if none is a litmus test
+     */
     public UserTests traced() {
         if (litmus.isEmpty()) {
             throw new BadInput("--trace: has no effect without a litmus test");
@@ -77,24 +84,31 @@ public record UserTests(
         return new UserTests(litmus, exhaustive, new DebugRequest(true, null), programs, compiled);
     }
 
-    /** Compiles the programs for a kernel image. Throws {@link BadInput} with the compiler's error. */
+    /**
+     * Compiles the programs for a kernel image.
+     *
+     * @throws BadInput with the compiler's error
+     */
     public UserTests compile(ProgramBuilder builder) {
         return compile(builder, List.of(), List.of());
     }
 
-    /** The same for a series, and adds its selftests. */
+    /** Compiles the programs for a series, and adds its selftests. */
     UserTests compile(ProgramBuilder builder, List<Series.FileChange> changes, List<CompiledProgram> selftests) {
-        Stream<CompiledProgram> own = programs.stream()
-                .map(one -> new CompiledProgram(one.name(), builder.build(one), Selftests.isOld(one, changes)));
-        return new UserTests(
-                litmus,
-                exhaustive,
-                debug,
-                programs,
-                Stream.concat(own, selftests.stream()).toList());
+        List<CompiledProgram> ready = new ArrayList<>();
+        for (UserProgram program : programs) {
+            ready.add(
+                    new CompiledProgram(program.name(), builder.build(program), Selftests.isInBase(program, changes)));
+        }
+        ready.addAll(selftests);
+        return new UserTests(litmus, exhaustive, debug, programs, ready);
     }
 
-    private static Litmus litmus(Path file) {
+    private static List<Path> litmusFiles(Path path) {
+        return Files.isDirectory(path) ? CexFiles.below(path, Litmus.ENDING) : List.of(path);
+    }
+
+    private static Litmus readLitmus(Path file) {
         if (!Files.exists(file) && !file.toString().equals("-")) {
             throw new BadInput(file + ": found no such file, expected a test");
         }
@@ -110,21 +124,21 @@ public record UserTests(
         return litmus.isEmpty() && compiled.isEmpty();
     }
 
-    /** {@code built} is null for a kernel image. The tests take {@code share} of the remaining progress. */
+    /** Runs the litmus tests, and then the programs. {@code built} is null for a kernel image. The tests take {@code share} of the remaining progress. */
     void run(KernelRun run, @Nullable Built built, double share) {
         Debugger debugger = new Debugger(run, debug, built == null ? null : built.kernels());
         for (int i = 0; i < litmus.size() && !run.context().stop().requested(); i++) {
             new LitmusRun(run, built, debugger, litmus.get(i)).run(exhaustive, share / (litmus.size() - i));
         }
         BitSet ranOnBase = built == null ? new BitSet() : built.ranOnBase();
-        compiled.stream()
-                .takeWhile(any -> !run.context().stop().requested())
-                .forEach(program -> ranOnBase.or(program.run(run)));
+        for (int i = 0; i < compiled.size() && !run.context().stop().requested(); i++) {
+            ranOnBase.or(compiled.get(i).run(run));
+        }
     }
 
     /** Runs these tests, and then a search unless {@code --fail-fast} has its failure. */
     void before(KernelRun run, @Nullable Built built, Runnable search) {
-        run(run, built, 0.2);
+        run(run, built, SHARE_BEFORE_SEARCH);
         if (run.target().failFast() && run.summary().tests().stream().anyMatch(run.context()::fails)) {
             run.summary().line(Topic.SKIPPED, "the search, because of --fail-fast");
         } else {

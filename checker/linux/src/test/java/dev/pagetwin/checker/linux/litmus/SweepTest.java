@@ -26,6 +26,8 @@ class SweepTest {
     private static final String RACE = "mmap; store data=1; madvise.pageout race=1 delay=*; load; observe";
 
     private final List<String> failures = new ArrayList<>();
+    private final List<String> progress = new ArrayList<>();
+    private boolean failFast;
 
     private Sweep sweep(Litmus test, String bugs, int threads, boolean exhaustive) {
         FakeKernel kernel = FakeKernel.parse(bugs);
@@ -38,11 +40,13 @@ class SweepTest {
             }
 
             @Override
-            public void at(String what, long done, long all) {}
+            public void at(String what, long done, long all) {
+                progress.add(what);
+            }
 
             @Override
             public boolean requested() {
-                return false;
+                return failFast && !failures.isEmpty();
             }
         };
         // With one thread, an engine needs no closing and stays usable for lookFor.
@@ -215,5 +219,21 @@ class SweepTest {
                         .brokenClaims())
                 .extracting(TestResult::text)
                 .containsExactly("FAIL: forbid o:valid does not hold for n=1; it does on the base");
+    }
+
+    @Test
+    void aStallShowsBeforeAnyRaceIsProfiled() {
+        failFast = true;
+        Sweep sweep = table(RACE, "stall bug on madvise.pageout", null).tested();
+        assertThat(failures).containsExactly("stall in bug");
+        assertThat(progress).containsExactly("0 runs");
+        assertThat(sweep.extent()).contains("1 run failed").noneMatch(line -> line.contains("preemption points"));
+    }
+
+    @Test
+    void aJobEndsAtItsFirstStall() {
+        failFast = true;
+        table(RACE, "stall bug on madvise.pageout race=1", null);
+        assertThat(failures).containsExactly("stall in bug");
     }
 }

@@ -82,8 +82,10 @@ class ProgramsTest {
         0,leak more              | 0,leak           | false | FAIL: leaked pages: secret
         """)
     void judges(String patched, String base, boolean old, String expected) {
-        List<TestResult> results = new CompiledProgram("a.c", new byte[0], old)
-                .results(ProgramJudge.of(kernel(patched), base == null ? null : kernel(base)));
+        List<TestResult> results = new ProgramReport(
+                        new CompiledProgram("a.c", new byte[0], old),
+                        ProgramJudge.of(kernel(patched), base == null ? null : kernel(base)))
+                .results();
         assertThat(results).extracting(TestResult::text).containsExactly(expected);
         assertThat(results.toString().contains("secret")).isEqualTo(expected.contains("secret"));
     }
@@ -107,8 +109,10 @@ class ProgramsTest {
 
     @Test
     void blamesTheSeriesOnlyForItsOwnCompileErrors() {
-        assertThat(selftests("mm/a.c", "")).extracting(CompiledProgram::old).containsExactly(false);
-        assertThat(selftests("mm/a.c", "old")).extracting(CompiledProgram::old).containsExactly(true);
+        assertThat(selftests("mm/a.c", "")).extracting(CompiledProgram::inBase).containsExactly(false);
+        assertThat(selftests("mm/a.c", "old"))
+                .extracting(CompiledProgram::inBase)
+                .containsExactly(true);
         assertThat(selftests("x86/a.c", "")).isEmpty();
         assertThat(selftests("mm/a.h", "")).isEmpty();
         assertThat(selftests("mm/a.c", "", "fuse.h: No such file or directory")).isEmpty();

@@ -119,6 +119,11 @@ public final class FakeVm implements Vm {
             for (FakeBug bug : striking.getOrDefault(index, List.of())) {
                 strikes.merge(bug, 1, Integer::sum);
                 if (bug.effect() == Effect.PANIC || bug.effect() == Effect.STALL) {
+                    answer.send(
+                            Protocol.Message.COVERAGE,
+                            index,
+                            (long) BLOCK_INSTRUCTIONS << Integer.SIZE
+                                    | firstInstruction(calls.get(index).type()));
                     return stop(answer, bug);
                 }
                 answer.console.append(bug.effect() == Effect.WARNING ? warning(bug) : "");

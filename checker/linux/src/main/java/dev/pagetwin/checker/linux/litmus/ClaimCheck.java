@@ -1,0 +1,86 @@
+package dev.pagetwin.checker.linux.litmus;
+
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.linux.observe.Answer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Judges one claim of a litmus test. A case that breaks the claim on the base too is not blamed on the patch. */
+record ClaimCheck(Litmus test, Claim claim) {
+    /** Returns null if the claim holds. */
+    @Nullable
+    TestResult judge(Sweep tested, @Nullable Sweep base) {
+        if (coveredCases().isEmpty()) {
+            return result(Verdict.SKIP, "is about cases that were skipped");
+        }
+        List<Litmus.Case> broken = breakingCases(tested);
+        if (!broken.isEmpty()) {
+            return base == null ? doesNotHold(Verdict.FAIL, broken, "") : blame(broken, base);
+        }
+        if (coveredCases().stream().anyMatch(testCase -> isUndecided(testCase, tested))) {
+            return result(Verdict.INCONCLUSIVE, "cannot be judged: some runs have no outcome");
+        }
+        return null;
+    }
+
+    private TestResult blame(List<Litmus.Case> broken, Sweep base) {
+        List<Litmus.Case> onlyWithPatch = new ArrayList<>(broken);
+        onlyWithPatch.removeAll(Set.copyOf(breakingCases(base)));
+        if (onlyWithPatch.isEmpty()) {
+            return doesNotHold(Verdict.INCONCLUSIVE, broken, "; nor does it on the base");
+        }
+        boolean holdsOnBase = onlyWithPatch.stream().allMatch(base::isComplete);
+        return doesNotHold(Verdict.FAIL, onlyWithPatch, holdsOnBase ? "; it does on the base" : "");
+    }
+
+    /** The result of a broken claim. A broken assumption is never a FAIL. */
+    private TestResult doesNotHold(Verdict verdict, List<Litmus.Case> cases, String aboutBase) {
+        String values = test.describe(cases);
+        String message = "does not hold" + (values.isEmpty() ? "" : " for " + values) + aboutBase;
+        return result(claim.kind() == Claim.Kind.ASSUME ? Verdict.INCONCLUSIVE : verdict, message)
+                .withSignature(claim.text() + " in " + test.fileName())
+                .withLocation(new TestResult.Location(test.name(), claim.line(), "Claim", List.of()));
+    }
+
+    private TestResult result(Verdict verdict, String message) {
+        return TestResult.of(test.name() + ":" + claim.line(), verdict, claim.text() + " " + message);
+    }
+
+    private List<Litmus.Case> coveredCases() {
+        return test.cases().stream().filter(claim::covers).toList();
+    }
+
+    private List<Litmus.Case> breakingCases(Sweep sweep) {
+        return coveredCases().stream()
+                .filter(testCase -> breaks(testCase, sweep))
+                .toList();
+    }
+
+    private boolean breaks(Litmus.Case testCase, Sweep sweep) {
+        List<Answer> outcomes = sweep.runsOf(testCase).outcomes();
+        if (claim.holds(outcomes)) {
+            return false;
+        }
+        return switch (claim.kind()) {
+            case ASSUME -> true;
+            case FORBID, REQUIRE -> meetsAssumptions(testCase, outcomes);
+            case EXISTS -> meetsAssumptions(testCase, outcomes) && sweep.isComplete(testCase);
+        };
+    }
+
+    private boolean meetsAssumptions(Litmus.Case testCase, List<Answer> outcomes) {
+        return test.claims().stream()
+                .filter(other -> other.kind() == Claim.Kind.ASSUME && other.covers(testCase))
+                .allMatch(assumption -> assumption.holds(outcomes));
+    }
+
+    /** Whether a run without an outcome could have changed the verdict on a case. */
+    private boolean isUndecided(Litmus.Case testCase, Sweep sweep) {
+        boolean witnessed = claim.kind() == Claim.Kind.EXISTS
+                && claim.holds(sweep.runsOf(testCase).outcomes());
+        return !witnessed && !sweep.isComplete(testCase);
+    }
+}

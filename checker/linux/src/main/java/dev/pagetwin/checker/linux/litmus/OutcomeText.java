@@ -1,0 +1,94 @@
+package dev.pagetwin.checker.linux.litmus;
+
+import dev.pagetwin.checker.common.text.Wrap;
+import dev.pagetwin.checker.linux.observe.Answer;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.StringJoiner;
+import java.util.function.ToLongFunction;
+
+/** Prints an {@link OutcomeTable}: the calls with the facts that all outcomes share, and then a row with the other facts for each outcome. */
+final class OutcomeText {
+    private final Litmus test;
+    private final List<Sweep> sweeps;
+    private final Map<OutcomeTable.Row, List<Litmus.Case>> rows;
+    private final List<Answer> outcomes;
+    private final List<Fact> sharedFacts = new ArrayList<>();
+    private final List<Fact> varyingFacts = new ArrayList<>();
+
+    OutcomeText(OutcomeTable table) {
+        this.test = table.test();
+        this.sweeps = table.sweeps();
+        this.rows = table.rows();
+        this.outcomes = rows.keySet().stream().map(OutcomeTable.Row::outcome).toList();
+        for (Fact fact : Fact.of(outcomes)) {
+            if (fact.variesAmong(outcomes)) {
+                varyingFacts.add(fact);
+            } else if (!fact.isUsualIn(outcomes.get(0))) {
+                sharedFacts.add(fact);
+            }
+        }
+        varyingFacts.sort(Comparator.comparingInt(Fact::call));
+    }
+
+    List<String> lines() {
+        List<Litmus.Case> failed = test.cases().stream().filter(this::hasFailed).toList();
+        if (rows.isEmpty() && failed.isEmpty()) {
+            return List.of();
+        }
+        List<String> lines = new ArrayList<>();
+        for (int call = 0; call < test.calls().size(); call++) {
+            lines.addAll(callLines(call, failed.isEmpty() ? " -> always " : " -> in the runs that pass, "));
+        }
+        lines.add(sweeps.size() == 1 ? "    runs  outcome" : "    base   patch  outcome");
+        rows.forEach((row, cases) -> lines.addAll(rowLines(row, cases)));
+        if (!failed.isEmpty()) {
+            lines.addAll(Wrap.words(counts(failed, CaseRuns::failed), "FAILED" + forCases(failed)));
+        }
+        return lines;
+    }
+
+    private boolean hasFailed(Litmus.Case testCase) {
+        return sweeps.stream().anyMatch(sweep -> sweep.runsOf(testCase).failed() > 0);
+    }
+
+    /** A call with its shared facts. A call that shows nothing of interest has no line. */
+    private List<String> callLines(int call, String beforeFacts) {
+        List<String> shared = sharedFacts.stream()
+                .filter(fact -> fact.call() == call)
+                .map(fact -> fact.textIn(outcomes.get(0)))
+                .toList();
+        if (shared.isEmpty() && varyingFacts.stream().noneMatch(fact -> fact.call() == call)) {
+            return List.of();
+        }
+        String facts = shared.isEmpty() ? "" : beforeFacts + String.join(" ", shared);
+        return Wrap.words("  " + test.labels().get(call) + ": ", test.calls().get(call) + facts);
+    }
+
+    private List<String> rowLines(OutcomeTable.Row row, List<Litmus.Case> cases) {
+        StringJoiner facts =
+                new StringJoiner(" ").setEmptyValue(sharedFacts.isEmpty() ? "every call succeeds" : "as above");
+        for (Fact fact : varyingFacts) {
+            facts.add(test.labels().get(fact.call()) + ":" + fact.textIn(row.outcome()));
+        }
+        String side = row.side() == OutcomeTable.Side.EITHER ? "" : " (" + row.side().text + ")";
+        return Wrap.words(counts(cases, runs -> runs.count(row.outcome())), facts + forCases(cases) + side);
+    }
+
+    /** A column for each kernel, with the sum of a count over some cases. */
+    private String counts(List<Litmus.Case> cases, ToLongFunction<CaseRuns> count) {
+        StringBuilder columns = new StringBuilder();
+        for (Sweep sweep : sweeps) {
+            long sum = cases.stream().map(sweep::runsOf).mapToLong(count).sum();
+            columns.append(String.format(Locale.ROOT, "%,8d", sum));
+        }
+        return columns + "  ";
+    }
+
+    private String forCases(List<Litmus.Case> cases) {
+        return cases.size() < test.cases().size() ? " for " + test.describe(cases) : "";
+    }
+}
