@@ -86,7 +86,10 @@ public final class SeriesReader {
             String title = series.get(i).subject().title();
             String where = "patch %d/%d (%s)".formatted(i + 1, series.size(), title);
             try {
-                versions.patch(title, copy.apply(Diff.parse(series.get(i).diff())));
+                versions.patch(
+                        title,
+                        copy.apply(
+                                Diff.parse(series.get(i).diff(), series.get(i).diffLine())));
             } catch (BadInput e) {
                 // Another base, or a patch that was left out, is often the cause.
                 throw new BadInput(Stream.concat(

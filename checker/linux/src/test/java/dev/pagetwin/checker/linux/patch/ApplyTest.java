@@ -8,6 +8,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Diffs as they are shipped, and diffs that try to do more than change the tree's files. */
 class ApplyTest extends SeriesFixture {
@@ -35,6 +36,13 @@ class ApplyTest extends SeriesFixture {
                 FIVE.replace("\n", "\r\n"),
                 ("Subject: [PATCH] x\n\n" + FIVE).replace("\n", "\r\n"),
                 FIVE.indent(4),
+                "Made with:\n@@\nexpression x;\n@@\n-\told(x)\n+\tnew(x)\n\n" + FIVE,
+                "Subject: x\n\n---\nv2:\n- shorter\n\n mm/a.c | 2 +-\n\n" + FIVE + "-- \n+49 123\n-\tme\n",
+                FIVE + "\nOpen points:\n- one, which\n  is long\n- two\n\n-Name\n",
+                FIVE.replaceAll("(?m)^", "> ") + "\n" + FIVE + "\n" + FIVE.replaceAll("(?m)^", "> "),
+                FIVE + "_\n\nOther patches in the queue:\n\nmm-other.patch\n",
+                "Interdiff against v1:\n" + (HEADER + hunk(10, "ten")).indent(2) + "\n" + FIVE,
+                FIVE + "\nRange-diff against v1:\n1:  abc ! 1:  def x\n    @@ mm/a.c\n    -+5\n-:  --- > 2:  123 y\n",
                 "--- old/mm/a.c.orig\t2025-01-01 00:00:00\n+++ ./mm/a.c\t2025-01-02 00:00:00\n" + hunk(5, "five"),
                 "--- \"a/mm/\\141.c\"\n+++ \"b/mm/\\141.c\"\n" + hunk(5, "five"),
                 FIVE.replace("-4,3 +4,3", "-11,3 +11,3"),
@@ -88,10 +96,73 @@ class ApplyTest extends SeriesFixture {
         assertThat(series.notes()).containsExactly("applied with fuzz: mm/a.c:4");
     }
 
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "@@ -9,3 +9,x @@",
+                "@@ 9,3 +9,3 @@",
+                "@ -9,3 +9,3 @@",
+                " @@ -9,3 +9,3 @@",
+                "@@ -9,3 +9,3",
+                "-9,3 +9,3 @@",
+                "@@"
+            })
+    void refusesADamagedSecondHunkHeaderWithItsLine(String header) {
+        String diff = FIVE + hunk(10, "ten").replace("@@ -9,3 +9,3 @@", header);
+        assertThat(refusal("-", diff))
+                .containsExactly("patch 1/1 (stdin): line 8: found '" + header.strip()
+                        + "', expected a hunk header such as @@ -1,3 +1,4 @@");
+        assertThat(refusal("-", "Subject: x\n\nWhy.\n---\n" + diff).get(0)).contains("line 12: found");
+    }
+
+    static Stream<String> endingsThatWouldBeDropped() {
+        return Stream.of(
+                "+uncounted\n",
+                "-7\n",
+                " 7\n-8\n",
+                "\n 7\n+more\n",
+                "\n-\tcode();\n",
+                "garbage\n 9\n-10\n+ten\n",
+                "\n" + hunk(10, "ten"),
+                HEADER,
+                HEADER + "-10\n+ten\n",
+                HEADER.replace("+++", "++") + hunk(10, "ten"),
+                "@@ -9,2 +9,3 @@\n 9\n",
+                "diff --git a/mm/b.c b/mm/b.c\nindex 1234567..89abcde 100644\n",
+                "Binary files a/mm/b.c and b/mm/b.c differ\n");
+    }
+
+    @ParameterizedTest
+    @MethodSource("endingsThatWouldBeDropped")
+    void refusesWhatGnuPatchDropsSilently(String ending) {
+        assertThat(refusal("-", FIVE + ending))
+                .singleElement()
+                .asString()
+                .containsPattern("line \\d+: found .*, expected ");
+    }
+
     @Test
-    void namesWhatGnuPatchDropsSilently() {
-        assertThat(read("-", FIVE + "+uncounted\n" + hunk(10, "ten")).notes())
-                .containsExactly("ignored outside any hunk: +uncounted; @@ -9,3 +9,3 @@");
+    void aMailWhoseOnlyHunkIsDamagedIsNotLeftOut() {
+        String mail = "From test Mon Sep 17 00:00:00 2001\nSubject: x\n\n";
+        assertThat(refusal(
+                                "-",
+                                mail + FIVE + "\n" + mail + HEADER
+                                        + hunk(10, "ten").substring(1))
+                        .get(0))
+                .startsWith("patch 2/2");
+    }
+
+    @Test
+    void aMailKeepsAFirstFileThatGitTakesForItsMessage() {
+        assertThat(read("-", "Subject: x\n\n" + FIVE.substring(1) + adding("mm/new.c"))
+                        .changes())
+                .hasSize(2);
+    }
+
+    @Test
+    void notesLinesThatMayBeProse() {
+        assertThat(read("-", FIVE + "Only in b/mm: new.c\n\n+1 from me\n").notes())
+                .containsExactly("ignored outside any hunk: Only in b/mm: new.c; +1 from me");
     }
 
     @Test
@@ -130,7 +201,7 @@ class ApplyTest extends SeriesFixture {
 
     @Test
     void gnuPatchSeesOnlyHeadersAndHunks() {
-        assertThat(Diff.parse("before\n" + FIVE + "Index: b/mm/b.c\n\n1a\nMARKER\n.\n")
+        assertThat(Diff.parse("before\n" + FIVE + "Index: b/mm/b.c\n\n1a\nMARKER\n.\n", 1)
                         .text())
                 .isEqualTo(FIVE);
     }
