@@ -109,4 +109,16 @@ class BaselineTest {
         assertThat(new RunResult(List.of(TestResult.of("a", Verdict.SKIP, "no swap")), List.of()).lastLine())
                 .isEqualTo("INCONCLUSIVE: no test ran, 1 SKIP");
     }
+
+    @Test
+    void aDamagedBaselineIsRefusedBeforeAnySetup() throws IOException {
+        for (String line : List.of("<<<<<<< HEAD", "=======", "||||||| base", ">>>>>>> topic", "lost tags with frok")) {
+            Path known = Files.writeString(temp.resolve("known.txt"), "wrong data\n" + line + "\n");
+            Ran ran = Ran.of(
+                    "check", "--linux", temp, "--cache", temp.resolve("cache"), "--out", temp, "--baseline", known);
+            assertThat(ran.code()).isEqualTo(ExitCode.BAD_INPUT);
+            assertThat(ran.err()).hasLineCount(1).contains("known.txt:2: found ");
+            assertThat(temp.resolve("cache")).doesNotExist();
+        }
+    }
 }

@@ -15,6 +15,7 @@ import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.linux.triage.BaselineTraits;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -70,7 +71,7 @@ public final class Reports {
         command.pollsStop();
         checkWritable(out);
         String name = command.commandLine().getCommandName();
-        Baseline known = baseline == null ? Baseline.NONE : Baseline.read(baseline);
+        Baseline known = baseline == null ? Baseline.NONE : Baseline.read(baseline, BaselineTraits::check);
         if (bisect && known.recording()) {
             throw new BadInput(
                     "--baseline " + baseline + ": found no such file, expected one recorded before --bisect");

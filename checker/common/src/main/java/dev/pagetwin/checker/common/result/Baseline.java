@@ -3,8 +3,11 @@ package dev.pagetwin.checker.common.result;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
@@ -15,18 +18,52 @@ import java.util.stream.Collectors;
 public record Baseline(Set<String> signatures, boolean recording) {
     public static final Baseline NONE = new Baseline(Set.of(), false);
 
-    /** Reads a baseline, or starts recording if the file does not exist. */
+    private static final Pattern CONFLICT_MARKER = Pattern.compile("(<{7,}|={7,}|>{7,}|\\|{7,})( .*)?");
+
+    /**
+     * Reads a baseline, or starts recording if the file does not exist.
+     *
+     * @throws BadInput if the file cannot be read, or has a conflict marker
+     */
     public static Baseline read(Path file) {
+        return read(file, signature -> {});
+    }
+
+    /**
+     * Reads a baseline and checks each signature, or starts recording if the file does not exist.
+     *
+     * @param check throws {@link IllegalArgumentException} with what it found and what it expected
+     * @throws BadInput if the file cannot be read, or has a conflict marker or a signature that fails the check
+     */
+    public static Baseline read(Path file, Consumer<String> check) {
         if (!Files.exists(file)) {
             return new Baseline(Set.of(), true);
         }
+        Set<String> signatures = new HashSet<>();
+        List<String> lines = linesOf(file);
+        for (int i = 0; i < lines.size(); i++) {
+            String line = lines.get(i).strip();
+            if (line.isEmpty() || line.startsWith("#")) {
+                continue;
+            }
+            String where = file + ":" + (i + 1) + ": ";
+            if (CONFLICT_MARKER.matcher(line).matches()) {
+                throw new BadInput(
+                        where + "found the conflict marker '" + Output.oneLine(line) + "', expected a known failure");
+            }
+            try {
+                check.accept(line);
+            } catch (IllegalArgumentException e) {
+                throw new BadInput(where + e.getMessage());
+            }
+            signatures.add(line);
+        }
+        return new Baseline(signatures, false);
+    }
+
+    private static List<String> linesOf(Path file) {
         try {
-            return new Baseline(
-                    Files.readAllLines(file).stream()
-                            .map(String::strip)
-                            .filter(line -> !line.isEmpty() && !line.startsWith("#"))
-                            .collect(Collectors.toSet()),
-                    false);
+            return Files.readAllLines(file);
         } catch (IOException e) {
             throw new BadInput(file + ": cannot be read, " + Output.reason(e));
         }

@@ -33,6 +33,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public record KernelCex(String kernel, int pageSize, String replay, Finding finding) {
     private static final String MAGIC = "cex syscalls 1";
     private static final String RULE = "---";
+    private static final List<String> PAGE_SIZES = List.of("4096", "16384", "65536");
     private static final Pattern MISMATCH = Pattern.compile(
             "(\\S+) page=(\\d{1,4}) granule=(\\d{1,3}) found=(-?\\d{1,18}) allowed=(-?\\d{1,18}(?:,-?\\d{1,18}){0,255})");
 
@@ -102,7 +103,7 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
         try {
             reader.field(MAGIC);
             String kernel = reader.field("kernel");
-            int pageSize = reader.number("pagesize", 1 << 16);
+            int pageSize = reader.pageSize();
             String replay = reader.field("replay");
             reader.field(RULE);
             List<Program> earlier = new ArrayList<>();
@@ -137,6 +138,15 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
                 throw new IllegalArgumentException("found " + text + ", expected " + key);
             }
             return text.substring(key.length()).strip();
+        }
+
+        int pageSize() {
+            String text = field("pagesize");
+            if (!PAGE_SIZES.contains(text)) {
+                throw new IllegalArgumentException(
+                        "found " + text + ", expected a page size of arm64: " + String.join(", ", PAGE_SIZES));
+            }
+            return Integer.parseInt(text);
         }
 
         int number(String key, int max) {

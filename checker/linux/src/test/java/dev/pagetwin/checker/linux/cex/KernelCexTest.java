@@ -64,6 +64,8 @@ class KernelCexTest {
     @CsvSource({
         "syscalls 1,syscalls 2,1",
         "4096,big,3",
+        "4096,0,3",
+        "4096,4095,3",
         "pages=2,pages=0,6",
         "mmap,map,7",
         "tag=3,tag=16,8",

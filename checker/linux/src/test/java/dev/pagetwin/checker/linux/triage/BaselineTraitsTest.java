@@ -1,0 +1,46 @@
+package dev.pagetwin.checker.linux.triage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.result.Baseline;
+import dev.pagetwin.checker.model.cex.Counterexamples;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class BaselineTraitsTest {
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "lost tags with fork, prot=ro",
+                "WARNING: demo returned with locks held",
+                "lost data with /sys/kernel/mm/knob=1 other=on",
+                "lost data with fork with knob=1",
+                "wrong data"
+            })
+    void acceptsWhatARunRecords(String line) {
+        BaselineTraits.check(line);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "lost tags with frok",
+                "lost tags with prot=wo",
+                "leaked pages with fork,ksm",
+                "lost tags with frok, prot=ro",
+                "NoLostTags with frok with knob=1"
+            })
+    void refusesAnUnknownTrait(String line) {
+        assertThatThrownBy(() -> BaselineTraits.check(line)).hasMessageContaining("expected a trait");
+    }
+
+    @Test
+    void theCommittedBaselinesAreValid() {
+        assertThat(Directories.files(Counterexamples.directory().resolve("known")))
+                .isNotEmpty()
+                .allSatisfy(file -> Baseline.read(file, BaselineTraits::check));
+    }
+}
