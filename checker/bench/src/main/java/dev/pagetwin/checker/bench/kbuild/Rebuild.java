@@ -13,7 +13,7 @@ import dev.pagetwin.checker.linux.setup.Setup;
 import dev.pagetwin.checker.linux.setup.Toolchain;
 import java.nio.file.Path;
 
-/** Rebuild CACHE TREE [SERIES]: the build of {@code check --linux} and nothing else, for rebuild.sh. */
+/** Rebuild CACHE TREE [SERIES]: the build of {@code check --linux} and nothing else, for rebuild.sh and interrupt.sh. */
 final class Rebuild {
     public static void main(String[] arguments) throws Exception {
         KernelCache cache = KernelCache.at(Path.of(arguments[0]));

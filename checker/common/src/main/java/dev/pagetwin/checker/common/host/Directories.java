@@ -14,11 +14,15 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Directory helpers that never leave a partly written directory in place. */
 public final class Directories {
+    /** The prefix of a directory that is being filled or deleted. */
+    private static final String UNFINISHED = ".new-";
+
     private Directories() {}
 
     /** An action that may throw {@link IOException}. */
@@ -33,11 +37,11 @@ public final class Directories {
         Path parent = parent(directory);
         try {
             Files.createDirectories(parent);
-            Path temporary = Files.createTempDirectory(parent, ".new-");
+            Path temporary = Files.createTempDirectory(parent, UNFINISHED);
             try {
                 work.fill(temporary);
                 Files.setPosixFilePermissions(temporary, Files.getPosixFilePermissions(parent));
-                delete(directory);
+                discard(directory);
                 Files.move(temporary, directory, StandardCopyOption.ATOMIC_MOVE);
             } finally {
                 delete(temporary);
@@ -47,6 +51,27 @@ public final class Directories {
         } catch (UncheckedIOException e) {
             throw failed(directory, new IOException(e.getCause()));
         }
+    }
+
+    /** Deletes a directory after renaming it, so that an interruption leaves no part of it under its name. */
+    private static void discard(Path directory) throws IOException {
+        if (Files.exists(directory, LinkOption.NOFOLLOW_LINKS)) {
+            Path trash = Files.createTempDirectory(parent(directory), UNFINISHED);
+            Files.move(directory, trash.resolve("old"));
+            delete(trash);
+        }
+    }
+
+    /** Lists the temporary directories of {@link #whole} in a parent directory. A killed process leaves them there. */
+    public static List<Path> unfinished(Path parent) {
+        String[] names = parent.toFile().list();
+        if (names == null) {
+            return List.of();
+        }
+        return Stream.of(names)
+                .filter(name -> name.matches(Pattern.quote(UNFINISHED) + "\\d+"))
+                .map(parent::resolve)
+                .toList();
     }
 
     /** Runs the action in a temporary directory below {@code scratch}, then deletes it. */

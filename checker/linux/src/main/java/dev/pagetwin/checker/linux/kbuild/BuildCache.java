@@ -9,6 +9,7 @@ import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
@@ -185,6 +186,19 @@ public final class BuildCache implements Closeable {
             throw new BadInput(root + ": cannot be cleaned, " + Output.reason(e));
         }
         return bytes;
+    }
+
+    /** Fills a directory, and then puts it in an entry's place. What an interruption leaves is trash, which is evicted. */
+    void publish(Path entry, Directories.Work work) throws IOException {
+        Path staged = Files.createDirectories(use(Kind.TRASH, UUID.randomUUID().toString()));
+        try {
+            work.fill(staged);
+            discard(entry);
+            Files.createDirectories(Directories.parent(entry));
+            Files.move(staged, entry, StandardCopyOption.ATOMIC_MOVE);
+        } finally {
+            Directories.delete(staged);
+        }
     }
 
     /** Renames first, so that an interruption leaves nothing half deleted in use. */

@@ -42,13 +42,13 @@ record CompileTests(SeriesBuilds builds, Jobs jobs, BuildCache cache) {
     private String warningsOfBase(Set<String> sources) throws IOException {
         Make make = builds.configure(builds.job(jobs.series().base()), sources).make();
         try {
-            make.only(sources);
+            make.compileOnly(sources);
         } catch (CompileError hiddenByTheShortcuts) {
             // The compiler has still given its warnings.
         }
         List<String> objects =
                 sources.stream().map(path -> path.replaceFirst("c$", "o")).toList();
-        return String.join("\n", make.workspace().warnings(objects));
+        return String.join("\n", new BuildRecords(make.workspace()).warnings(objects));
     }
 
     List<MiddlePatch> middlePatches(Build base, Build patched) throws IOException {

@@ -43,7 +43,7 @@ record Configurator(Make make, ConfigRequest request) {
     }
 
     private Path file() {
-        return make.workspace().objects().resolve(".config");
+        return make.workspace().config();
     }
 
     /** Runs Kconfig, unless .config already is its answer to this input. */

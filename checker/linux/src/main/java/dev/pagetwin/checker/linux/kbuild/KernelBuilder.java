@@ -9,12 +9,14 @@ import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.linux.patch.Overlay;
 import dev.pagetwin.checker.linux.patch.Series;
+import dev.pagetwin.checker.linux.setup.DiskSpace;
 import dev.pagetwin.checker.linux.setup.Toolchain;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -116,19 +118,31 @@ public final class KernelBuilder implements AutoCloseable {
         T run() throws IOException;
     }
 
+    /** Runs a task, and turns each failure into one of the exceptions that the public methods document. */
     private <T> T guarded(Task<T> task) {
         try {
             return task.run();
         } catch (IOException e) {
-            progress.checkStop();
+            requireWorkingHost();
             String where = e instanceof FileSystemException failed
                     ? failed.getFile()
                     : cache.root().toString();
             throw new BadInput(where + ": cannot build the kernel, " + Output.reason(e));
-        } catch (SetupException | BadInput e) {
-            // Ctrl-C also ends the programs that we run; that is no error in the input.
-            progress.checkStop();
-            throw e instanceof BadInput ? e : new BadInput("kernel build: " + e.getMessage());
+        } catch (SetupException e) {
+            requireWorkingHost();
+            throw new BadInput("kernel build: " + e.getMessage());
+        } catch (BadInput e) {
+            requireWorkingHost();
+            throw e;
+        }
+    }
+
+    /** Throws {@link Unsupported} after Ctrl-C or on a full disk. Both make any program fail, whatever the input. */
+    private void requireWorkingHost() {
+        progress.checkStop();
+        Optional<String> shortage = DiskSpace.shortage(cache.root());
+        if (shortage.isPresent()) {
+            throw new Unsupported("INCONCLUSIVE: " + shortage.get());
         }
     }
 

@@ -3,6 +3,7 @@ package dev.pagetwin.checker.linux.kbuild;
 import dev.pagetwin.checker.common.host.Digest;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.host.Resource;
+import dev.pagetwin.checker.common.host.Sandbox;
 import dev.pagetwin.checker.common.host.Subprocess;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.linux.setup.Toolchain;
@@ -53,7 +54,9 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
     /** The status with which sub-make asks for a whole make. */
     private static final int NOT_RECORDED = 97;
 
-    /** Our part in what a build produces. */
+    private static final int POLLS_PER_REPORT = 10;
+
+    /** The variables and scripts by which pagetwin affects the objects. They are part of the cache's keys. */
     static String recipe() {
         return VARIABLES + RESOURCES.stream().map(Make::resource).collect(Collectors.joining());
     }
@@ -62,28 +65,29 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
         return Resource.text(Make.class, name);
     }
 
+    /** Runs a Kconfig target, such as allnoconfig, with the options in the file {@code request}. */
     void configure(String target, Path request) throws IOException {
-        require(run(List.of(), make("KCONFIG_ALLCONFIG=" + request, target), "configuring"));
+        requireNoError(run(List.of(), make("KCONFIG_ALLCONFIG=" + request, target), "configuring"));
     }
 
     /** Builds the host's tools and the generated headers. */
     void prepare() throws IOException {
-        require(run(List.of(), make("prepare"), "generating headers"));
+        requireNoError(run(List.of(), make("prepare"), "generating headers"));
     }
 
     /** Compiles those of these files that the config selects, and links the kernel if no other is out of date. */
-    MakeOutput only(Set<String> sources) throws IOException {
-        return walk(List.of(selecting(sources)), "compiling the changed files");
+    MakeOutput compileOnly(Set<String> sources) throws IOException {
+        return wholeMake(List.of(onlyVariable(sources)), "compiling the changed files");
     }
 
-    private static String selecting(Set<String> sources) {
+    private static String onlyVariable(Set<String> sources) {
         return "PAGETWIN_ONLY=" + String.join(" ", sources);
     }
 
-    /** A file named as make's goal would be compiled even if the config leaves it out. So make visits them all. */
-    private MakeOutput walk(List<String> environment, String phase) throws IOException {
-        Directories.delete(steps());
-        return require(run(environment, make("-k", "Image"), phase));
+    /** Runs make over all Makefiles. Naming single objects would compile them even if the config leaves them out. */
+    private MakeOutput wholeMake(List<String> environment, String phase) throws IOException {
+        workspace.cache().discard(workspace.recordedSteps());
+        return requireNoError(run(environment, make("-k", "Image"), phase));
     }
 
     /**
@@ -92,37 +96,43 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
      * @param sameRules whether the Makefiles and the config are those of the last make
      */
     int parse(boolean sameRules, String phase) throws IOException {
-        List<String> environment = List.of(selecting(strict), "PAGETWIN_SYNTAX=1");
-        MakeOutput quick = sameRules ? run(environment, recorded("--visit", strict), phase) : null;
+        List<String> environment = List.of(onlyVariable(strict), "PAGETWIN_SYNTAX=1");
+        MakeOutput quick = sameRules ? run(environment, replayCommand("--visit", strict), phase) : null;
         // The shortcut generates no header, so only a whole make can confirm an error.
-        MakeOutput output = quick == null || quick.hasError() ? walk(environment, phase) : quick;
+        MakeOutput output = quick == null || quick.hasError() ? wholeMake(environment, phase) : quick;
         return Set.copyOf(output.endedWith(MakeOutput.PARSED)).size();
     }
 
-    /** As {@link #image}, if nothing but the text of these C files has changed since the last Image was made. */
+    /**
+     * Builds the Image from the recorded sub-makes, and returns the number of files compiled. Nothing but the text of
+     * the {@code edited} files may have changed since the last Image.
+     */
     int relink(Set<String> edited) throws IOException {
-        MakeOutput output = run(List.of(), recorded("--relink", edited), "compiling the changed files");
+        MakeOutput output = run(List.of(), replayCommand("--relink", edited), "compiling the changed files");
         return output.status() == NOT_RECORDED
                 ? image(edited)
-                : require(output).started().size();
+                : requireNoError(output).started().size();
     }
 
     /**
-     * Returns the number of files compiled. The first pass shows an error in {@code first} within seconds, and lists
-     * the other files that are out of date, from which the time left is estimated.
+     * Builds the Image, and returns the number of files compiled. A first pass compiles only {@code first}, so that an
+     * error there shows within seconds. That pass also lists the outdated files for the time estimate.
+     *
+     * @throws CompileError if the sources give no kernel
+     * @throws Unsupported if the build was interrupted, or failed because of the host
      */
     int image(Set<String> first) throws IOException {
-        MakeOutput output = only(first);
+        MakeOutput output = compileOnly(first);
         List<String> left = output.endedWith(MakeOutput.SKIPPED);
         int compiled = output.started().size() - left.size();
         if (output.status() != 0) {
             Consumer<List<String>> estimate = progress.compiling(workspace.source(), left);
-            output = require(run(List.of(), make("Image"), soFar -> estimate.accept(soFar.started())));
+            output = requireNoError(run(List.of(), make("Image"), soFar -> estimate.accept(soFar.started())));
             compiled += output.started().size();
         }
         for (String product : List.of(IMAGE, "vmlinux")) {
             if (output.status() != 0 || !Files.isRegularFile(workspace.objects().resolve(product))) {
-                throw new CompileError("; make left no " + product, keep(output), List.of(), Set.of());
+                throw new CompileError("; make left no " + product, saveLog(output), List.of(), Set.of());
             }
         }
         return compiled;
@@ -139,40 +149,45 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
                 files.stream().map(file -> file.replaceFirst("\\.c$", "")).toList());
         MakeOutput output = run(List.of(), program, soFar -> estimate.accept(soFar.started()));
         if (output.status() != 0) {
-            throw new Unsupported("--gdb: cannot add debug information; see " + keep(output));
+            throw new Unsupported("--gdb: cannot add debug information; see " + saveLog(output));
         }
     }
 
-    /** For a kernel that was just built: the text of its {@link Layout}. */
+    /**
+     * Returns the text of the {@link Layout} of the kernel that was just built.
+     *
+     * @throws Unsupported if the script was interrupted, since its output would lack values
+     */
     String layout() throws IOException {
-        Files.createDirectories(steps());
-        List<String> command = List.of(
+        BuildRecovery recovery = new BuildRecovery(workspace);
+        recovery.beginWriting();
+        Path memo = Files.createDirectories(workspace.recordedSteps()).resolve("layout-" + Digest.of(layoutRecipe()));
+        List<String> command = new ArrayList<>(workspace.writerLock().commandPrefix());
+        command.addAll(List.of(
                 "bash",
                 "-c",
                 resource("layout"),
                 "layout",
                 resource("layout.c"),
                 workspace.source().toString(),
-                steps().resolve("layout-" + Digest.of(layoutRecipe())).toString());
-        String layout = new Subprocess(tools.sandbox()
-                        .reading(workspace.source(), workspace.objects(), wrapper())
-                        .writing(steps())
-                        .wrap(command))
+                memo.toString()));
+        Sandbox sandbox = tools.sandbox()
+                .reading(
+                        workspace.source(),
+                        workspace.objects(),
+                        wrapper(),
+                        workspace.writerLock().file())
+                .writing(workspace.recordedSteps());
+        Subprocess.Result result = new Subprocess(sandbox.wrap(command))
                 .in(workspace.objects())
-                .run(workspace.directory(), Duration.ofMinutes(10))
-                .out();
-        workspace.sanitize();
-        return layout;
+                .run(workspace.directory(), Duration.ofMinutes(10));
+        finish(new MakeOutput(result.err(), result.code()), recovery);
+        return result.out();
     }
 
-    /** Our part in that. A change needs no new objects. */
+    /** The script and source of {@link #layout}. A change to them needs no new objects. */
     static String layoutRecipe() {
         return resource("layout") + resource("layout.c");
-    }
-
-    /** What holds until the next whole make. */
-    private Path steps() {
-        return workspace.objects().resolve(".steps");
     }
 
     private MakeOutput output(int status) throws IOException {
@@ -183,23 +198,60 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
         return run(environment, program, soFar -> progress.phase(phase));
     }
 
+    /** Runs a program that writes to the objects. The watcher gets its output so far, about once a second. */
     private MakeOutput run(List<String> environment, List<String> program, Consumer<MakeOutput> watcher)
             throws IOException {
         installWrappers();
-        Files.createDirectories(steps());
+        BuildRecovery recovery = new BuildRecovery(workspace);
+        recovery.beginWriting();
+        Files.createDirectories(workspace.recordedSteps());
         // Sources and config are fixed during one make, so a header that lives no longer cannot be stale.
         Directories.delete(workspace.precompiled());
         Files.createDirectories(workspace.precompiled());
+        MakeOutput output = output(runLogged(command(environment, program), watcher));
+        finish(output, recovery);
+        Directories.delete(workspace.precompiled());
+        return output;
+    }
+
+    /**
+     * Accepts the files that a program has written, if it ended by itself.
+     *
+     * @throws Unsupported if a signal or the host cut it short; the next build then repairs the objects
+     */
+    private void finish(MakeOutput output, BuildRecovery recovery) throws IOException {
+        progress.checkStop();
+        if (output.failedOnHost()) {
+            throw output.failure(saveLog(output));
+        }
+        workspace.writerLock().release();
+        workspace.sanitize();
+        recovery.endWriting();
+    }
+
+    /** Runs a command with its output in the workspace's log, and returns its exit status. */
+    private int runLogged(List<String> command, Consumer<MakeOutput> watcher) throws IOException {
         OutputStream log = Files.newOutputStream(workspace.log());
-        Process process = new ProcessBuilder(command(environment, program))
+        Process process = new ProcessBuilder(command)
                 .directory(workspace.source().toFile())
                 .redirectErrorStream(true)
                 .start();
-        // Through a pipe: with a descriptor of the file, the build could change its mode.
-        CompletableFuture<Long> logged = CompletableFuture.supplyAsync(() -> copy(process, log), Make::start);
+        // The output goes through a pipe: with a descriptor of the log, the build could change its mode.
+        CompletableFuture<Long> logged = CompletableFuture.supplyAsync(() -> copyOutput(process, log), Make::start);
+        awaitExit(process, watcher);
+        try {
+            logged.join();
+        } catch (CompletionException e) {
+            throw new IOException(e.getCause());
+        }
+        return process.exitValue();
+    }
+
+    /** Waits for a process, and ends it with all its children if the user stops the build. */
+    private void awaitExit(Process process, Consumer<MakeOutput> watcher) throws IOException {
         try {
             for (int poll = 0; process.isAlive(); poll++) {
-                if (poll % 10 == 0) {
+                if (poll % POLLS_PER_REPORT == 0) {
                     watcher.accept(output(0));
                 }
                 progress.checkStop();
@@ -212,23 +264,13 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
             }
             process.onExit().join();
         }
-        try {
-            logged.join();
-        } catch (CompletionException e) {
-            throw new IOException(e.getCause());
-        }
-        workspace.sanitize();
-        Directories.delete(workspace.precompiled());
-        // Ctrl-C also ends make; that is no error in the sources.
-        progress.checkStop();
-        return output(process.exitValue());
     }
 
     private static void start(Runnable work) {
         new Thread(work, "kbuild's output").start();
     }
 
-    private static long copy(Process from, OutputStream to) {
+    private static long copyOutput(Process from, OutputStream to) {
         try (to;
                 InputStream output = from.getInputStream()) {
             return output.transferTo(to);
@@ -265,35 +307,41 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
         return make;
     }
 
-    private List<String> recorded(String mode, Set<String> files) {
+    /** The command that repeats the recorded sub-makes of these files. */
+    private List<String> replayCommand(String mode, Set<String> files) {
         Stream<String> program =
                 Stream.of("env", "-C", workspace.objects().toString(), subMake().toString(), mode);
         return Stream.concat(program, files.stream()).toList();
     }
 
-    private List<String> command(List<String> environment, List<String> program) {
+    private List<String> command(List<String> environment, List<String> program) throws IOException {
         List<String> command = new ArrayList<>(environment);
         command.add("PAGETWIN_PCH=" + workspace.precompiled());
-        command.add("PAGETWIN_STEPS=" + steps());
+        command.add("PAGETWIN_STEPS=" + workspace.recordedSteps());
         command.add("PAGETWIN_CHANGED=" + String.join(" ", strict));
         command.addAll(List.of("setsid", "-w", "bash", "-c", SUPERVISOR, "kbuild"));
+        // After the supervisor, which would close the lock's descriptor.
+        command.addAll(workspace.writerLock().commandPrefix());
         command.addAll(program);
         return tools.sandbox()
-                .reading(workspace.source(), workspace.fragment())
+                .reading(
+                        workspace.source(),
+                        workspace.fragment(),
+                        workspace.writerLock().file())
                 .reading(RESOURCES.stream().map(workspace.directory()::resolve).toArray(Path[]::new))
                 .writing(workspace.objects(), workspace.precompiled())
                 .wrap(command);
     }
 
-    private MakeOutput require(MakeOutput output) throws IOException {
+    private MakeOutput requireNoError(MakeOutput output) throws IOException {
         if (output.hasError()) {
-            throw output.failure(keep(output));
+            throw output.failure(saveLog(output));
         }
         return output;
     }
 
     /** Saves a log under a name that no other output gets. */
-    private Path keep(MakeOutput output) throws IOException {
+    private Path saveLog(MakeOutput output) throws IOException {
         Path log = workspace
                 .cache()
                 .use(BuildCache.Kind.LOGS, Digest.of(output.text()))

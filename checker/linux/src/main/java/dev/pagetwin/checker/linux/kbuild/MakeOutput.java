@@ -20,6 +20,9 @@ record MakeOutput(String text, int status) {
     static final int PARSED = 98;
     static final int SKIPPED = 99;
 
+    /** A process that a signal has ended has this status plus the signal's number. */
+    private static final int KILLED_BY_SIGNAL = 128;
+
     private static final Pattern STARTED = Pattern.compile("(?m)^  (?:CC|AS) +(\\S+/\\S+)\\.o$");
     private static final Pattern CHATTER = Pattern.compile("  [A-Z][A-Z0-9_]+ +\\S+|#.*|"
             + "|make.*(Error \\d+|Waiting for unfinished.*|not remade because of errors.)");
@@ -27,12 +30,13 @@ record MakeOutput(String text, int status) {
     private static final Pattern SOURCE_ERROR =
             Pattern.compile("(?m)\\*\\*\\* .*(] Error 1|  Stop\\.|, needed by .*)$");
 
-    /** What no source file is to blame for. gcc quotes source lines behind a bar. */
-    private static final Pattern HOST_ERROR = Pattern.compile("(?m)^(bwrap: |(?![ \\d]*\\|).*("
-            + ": (No space left on device|Disk quota exceeded|Cannot allocate memory|internal compiler error"
-            + "|error while loading shared libraries|Killed signal)|out of memory allocating|] Killed$)).*");
+    /** Errors of the host. Lines with a leading bar are source code that gcc quotes, and do not count. */
+    private static final Pattern HOST_ERROR = Pattern.compile(
+            "(?m)^(bwrap: |(?![ \\d]*\\|).*("
+                    + ": (No space left on device|Disk quota exceeded|Cannot allocate memory|internal compiler error"
+                    + "|error while loading shared libraries|Killed signal)|out of memory allocating|] (Killed|Terminated)$)).*");
 
-    /** An error in a header repeats in every file. Further errors are shown until there are so many lines. */
+    /** The number of lines after which no further error is shown. An error in a header repeats in every file. */
     private static final int ENOUGH_LINES = 40;
 
     /** The lines before an error that name its function and the chain of includes. */
@@ -55,20 +59,31 @@ record MakeOutput(String text, int status) {
                 .toList();
     }
 
-    /** Whether more went wrong than that files were skipped or only parsed. */
+    /** Returns whether make failed for another reason than that files were skipped or only parsed. */
     boolean hasError() {
-        return status != 0
-                && (SOURCE_ERROR.matcher(text).find()
-                        || HOST_ERROR.matcher(text).find()
-                        || endedWith(SKIPPED).isEmpty() && endedWith(PARSED).isEmpty());
+        if (status == 0) {
+            return false;
+        }
+        boolean stoppedOnPurpose =
+                !endedWith(SKIPPED).isEmpty() || !endedWith(PARSED).isEmpty();
+        return failedOnHost() || SOURCE_ERROR.matcher(text).find() || !stoppedOnPurpose;
+    }
+
+    /** Returns whether a signal, a full disk or another problem of the host has cut the build short. */
+    boolean failedOnHost() {
+        return status > KILLED_BY_SIGNAL
+                || status != 0 && HOST_ERROR.matcher(text).find();
     }
 
     /** A {@link CompileError}, unless the host is to blame. {@code log} is where this output is kept. */
     RuntimeException failure(Path log) {
-        Matcher host = HOST_ERROR.matcher(text);
-        if (host.find()) {
-            return new Unsupported("INCONCLUSIVE: the build failed on this machine, and not on the sources: "
-                    + Output.oneLine(host.group()) + "; full output in " + log);
+        if (failedOnHost()) {
+            Matcher host = HOST_ERROR.matcher(text);
+            String cause = host.find()
+                    ? Output.oneLine(host.group())
+                    : "it was killed by signal " + (status - KILLED_BY_SIGNAL);
+            return new Unsupported("INCONCLUSIVE: the build failed on this machine, and not on the sources: " + cause
+                    + "; full output in " + log);
         }
         Matcher tool = MISSING_TOOL.matcher(text);
         String reason = tool.find() ? " without " + tool.group(1) + ", which is not installed" : "";
@@ -77,7 +92,7 @@ record MakeOutput(String text, int status) {
         return new CompileError(reason, log, errors(), sources);
     }
 
-    /** Starts just before the first error, and cuts none short. */
+    /** Returns the lines to show: they start just before the first error, and cut no error short. */
     private List<String> errors() {
         List<String> lines =
                 text.lines().filter(CHATTER.asMatchPredicate().negate()).toList();

@@ -16,7 +16,9 @@ record ObjectSet(Path directory) {
         MANIFEST,
         /** The key of the kernel, if the last make completed it and nothing has changed since. */
         BUILT,
-        /** What {@link Workspace#inputs} has read before. */
+        /** The marker of {@link BuildRecovery}. Only its existence and its time count. */
+        WRITING,
+        /** What {@link BuildRecords#inputs} has read before. */
         INPUTS,
         /** For a base: the input of Kconfig. */
         REQUEST,

@@ -192,7 +192,7 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
             Path file = work.resolve("src").resolve(path);
             if (entry.kind() != Overlay.Kind.DELETED) {
                 Directories.parent(file).toFile().mkdirs();
-                Workspace.write(file, entry);
+                SourceCopy.write(file, entry);
             }
         }
     }

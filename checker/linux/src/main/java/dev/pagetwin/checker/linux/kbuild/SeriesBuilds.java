@@ -75,8 +75,8 @@ final class SeriesBuilds {
         builder = Digest.of(
                 Make.recipe(),
                 tools.prefix(),
-                tools.run(empty, "gcc", "--version").out(),
-                tools.run(empty, "ld", "--version").out());
+                tools.run(empty, "gcc", "--version").orThrow("the toolchain does not run: "),
+                tools.run(empty, "ld", "--version").orThrow("the toolchain does not run: "));
         Snapshot disk = new Snapshot(tree, cache.use(BuildCache.Kind.INDEXES, Digest.of(tree.toString())), progress);
         // Two requests can give one config, and differ in their notes or errors.
         jobs = new Jobs(tree, disk, release, series, config, builder + Make.layoutRecipe() + config.user());
@@ -132,6 +132,7 @@ final class SeriesBuilds {
         while (!cached.getAsBoolean()
                 && !cache.tryLocked(workspace.directory(), locked -> {
                     if (!cached.getAsBoolean()) {
+                        workspace.writerLock().awaitOrphans(progress);
                         work.fill(locked);
                     }
                 })) {
@@ -177,7 +178,7 @@ final class SeriesBuilds {
             return;
         }
         Path kernel = kernel(job(series.patched()));
-        unless(() -> Checksums.intact(kernel), locked -> {
+        unless(() -> isIntact(kernel), locked -> {
             if (!compilesInBase(Set.of())) {
                 return;
             }
@@ -207,7 +208,7 @@ final class SeriesBuilds {
         if (sources.isEmpty()) {
             make.prepare();
         } else {
-            make.only(sources);
+            make.compileOnly(sources);
         }
     }
 
@@ -215,7 +216,7 @@ final class SeriesBuilds {
         Job job = job(version);
         Path kernel = kernel(job);
         AtomicInteger compiled = new AtomicInteger();
-        unless(() -> Checksums.intact(kernel), locked -> {
+        unless(() -> isIntact(kernel), locked -> {
             useCurrentObjects(version);
             compiled.set(compile(job));
         });
@@ -297,12 +298,12 @@ final class SeriesBuilds {
         Make make = new Make(workspace, hostTools(), strict, progress);
         StateFiles.write(workspace.directory().resolve("description"), "workspace, last used for " + job.name());
         progress.phase("copying sources");
-        Set<String> edited = workspace.sync(job.sources(), strict, progress);
+        Set<String> edited = new SourceCopy(workspace, progress).sync(job.sources(), strict);
         if (job == base) {
             cache.resized(workspace.directory());
             editedInBase.addAll(edited);
         }
-        Path config = workspace.objects().resolve(".config");
+        Path config = workspace.config();
         String before = StateFiles.read(config);
         List<String> notes =
                 new Configurator(make, job.config()).configure(job.sources().files(), job.added());
@@ -324,8 +325,8 @@ final class SeriesBuilds {
                     relink ? version.make().relink(edited) : version.make().image(suspects(job));
             workspace.active().set(State.BUILT, job.key());
             // Another run may be booting it.
-            if (!Checksums.intact(kernel(job))) {
-                Directories.whole(kernel(job), directory -> keep(job, version, directory));
+            if (!isIntact(kernel(job))) {
+                cache.publish(kernel(job), directory -> keep(job, version, directory));
             }
             return compiled;
         } catch (CompileError e) {
@@ -356,14 +357,25 @@ final class SeriesBuilds {
     private void keep(Job job, Configured configured, Path directory) throws IOException {
         Files.copy(workspace.objects().resolve(Make.IMAGE), directory.resolve("Image"));
         Files.copy(workspace.objects().resolve("vmlinux"), directory.resolve("vmlinux"));
-        Files.copy(workspace.objects().resolve(".config"), directory.resolve("config"));
-        List<String> targets = workspace.targets(tools);
-        Files.write(directory.resolve("inputs"), workspace.inputs(targets));
-        Files.write(directory.resolve("warnings"), workspace.warnings(targets));
+        Files.copy(workspace.config(), directory.resolve("config"));
+        BuildRecords records = new BuildRecords(workspace);
+        List<String> targets = records.targets(tools);
+        Files.write(directory.resolve("inputs"), records.inputs(targets));
+        Files.write(directory.resolve("warnings"), records.warnings(targets));
         Files.write(directory.resolve("notes"), configured.notes());
         Files.writeString(directory.resolve("layout"), configured.make().layout());
-        Files.writeString(directory.resolve("source-root"), Make.DEBUG_PREFIX.resolve("source").toString());
+        Files.writeString(
+                directory.resolve("source-root"),
+                Make.DEBUG_PREFIX.resolve("source").toString());
         Files.writeString(directory.resolve("description"), job.name());
         Checksums.record(directory);
+    }
+
+    /**
+     * Returns whether a cached kernel can be used. An older pagetwin may have cached the empty Image of a killed
+     * objcopy.
+     */
+    private static boolean isIntact(Path kernel) {
+        return Checksums.intact(kernel) && kernel.resolve("Image").toFile().length() > 0;
     }
 }

@@ -96,6 +96,7 @@ record BuiltSeries(
         }
         int compiled = patched.compiled() + (base == null ? 0 : base.compiled());
         summary.detail(Topic.BUILD, Phrases.count(compiled, "file") + " compiled");
+        summary.detail(Topic.TOOLS, "kernel: " + target.setup().toolchain().version());
         LinuxTarget.Request request = target.request();
         String config = Objects.toString(request.config(), "default")
                 + (request.debug() == DebugOptions.NONE

@@ -68,6 +68,7 @@ record KernelRun(
                                 ? ", expected a file that it has"
                                 : ", expected a value that it takes"));
             });
+            target.vm().host().versions().lines().forEach(line -> summary.detail(Topic.TOOLS, line));
             String slow = runner.vm().slowBecause();
             if (slow != null) {
                 summary.line(Topic.NOTE, "each return to the initial state costs a boot: " + slow);

@@ -35,6 +35,7 @@ enum Topic {
     SHRUNK,
     LEFT_OUT,
     BUILD,
+    TOOLS,
     BUDGET,
 
     SEARCHED,

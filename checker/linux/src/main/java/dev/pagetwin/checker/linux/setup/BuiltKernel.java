@@ -83,7 +83,7 @@ public record BuiltKernel(KernelCache cache) {
             throw new SetupException(file + ": found no version in it, expected 'Linux version' and a number");
         }
         String release = String.valueOf(banner.group(1));
-        Path taken = cache.root().resolve("own").resolve("modules-" + release);
+        Path taken = cache.ownKernelsDirectory().resolve("modules-" + release);
         Directories.whole(taken, to -> {
             if (modules != null) {
                 new Modules(modules, release, cache.xz(), cache.scratch()).take(to);

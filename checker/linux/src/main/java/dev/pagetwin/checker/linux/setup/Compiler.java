@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.linux.setup;
 
-import dev.pagetwin.checker.common.host.Checksums;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.host.Sandbox;
 import dev.pagetwin.checker.common.host.SetupException;
@@ -13,6 +12,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.StringJoiner;
 
 /** Fetches and tries a C compiler for arm64, and compiles pagetwin's own C programs. */
 final class Compiler {
@@ -54,6 +54,30 @@ final class Compiler {
         return Setup.onPath(arm64 ? List.of(PROGRAM, "gcc") : List.of(PROGRAM));
     }
 
+    /** The cross compilers that need no download: the fetched one, or else those on PATH. */
+    static List<Path> installed(KernelCache cache) {
+        Path fetched = in(cache.compilerDirectory());
+        return Files.exists(fetched) ? List.of(fetched) : onPath();
+    }
+
+    /**
+     * Returns the versions of a compiler and of its linker, in one line without paths.
+     *
+     * @throws SetupException if the compiler does not run
+     */
+    static String version(Path compiler, Path scratch) {
+        StringJoiner versions = new StringJoiner(", ");
+        for (List<String> options :
+                List.of(List.of("--version"), List.of("-nostdlib", "-o", "/dev/null", "-Wl,--version"))) {
+            List<String> command = new ArrayList<>(List.of(compiler.toString()));
+            command.addAll(options);
+            String output =
+                    new Subprocess(command).run(scratch, LIMIT).orThrow(compiler + ": does not tell its version, ");
+            output.lines().findFirst().ifPresent(versions::add);
+        }
+        return versions.toString();
+    }
+
     /** The gcc that {@link #fetch} leaves in a directory. */
     static Path in(Path directory) {
         return directory.resolve("tools").resolve(PROGRAM);
@@ -90,7 +114,6 @@ final class Compiler {
                     .orThrow(output + ": cannot be compiled by " + compiler + ", ");
             Files.createDirectories(Directories.parent(output));
             Files.move(directory.resolve("output"), output, StandardCopyOption.ATOMIC_MOVE);
-            Checksums.record(output);
         });
     }
 

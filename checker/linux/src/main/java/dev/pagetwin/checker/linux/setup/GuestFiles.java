@@ -4,7 +4,6 @@ import dev.pagetwin.checker.common.host.AtomicFile;
 import dev.pagetwin.checker.common.host.Checksums;
 import dev.pagetwin.checker.common.host.Digest;
 import dev.pagetwin.checker.common.host.Directories;
-import dev.pagetwin.checker.common.host.Resource;
 import dev.pagetwin.checker.common.host.SetupException;
 import dev.pagetwin.checker.common.host.Subprocess;
 import dev.pagetwin.checker.linux.vm.Disk;
@@ -18,87 +17,36 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.SortedMap;
-import java.util.TreeMap;
-import java.util.function.Supplier;
-import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Builds the QEMU plugin, the executor and the initramfs. Each is cached under a hash of its inputs, and made again if
- * damaged.
- */
+/** Builds a guest's initramfs and disk images. An initramfs is cached under a hash of its inputs. */
 record GuestFiles(KernelCache cache) {
-    private static final Pattern INCLUDED = Pattern.compile("(?<=#include \")[^\"]+");
+
     private static final String UUID = "70616765-7477-496e-8000-000000000001";
     private static final String IDENTITY = "-q -F -U " + UUID + " -E root_owner=0:0,hash_seed=" + UUID;
 
-    Path plugin() {
-        Path plugin = path("plugin");
-        if (!Checksums.intact(plugin)) {
-            if (Subprocess.onPath("cc") == null) {
-                throw new SetupException(HostPackages.advice(List.of("cc")));
-            }
-            Compiler.compile("cc", List.of("-O2", "-shared", "-fPIC"), sources("plugin"), plugin, cache.scratch());
-        }
-        return plugin;
-    }
+    /** With the features that {@link #workDisk} selects, all metadata is at the start of the image. */
+    private static final int WORK_DISK_METADATA_BYTES = 1 << 20;
 
-    Path executor(Supplier<Toolchain> tools) {
-        Path executor = path("executor");
-        if (!Checksums.intact(executor)) {
-            Compiler.compile(
-                    tools.get().prefix() + "gcc", Compiler.OPTIONS, sources("executor"), executor, cache.scratch());
-        }
-        return executor;
-    }
-
-    /** Where a compiled program is cached. */
-    Path path(String program) {
-        return file(program + "-" + Digest.of(sources(program).toString()) + (program.equals("plugin") ? ".so" : ""));
-    }
-
-    /** By name: a program's C file, all that it includes, and the C file beside each such header. */
-    private static SortedMap<String, String> sources(String program) {
-        SortedMap<String, String> sources = new TreeMap<>(Map.of("protocol.h", Protocol.header()));
-        addSource("/" + program + "/", program + ".c", sources);
-        return sources;
-    }
-
-    private static void addSource(String directory, String name, Map<String, String> sources) {
-        if (!sources.containsKey(name) && GuestFiles.class.getResource(directory + name) != null) {
-            String text = Resource.text(GuestFiles.class, directory + name);
-            sources.put(name, text);
-            INCLUDED.matcher(text).results().forEach(header -> addSource(directory, header.group(), sources));
-            addSource(directory, name.replace(".h", ".c"), sources);
-        }
-    }
-
-    /** Without mke2fs it has no disk image, and the guest then reports files on disk as a missing feature. */
+    /**
+     * Returns the initramfs with an executor and the modules of a directory. Without mke2fs it has no disk image, and
+     * the guest then reports files on disk as a missing feature.
+     *
+     * @throws SetupException if a file cannot be read or written
+     */
     Path initramfs(Path executor, Path modules) {
         try {
             Map<String, byte[]> members = new LinkedHashMap<>();
-            Modules.loadOrder(modules)
-                    .forEach(module -> members.put(members.size() + ".ko", Directories.bytes(module)));
+            for (Path module : Modules.loadOrder(modules)) {
+                members.put(members.size() + ".ko", Directories.bytes(module));
+            }
             members.put("init", Directories.bytes(executor));
             Path mke2fs = mke2fs();
             List<String> digests = members.values().stream().map(Digest::of).toList();
-            Path initramfs =
-                    file("initramfs-" + Digest.of(digests.toString(), mke2fs == null ? "" : Disk.description()));
+            String key = Digest.of(digests.toString(), mke2fs == null ? "" : Disk.description());
+            Path initramfs = cache.guestDirectory().resolve("initramfs-" + key);
             if (!Checksums.intact(initramfs)) {
-                Cpio archive = new Cpio();
-                members.forEach(archive::file);
-                if (mke2fs != null) {
-                    for (Disk disk : Disk.values()) {
-                        Directories.beside(
-                                cache.scratch(),
-                                work -> archive.file(
-                                        disk.image(),
-                                        Files.readAllBytes(make(disk.image(), disk.arguments(), mke2fs, work))));
-                    }
-                }
-                AtomicFile.write(initramfs, archive.end());
+                AtomicFile.write(initramfs, pack(members, mke2fs));
                 Checksums.record(initramfs);
             }
             return initramfs;
@@ -107,18 +55,34 @@ record GuestFiles(KernelCache cache) {
         }
     }
 
-    /** With these features all metadata is in the first megabyte. Without mke2fs the guest takes a tmpfs. */
+    private byte[] pack(Map<String, byte[]> members, @Nullable Path mke2fs) {
+        Cpio archive = new Cpio();
+        members.forEach(archive::file);
+        if (mke2fs != null) {
+            for (Disk disk : Disk.values()) {
+                Directories.beside(cache.scratch(), work -> {
+                    Path image = makeFileSystem(disk.image(), disk.arguments(), mke2fs, work);
+                    archive.file(disk.image(), Files.readAllBytes(image));
+                });
+            }
+        }
+        return archive.end();
+    }
+
+    /** Starts an archive with the disk for a user's program. Without mke2fs it has none, and the guest uses a tmpfs. */
     Cpio workDisk() {
         Cpio archive = new Cpio();
         String arguments =
                 "-t ext4 -O none,extent,filetype,large_file,flex_bg,sparse_super2 -b 4096 -I 256 -N 2048 -m 0 disk "
                         + Protocol.COMMAND_DISK_MEGABYTES + "M";
-        Optional.ofNullable(mke2fs())
-                .ifPresent(mke2fs -> Directories.beside(cache.scratch(), work -> {
-                    try (InputStream disk = Files.newInputStream(make("disk", arguments, mke2fs, work))) {
-                        archive.file(Protocol.COMMAND_DISK, disk.readNBytes(1 << 20));
-                    }
-                }));
+        Path mke2fs = mke2fs();
+        if (mke2fs != null) {
+            Directories.beside(cache.scratch(), work -> {
+                try (InputStream disk = Files.newInputStream(makeFileSystem("disk", arguments, mke2fs, work))) {
+                    archive.file(Protocol.COMMAND_DISK, disk.readNBytes(WORK_DISK_METADATA_BYTES));
+                }
+            });
+        }
         return archive;
     }
 
@@ -127,8 +91,8 @@ record GuestFiles(KernelCache cache) {
         return Files.isExecutable(system) ? system : Subprocess.onPath("mke2fs");
     }
 
-    /** A fixed time, UUID and hash seed give the same bytes every time. */
-    private static Path make(String image, String arguments, Path mke2fs, Path work) {
+    /** Runs mke2fs, and returns the image. A fixed time, UUID and hash seed give the same bytes every time. */
+    private static Path makeFileSystem(String image, String arguments, Path mke2fs, Path work) {
         List<String> command = new ArrayList<>(List.of(mke2fs.toString()));
         command.addAll(List.of((IDENTITY + " " + arguments).split(" ")));
         new Subprocess(command)
@@ -137,9 +101,5 @@ record GuestFiles(KernelCache cache) {
                 .run(work, Duration.ofMinutes(5))
                 .orThrow(mke2fs + ": ");
         return work.resolve(image);
-    }
-
-    private Path file(String name) {
-        return cache.root().resolve("guest").resolve(name);
     }
 }

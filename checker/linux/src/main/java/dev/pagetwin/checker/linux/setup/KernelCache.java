@@ -6,6 +6,7 @@ import dev.pagetwin.checker.common.host.SetupException;
 import dev.pagetwin.checker.common.host.Subprocess;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
@@ -66,6 +67,30 @@ public record KernelCache(Path root) {
     /** Only for the holder of the lock, who deletes it afterwards. It may not exist yet. */
     Path scratch() {
         return root.resolve("setup");
+    }
+
+    /** The parent of apt's private directories. Like {@link #scratch}, it belongs to the holder of the lock. */
+    Path aptDirectory() {
+        return root.resolve("apt");
+    }
+
+    /** The directory of the compiled plugins and executors, and of the initramfs files. */
+    Path guestDirectory() {
+        return root.resolve("guest");
+    }
+
+    /** The directory of the unpacked packages and modules of the user's own kernels. */
+    Path ownKernelsDirectory() {
+        return root.resolve("own");
+    }
+
+    /** The directories that are garbage whenever nobody holds the {@link SetupLock}. */
+    List<Path> temporaryDirectories() {
+        List<Path> temporary = new ArrayList<>(List.of(scratch(), aptDirectory()));
+        for (Path parent : List.of(root, root.resolve("kernels"), guestDirectory(), ownKernelsDirectory())) {
+            temporary.addAll(Directories.unfinished(parent));
+        }
+        return temporary;
     }
 
     Path compilerDirectory() {

@@ -43,7 +43,7 @@ final class KernelPackages {
 
     /** Cached by content, since another run may be booting from the directory. */
     static Path unpack(KernelCache cache, Path archive) {
-        Path root = cache.root().resolve("own").resolve(Digest.of(Directories.bytes(archive)));
+        Path root = cache.ownKernelsDirectory().resolve(Digest.of(Directories.bytes(archive)));
         if (!Checksums.intact(root)) {
             Directories.whole(root, to -> {
                 Apt.unpack(List.of(archive), to, cache.scratch());

@@ -8,21 +8,19 @@ import dev.pagetwin.checker.common.host.Subprocess;
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.linux.vm.Protocol;
 import dev.pagetwin.checker.linux.vm.QemuVersion;
+import dev.pagetwin.checker.linux.vm.ToolVersions;
 import dev.pagetwin.checker.linux.vm.VmConfig;
 import dev.pagetwin.checker.linux.vm.VmHost;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.channels.FileChannel;
-import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.locks.LockSupport;
+import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -45,10 +43,15 @@ public final class Setup {
     private final Consumer<String> doing;
     private final Map<String, Apt> apts = new HashMap<>();
     private final List<Apt.Fetched> fetched = new ArrayList<>();
+
+    /** Names this run's directory for apt. The apt of a killed run may still lock and write its own. */
+    private final String aptSession = UUID.randomUUID().toString();
+
     private boolean usesPath = true;
     private @Nullable Sandbox sandbox;
     private @Nullable VmHost host;
     private @Nullable Toolchain toolchain;
+    private GuestProgram.@Nullable Binary executor;
 
     /**
      * @param say receives one line per item fetched or built
@@ -90,7 +93,7 @@ public final class Setup {
                 kernels.stream().map(KernelVersion::of).distinct().toList();
         locked(() -> {
             if (qemu != null) {
-                tryQemu(qemu.toAbsolutePath());
+                tryQemu(qemu.toAbsolutePath(), plugin());
                 Qemu.use(qemu.toAbsolutePath(), cache.qemuDirectory());
             }
             if (!missing(true).isEmpty()) {
@@ -117,7 +120,7 @@ public final class Setup {
     /** Prepares a stock version, or paths as {@link BuiltKernel#at} takes them. */
     public Prepared prepare(List<String> kernel, @Nullable Path modules) {
         return locked(() -> {
-            require(missing(!Files.exists(new GuestFiles(cache).path("executor"))));
+            require(missing(GuestProgram.executor(cache).anyBuild().isEmpty()));
             if (BuiltKernel.names(kernel)) {
                 KernelImage own =
                         new BuiltKernel(cache).at(kernel.stream().map(Path::of).toList(), modules);
@@ -222,7 +225,7 @@ public final class Setup {
                 missing.add(Compiler.PROGRAM);
             }
         }
-        if (!Files.exists(new GuestFiles(cache).path("plugin"))) {
+        if (GuestProgram.plugin(cache).anyBuild().isEmpty()) {
             missing.addAll(HostPackages.missing(List.of("cc")));
         }
         return missing;
@@ -235,12 +238,34 @@ public final class Setup {
     }
 
     private VmConfig configure(KernelImage image, int megabytes) {
-        GuestFiles files = new GuestFiles(cache);
+        VmHost qemu = host();
+        GuestProgram.Binary init = executor();
+        Path initramfs = new GuestFiles(cache).initramfs(init.file(), image.modules());
+        ToolVersions versions = qemu.versions().withExecutorCompiler(init.compiler());
         return new VmConfig(
-                host(),
-                image.image(),
-                files.initramfs(files.executor(this::compiler), image.modules()),
-                megabytes + roomForPmds(image.image()));
+                qemu.withVersions(versions), image.image(), initramfs, megabytes + roomForPmds(image.image()));
+    }
+
+    private GuestProgram.Binary executor() {
+        GuestProgram.Binary binary = executor;
+        if (binary == null) {
+            // A compiler that is still to be fetched must not be stood in for by the one on PATH.
+            List<Path> installed = usesPath ? Compiler.installed(cache) : List.of(crossGcc());
+            binary = GuestProgram.executor(cache).get(installed, this::crossGcc);
+            executor = binary;
+        }
+        return binary;
+    }
+
+    private Path crossGcc() {
+        return Path.of(compiler().prefix() + "gcc");
+    }
+
+    private GuestProgram.Binary plugin() {
+        return GuestProgram.plugin(cache).get(onPath(List.of("cc")), () -> {
+            require(HostPackages.missing(List.of("cc")));
+            return onPath(List.of("cc")).get(0);
+        });
     }
 
     /** With 16K pages a PMD maps 32 MB, and a program may hold twenty. The header of an arm64 Image has the page size. */
@@ -255,33 +280,9 @@ public final class Setup {
 
     private <T> T locked(Supplier<T> work) {
         try {
-            Path lock = Files.createDirectories(cache.root()).resolve("lock");
-            try (FileChannel channel = FileChannel.open(lock, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
-                while (!tryLock(channel)) {
-                    if (stop.requested()) {
-                        throw new SetupException("interrupted");
-                    }
-                    doing.accept("waiting for another run to finish its setup");
-                    LockSupport.parkNanos(Duration.ofMillis(100).toNanos());
-                }
-                try {
-                    return work.get();
-                } finally {
-                    apts.clear();
-                    Directories.delete(cache.root().resolve("apt"));
-                    Directories.delete(cache.scratch());
-                }
-            }
-        } catch (IOException e) {
-            throw Directories.failed(cache.root(), e);
-        }
-    }
-
-    private static boolean tryLock(FileChannel channel) throws IOException {
-        try {
-            return channel.tryLock() != null;
-        } catch (OverlappingFileLockException e) {
-            return false;
+            return new SetupLock(cache, doing, stop).run(work);
+        } finally {
+            apts.clear();
         }
     }
 
@@ -299,7 +300,8 @@ public final class Setup {
         Apt.check();
         return apts.computeIfAbsent(
                 suite.word() + "-" + architecture,
-                name -> new Apt(cache.root().resolve("apt").resolve(name), suite, architecture, mirror, doing));
+                name -> new Apt(
+                        cache.aptDirectory().resolve(aptSession).resolve(name), suite, architecture, mirror, doing));
     }
 
     private Apt hosts() {
@@ -324,8 +326,7 @@ public final class Setup {
             try {
                 return trial.apply(program);
             } catch (SetupException e) {
-                // Ctrl-C also ends a trial, which says nothing about the program.
-                if (stop.requested()) {
+                if (trialsMustFail()) {
                     throw e;
                 }
                 say.accept(name + ": passing over " + e.getMessage());
@@ -342,6 +343,11 @@ public final class Setup {
         return trial.apply(cached);
     }
 
+    /** After Ctrl-C or on a full disk every trial fails, which says nothing about the program. */
+    private boolean trialsMustFail() {
+        return stop.requested() || DiskSpace.shortage(cache.root()).isPresent();
+    }
+
     private Sandbox sandbox() {
         if (sandbox != null) {
             return sandbox;
@@ -356,7 +362,7 @@ public final class Setup {
                     () -> Bubblewrap.fetch(hosts(), directory));
             return sandbox;
         } catch (SetupException e) {
-            if (!stop.requested()) {
+            if (!trialsMustFail()) {
                 Bubblewrap.discard(directory);
             }
             throw new SetupException(
@@ -376,23 +382,24 @@ public final class Setup {
         if (host == null) {
             // Neither a missing sandbox nor a missing host compiler is a reason to fetch another QEMU.
             sandbox();
-            new GuestFiles(cache).plugin();
+            GuestProgram.Binary plugin = plugin();
             host = choose(
                     "QEMU",
                     cache.qemuDirectory().resolve(Qemu.PROGRAM),
                     onPath(List.of(Qemu.PROGRAM)),
-                    this::tryQemu,
+                    program -> tryQemu(program, plugin),
                     () -> Qemu.fetch(hosts(), cache.qemuDirectory()));
         }
         return host;
     }
 
-    private VmHost tryQemu(Path program) {
-        QemuVersion version = QemuVersion.parse(Qemu.version(program, cache.scratch()));
-        VmHost tried = new VmHost(
-                sandboxFor(program, cache.qemuDirectory()), program, version, new GuestFiles(cache).plugin());
-        Directories.beside(cache.scratch(), work -> Qemu.trial(tried, work));
-        return tried;
+    private VmHost tryQemu(Path program, GuestProgram.Binary plugin) {
+        String version = Qemu.version(program, cache.scratch());
+        VmHost candidate = new VmHost(
+                sandboxFor(program, cache.qemuDirectory()), program, QemuVersion.parse(version), plugin.file());
+        Directories.beside(cache.scratch(), work -> Qemu.trial(candidate, work));
+        return candidate.withVersions(
+                new ToolVersions(version, ToolVersions.UNKNOWN.executorCompiler(), plugin.compiler()));
     }
 
     private Toolchain compiler() {

@@ -20,9 +20,7 @@ public record Toolchain(String prefix, Sandbox sandbox) {
 
     /** Runs a tool such as {@code nm} in a directory, which is all that it can read of the user's files. */
     public Subprocess.Result run(Path directory, String tool, String... arguments) {
-        return new Subprocess(command(directory, tool, arguments))
-                .in(directory)
-                .run(Path.of(System.getProperty("java.io.tmpdir", "/tmp")), LIMIT);
+        return new Subprocess(command(directory, tool, arguments)).in(directory).run(temporaryDirectory(), LIMIT);
     }
 
     /** The command line of {@link #run}. */
@@ -30,5 +28,18 @@ public record Toolchain(String prefix, Sandbox sandbox) {
         return sandbox.reading(directory)
                 .wrap(Stream.concat(Stream.of(prefix + tool), Stream.of(arguments))
                         .toList());
+    }
+
+    /**
+     * Returns the versions of gcc and of its linker, in one line without paths.
+     *
+     * @throws SetupException if gcc does not run
+     */
+    public String version() {
+        return Compiler.version(Path.of(prefix + "gcc"), temporaryDirectory());
+    }
+
+    private static Path temporaryDirectory() {
+        return Path.of(System.getProperty("java.io.tmpdir", "/tmp"));
     }
 }

@@ -127,7 +127,8 @@ public record VmConfig(
                 host.qemu(),
                 host.qemuVersion(),
                 host.plugin(),
-                List.of("-chardev", device, "-gdb", "chardev:gdb"));
+                List.of("-chardev", device, "-gdb", "chardev:gdb"),
+                host.versions());
         return on(listening, image, initramfs).withParameters(parameters + " " + NO_FAST_PATHS);
     }
 

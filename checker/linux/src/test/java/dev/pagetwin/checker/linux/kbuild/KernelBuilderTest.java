@@ -23,6 +23,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -51,7 +52,7 @@ class KernelBuilderTest {
             >@echo >>$(O)/runs; mkdir -p $(O)/mm $(O)/arch/arm64/boot
             >@$(MAKE) -j1 -C $(O) -f $(S)/Makefile S=$(S) link
             link: $(patsubst $(S)/%.c,%.o,$(sort $(wildcard $(S)/mm/*.c)))
-            >@if test -e $(S)/mm/hold -a ! -e held; then touch held; exec sleep $$(cat $(S)/mm/hold); fi
+            >@if test -e $(S)/mm/hold -a ! -e held; then mkdir held; exec sleep $$(cat $(S)/mm/hold); fi
             >@rm -f vmlinux.a; ar crT vmlinux.a $^; gcc -o vmlinux $^; cp vmlinux arch/arm64/boot/Image
             mm/%.o: $(S)/mm/%.c
             >@echo '  CC      $@'
@@ -367,5 +368,76 @@ class KernelBuilderTest {
         assertEquals(4, cache.list().size(), "the workspace, the base and both series");
         assertTrue(cache.clean() > 0);
         assertEquals(List.of(), cache.list());
+    }
+
+    /** Runs a shell command once among the objects, after they are compiled, and stops the build at its end. */
+    private void interruptAfter(String damage) throws IOException {
+        Path reached = directory.resolve("reached");
+        write(
+                "mm/Makefile",
+                "link: | damage generated.h\ngenerated.h:\n>@echo whole >$@\ndamage:\n>@test -e " + reached + " || { "
+                        + damage + "; touch " + reached + "; exec sleep 100; }\ndamage: mm/main.o\n");
+        stop = () -> Files.exists(reached);
+        assertThrows(Unsupported.class, () -> build(NONE));
+        stop = Stop.NEVER;
+    }
+
+    @Test
+    @Tag("slow")
+    void anInterruptedBuildKeepsOnlyItsFinishedObjects() throws IOException {
+        interruptAfter(
+                ": >mm/a.o; truncate -s -9 mm/.b.o.cmd; sleep 0.02; gcc -c -xc /dev/null -o mm/c.o; echo half >generated.h");
+        Build resumed = build(NONE);
+        assertEquals(3, resumed.compiled());
+        assertEquals("5", sum(resumed));
+        assertThat(workspace().resolve("objects/generated.h")).hasContent("whole");
+        byte[] image = resumed.imageBytes();
+        new BuildCache(directory).clean();
+        assertThat(build(NONE).imageBytes()).isEqualTo(image);
+    }
+
+    @Test
+    void damageWithoutAMarkerIsRepaired() throws IOException {
+        build(NONE);
+        Path objects = workspace().resolve("objects/mm");
+        Files.writeString(objects.resolve("a.o"), "");
+        Files.write(objects.resolve("b.o"), Arrays.copyOf(Files.readAllBytes(objects.resolve("b.o")), 500));
+        Files.writeString(objects.resolve(".c.o.cmd"), "\nsource_mm/c.o := c.c\n\ndeps_mm/c.o := \\\n");
+        Build repaired = build(patch("mm/d.c", adds("2")));
+        assertEquals(4, repaired.compiled());
+        assertEquals("6", sum(repaired));
+    }
+
+    @Test
+    @Tag("slow")
+    void aBuildWaitsForTheCompilersOfAKilledOne() throws IOException {
+        Path ended = directory.resolve("ended");
+        interruptAfter("trap '' TERM; (sleep 1.5; : >mm/a.o; touch " + ended + ") >/dev/null 2>&1 & trap - TERM");
+        Build resumed = build(NONE);
+        assertThat(ended).exists();
+        assertEquals(1, resumed.compiled());
+        assertEquals("5", sum(resumed));
+    }
+
+    @Test
+    void aMakeThatASignalEndsIsNoCompileError() {
+        assertThat(new MakeOutput("", 130).failure(directory)).isInstanceOf(Unsupported.class);
+    }
+
+    @Test
+    @Tag("slow")
+    void theImageDoesNotDependOnTheCachePath() {
+        Series series = patch("mm/a.c", adds("2"));
+        byte[] image = build(series).imageBytes();
+        try (KernelBuilder elsewhere = new KernelBuilder(
+                tree,
+                null,
+                DebugOptions.NONE,
+                directory.resolve("other/cache"),
+                new Toolchain("", sandbox),
+                Progress.NONE,
+                stop)) {
+            assertThat(elsewhere.build(series, series.patched()).imageBytes()).isEqualTo(image);
+        }
     }
 }

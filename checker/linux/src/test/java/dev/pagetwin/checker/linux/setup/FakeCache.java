@@ -40,10 +40,8 @@ public final class FakeCache {
     /** Fills a cache with all but a kernel, and returns its QEMU, which runs these lines of shell to boot a guest. */
     public static Path withQemu(Path root, String... boot) throws IOException {
         KernelCache cache = KernelCache.at(root);
-        for (String program : List.of("plugin", "executor")) {
-            Output.write(new GuestFiles(cache).path(program), "");
-            Checksums.record(new GuestFiles(cache).path(program));
-        }
+        stub(GuestProgram.plugin(cache), Setup.onPath(List.of("cc")));
+        stub(GuestProgram.executor(cache), Compiler.installed(cache));
         Path qemu = Files.createDirectories(cache.qemuDirectory()).resolve(Qemu.PROGRAM);
         BundledPrograms.script(
                 qemu,
@@ -54,5 +52,13 @@ public final class FakeCache {
 
     private static String quoted(String word) {
         return "'" + word.replace("'", "'\\''") + "'";
+    }
+
+    /** Caches an empty file as the build of this machine's compiler, if it has one. */
+    private static void stub(GuestProgram program, List<Path> compilers) {
+        String version = compilers.isEmpty()
+                ? "no compiler"
+                : Compiler.version(compilers.get(0), program.cache().root());
+        program.store(version, file -> Output.write(file, ""));
     }
 }

@@ -9,6 +9,7 @@ import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.host.Sandbox;
 import dev.pagetwin.checker.common.host.SetupException;
 import dev.pagetwin.checker.common.host.Subprocess;
+import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.linux.vm.VmConfig;
 import java.io.IOException;
@@ -19,6 +20,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -105,7 +107,8 @@ class ToolsTest {
                 """.formatted(release);
         Path qemu = temp.resolve("qemu");
         Compiler.compile("cc", List.of(), Map.of("qemu.c", source), qemu, temp);
-        Path plugin = new GuestFiles(KernelCache.at(temp.resolve("real"))).plugin();
+        Path plugin = build(GuestProgram.plugin(KernelCache.at(temp.resolve("real"))), installed("cc"))
+                .file();
         assertThat(new Subprocess(qemu.toString(), plugin.toString())
                         .run(temp, Duration.ofMinutes(1))
                         .code())
@@ -201,5 +204,99 @@ class ToolsTest {
             System.setProperty("user.home", passwd);
         }
         assertThatThrownBy(() -> CacheRoot.standard(Map.of(), "?")).hasMessageStartingWith("HOME: found no");
+    }
+
+    private static GuestProgram.Binary build(GuestProgram program, Path compiler) {
+        return program.get(List.of(compiler), () -> compiler);
+    }
+
+    private Path fakeCompiler(String version) throws IOException {
+        return script(
+                temp.resolve("gcc"),
+                "case $* in --version) echo gcc " + version + ";; *-Wl,--version) echo ld 2;; *) echo " + version
+                        + " >output; esac");
+    }
+
+    @Test
+    void anotherCompilerGivesAnotherExecutorAndPlugin() throws IOException {
+        for (GuestProgram program : List.of(GuestProgram.executor(cache), GuestProgram.plugin(cache))) {
+            GuestProgram.Binary old = build(program, fakeCompiler("12"));
+            GuestProgram.Binary upgraded = build(program, fakeCompiler("14"));
+            assertThat(old.file()).hasContent("12");
+            assertThat(upgraded.file()).hasContent("14");
+            assertThat(upgraded.compiler()).isEqualTo("gcc 14, ld 2");
+            assertThat(program.get(List.of(fakeCompiler("12")), () -> Path.of("unused")))
+                    .isEqualTo(old);
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void executorAndPluginDoNotDependOnTheCachePath() {
+        KernelCache first = KernelCache.at(temp.resolve("a"));
+        KernelCache second = KernelCache.at(temp.resolve("another/path"));
+        Path cross = installed(Compiler.PROGRAM);
+        assertThat(build(GuestProgram.executor(first), cross).file())
+                .hasSameBinaryContentAs(
+                        build(GuestProgram.executor(second), cross).file());
+        assertThat(build(GuestProgram.plugin(first), installed("cc")).file())
+                .hasSameBinaryContentAs(
+                        build(GuestProgram.plugin(second), installed("cc")).file());
+    }
+
+    @Test
+    void aGuestNamesItsToolsWithoutPaths() {
+        List<String> lines = setup().withoutSandbox()
+                .prepare(List.of("6.12"), null)
+                .vm()
+                .host()
+                .versions()
+                .lines();
+        assertThat(lines)
+                .contains("QEMU 10.0")
+                .noneMatch(line -> line.contains("unknown") || line.contains(temp.toString()));
+    }
+
+    @Test
+    void theHalfUnpackedDownloadsOfAKilledSetupAreDeleted() {
+        List<Path> leftovers = Stream.of(".new-1", "kernels/.new-2", "guest/.new-3", "apt/old")
+                .map(cache.root()::resolve)
+                .toList();
+        leftovers.forEach(directory -> Output.write(directory.resolve("part"), ""));
+        setup().withoutSandbox().prepare(List.of("6.12"), null);
+        assertThat(leftovers).noneMatch(Files::exists);
+    }
+
+    /** Asks for the toolchain of the cache that is its argument. */
+    public static void main(String[] arguments) {
+        Mirror empty = new Mirror("file:/nonexistent", Mirror.KEYRING, false);
+        new Setup(KernelCache.at(Path.of(arguments[0])), empty, System.err::println, doing -> {}, Stop.NEVER)
+                .toolchain();
+    }
+
+    @Test
+    void aFullDiskIsNamedAndNoToolIsBlamed() throws IOException {
+        String disk = Files.createDirectory(temp.resolve("disk")).toString();
+        List<String> command = new ArrayList<>(List.of(
+                installed("unshare").toString(),
+                "-rm",
+                "sh",
+                "-ec",
+                "mount -t tmpfs -o size=64k none \"$0\"; head -c 64K /dev/zero >\"$0/filler\"; \"$@\"",
+                disk));
+        assumeTrue(new Subprocess(command).run(temp, Duration.ofMinutes(1)).succeeded(), "needs to mount a tmpfs");
+        command.addAll(List.of(
+                System.getProperty("java.home") + "/bin/java",
+                "-cp",
+                System.getProperty("java.class.path"),
+                getClass().getName(),
+                disk));
+        String firstLine = new Subprocess(command)
+                .run(temp, Duration.ofMinutes(1))
+                .err()
+                .lines()
+                .findFirst()
+                .orElseThrow();
+        assertThat(firstLine).contains(disk + ": the cache's disk is full").doesNotContain("sandbox");
     }
 }
