@@ -146,7 +146,7 @@ static long do_mremap(struct thread *self)
 {
 	const struct call *call = &self->call;
 	u64 from = pointer_to(call->va);
-	u64 to = address_of(call->to);
+	u64 to = destination_of(call);
 	u64 temporary = address_of(call->va) + FAR_DISTANCE;
 
 	if (call->to == call->va || __builtin_abs(call->to - call->va) >= call->len)
@@ -567,7 +567,7 @@ static long do_dma(struct resources *own, const struct call *call)
 	*own->submission = (struct submission){
 		.opcode = IORING_OP_READ_FIXED,
 		.fd = source_fd,
-		.address = own->pinned + granule_offset(call->granule),
+		.address = own->pinned + shared->address_tag + granule_offset(call->granule),
 		.length = GRANULE_SIZE,
 	};
 	*submitted = *consumed + 1;
@@ -596,7 +596,7 @@ static long do_userfaultfd(int uffd, const struct call *call, long address, long
 	long copy[] = { address, (long)source + page_size,
 		        size < (long)largest_range() ? size : (long)largest_range(),
 		        call->wp ? UFFD_COPY_WP : 0, 0 };
-	long move[] = { address_of(call->to), address, size, UFFD_MOVE_ALLOW_SRC_HOLES, 0 };
+	long move[] = { destination_of(call), address, size, UFFD_MOVE_ALLOW_SRC_HOLES, 0 };
 
 	switch (call->type) {
 	case CALL_UFFD_REGISTER:

@@ -164,6 +164,7 @@ static void run_call(struct thread *self, long prepared)
 	if (injector > 0)
 		print(injector, "%d", call->fail_nth);
 	self->message.range = range_of(call);
+	shared->address_tag = (u64)call->va_tag << TAG_SHIFT;
 	send(self, MESSAGE_BEGIN, sizeof(struct range));
 	result.start = now();
 	result.value = result.value ?: dispatch_call(self);
@@ -185,6 +186,7 @@ static void run_call(struct thread *self, long prepared)
 	if (result.injected && call->type == CALL_MREMAP && !call->dontunmap &&
 	    call->to != call->va)
 		sys(munmap, address_of(call->va), call->len * shared->unit);
+	shared->address_tag = 0;
 	finish_call(self);
 	if (call->kill)
 		sys(exit_group, 0);

@@ -96,6 +96,8 @@ static struct shared {
 	int tuned;
 	/* One bit for each knob that the user has set. */
 	int pinned_knobs;
+	/* The top byte of each address in the current call. A call that has one is in no race. */
+	u64 address_tag;
 	u64 base;
 	/* The offset in the file of its first page under test. */
 	u64 origin;
@@ -158,7 +160,12 @@ static void set_priority(struct thread *thread, int priority)
 
 static u64 address_of(int page)
 {
-	return shared->base + page * shared->unit;
+	return (shared->base + page * shared->unit) | shared->address_tag;
+}
+
+static u64 destination_of(const struct call *call)
+{
+	return (shared->base + call->to * shared->unit) | (u64)call->to_tag << TAG_SHIFT;
 }
 
 /* An address for a system call that must ignore its tag. */

@@ -123,6 +123,9 @@ public enum Arg {
     FAIL_NTH("the n-th allocation in the call fails", 0, 1000),
     /** Any call: it must return this error, and change nothing. See {@link Errors}. */
     ERROR("the call must fail with this error", "none EPERM ENOMEM EACCES EFAULT EINVAL"),
+    /** Any call that {@link CallType#passesAddress}, in an unchecked program. Only {@link Compatibility} judges it. */
+    VA_TAG("the tag on the address of page va=; needs unchecked=yes", 0, Content.TAGS - 1),
+    TO_TAG("the tag on the address of page to=; needs unchecked=yes", 0, Content.TAGS - 1),
     RACE("this many following calls run in a second thread", 0, 4),
     KILL("the process gets SIGKILL during the call"),
     DELAY("nanoseconds (instructions in QEMU) until the race or SIGKILL", 0, 100_000_000),
@@ -131,7 +134,8 @@ public enum Arg {
     RESUME_FLUSH("on two CPUs, the first thread goes on while this racing call's n-th TLB flush is under way", 0, 999);
 
     /** Every call but the setup takes these. */
-    public static final List<Arg> COMMON = List.of(MM, FAIL_NTH, ERROR, RACE, KILL, DELAY, RESUME, RESUME_FLUSH);
+    public static final List<Arg> COMMON =
+            List.of(MM, FAIL_NTH, ERROR, VA_TAG, TO_TAG, RACE, KILL, DELAY, RESUME, RESUME_FLUSH);
 
     private final String meaning;
     private final int min;

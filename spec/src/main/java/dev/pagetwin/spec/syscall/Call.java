@@ -65,7 +65,8 @@ public final class Call {
         return get(arg) != arg.min();
     }
 
-    String word(Arg arg) {
+    /** The value of an argument as a counterexample spells it. */
+    public String word(Arg arg) {
         return arg.text(get(arg));
     }
 
@@ -98,6 +99,11 @@ public final class Call {
             call = call.with(arg, get(arg));
         }
         return call;
+    }
+
+    /** Whether the call puts a tag on one of its addresses, which the kernel may refuse. */
+    public boolean tagsAddress() {
+        return has(Arg.VA_TAG) || has(Arg.TO_TAG);
     }
 
     Rule rule() {

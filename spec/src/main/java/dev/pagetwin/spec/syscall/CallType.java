@@ -209,6 +209,12 @@ public enum CallType {
         return has(CallFlag.BY_GUEST);
     }
 
+    /** Whether the call works on an address of the caller: not of a guest or another task, and not only to select pages of a report. */
+    public boolean passesAddress() {
+        boolean ofAnotherTask = byGuest() || this == COREDUMP || text.startsWith("ptrace.");
+        return takes(Arg.VA) && !ofAnotherTask && this != OBSERVE;
+    }
+
     /** Whether the call is made in order to be refused. */
     public boolean refusal() {
         return this == MTE_REFUSAL || this == GUEST_REFUSAL;

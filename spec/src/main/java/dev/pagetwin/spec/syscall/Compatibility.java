@@ -12,7 +12,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * A patch must not break user space: a call that works on the base must not raise a signal, return an error or read
- * other data or tags. That also holds for calls that no {@link Rule} defines. This class has every exception.
+ * other data or tags. That also holds for calls that no {@link Rule} defines. Nor may a call accept a tagged address
+ * that the base refuses. This class has every exception.
  */
 public final class Compatibility {
     /** Any reference, lock or shortage entitles the kernel to decline these. */
@@ -46,6 +47,13 @@ public final class Compatibility {
         for (int i = 0; i < calls; i++) {
             Call call = program.calls().get(i);
             Mismatch difference = mayReturnAnything(call) ? null : difference(base.get(i), patched.get(i));
+            if (difference != null && dropsRefusal(call, difference)) {
+                String refusal = difference.kind() == Kind.WRONG_RESULT
+                        ? " with " + Errno.text(difference.allowed().get(0))
+                        : "";
+                return new Violation(difference, "accepts a tagged address, which the base refuses" + refusal)
+                        .inCall(i);
+            }
             if (difference != null && !(call.type() == CallType.MIGRATE && difference.found() >= 0)) {
                 Program soFar = program.first(i + 1);
                 boolean allowed = difference.kind() == Kind.WRONG_RESULT
@@ -57,6 +65,18 @@ public final class Compatibility {
             }
         }
         return null;
+    }
+
+    /** Whether a call with a tagged address has succeeded, and has failed on the base. */
+    public static boolean dropsRefusal(Call call, Mismatch difference) {
+        if (!call.tagsAddress()) {
+            return false;
+        }
+        return switch (difference.kind()) {
+            case WRONG_RESULT -> difference.allowed().get(0) < 0 && difference.found() >= 0;
+            case WRONG_FAULT -> difference.found() == Fault.NONE.ordinal();
+            default -> false;
+        };
     }
 
     /** Some walks return an error when they find no page, and which pages exist is the kernel's choice. */

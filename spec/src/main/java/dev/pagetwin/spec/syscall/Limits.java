@@ -27,6 +27,12 @@ public final class Limits {
                 return false;
             }
         }
+        if (call.tagsAddress() && !(memory.unchecked() && call.type().passesAddress())) {
+            return false;
+        }
+        if (call.has(Arg.TO_TAG) && !call.type().takes(Arg.TO)) {
+            return false;
+        }
         return memory.alive(call.mm())
                 && !(call.has(Arg.WIDE) && (memory.setup().has(Arg.LOW) || call.has(Arg.POPULATE)))
                 && Math.max(call.range().end(), call.destination().end()) <= memory.pages()
@@ -43,6 +49,10 @@ public final class Limits {
     static boolean allow(Memory memory, Step step) {
         Call first = step.first();
         if (!consistent(memory.setup()) || first.has(Arg.KILL) && (step.race() || !killable(memory, first.type()))) {
+            return false;
+        }
+        // The executor has one address tag for all threads.
+        if ((step.race() || first.has(Arg.KILL)) && step.calls().stream().anyMatch(Call::tagsAddress)) {
             return false;
         }
         // Another call could take away the reason for an error.

@@ -1,6 +1,9 @@
 package dev.pagetwin.spec.syscall;
 
+import java.util.BitSet;
 import java.util.List;
+import java.util.StringJoiner;
+import java.util.function.BiFunction;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -22,7 +25,7 @@ public final class ThreadAbi {
     private static final int PR_MTE_TCF_SHIFT = 1, PR_MTE_TAG_SHIFT = 3, PR_MTE_STORE_ONLY_SHIFT = 19;
 
     /** The tracer reads the register set before any event. Only a new program is sure to have its initial mappings. */
-    static final Rule STATE = returning(ThreadAbi::state)
+    static final Rule STATE = returning(ThreadAbi::state, ThreadAbi::stateText)
             .limitedTo((memory, call) -> !call.is(Arg.SHOW, "regset") || !call.has(Arg.ACROSS))
             .limitedTo((memory, call) -> !call.is(Arg.SHOW, "initial-tags") || call.is(Arg.ACROSS, "exec"))
             .limitedTo((memory, call) -> !call.is(Arg.SHOW, "async-faults") || call.is(Arg.CHECKS, "async"))
@@ -30,17 +33,15 @@ public final class ThreadAbi {
             .limitedTo((memory, call) -> !call.is(Arg.SHOW, "boot-preferred") || !call.has(Arg.ACROSS));
 
     /** The user may have set any preferred mode. */
-    static final Rule ACCESS = judging(ThreadAbi::judgeAccess)
+    static final Rule ACCESS = returning(ThreadAbi::access, (call, result) -> text(result))
             .limitedTo((memory, call) -> !call.is(Arg.CHECKS, "both") || call.has(Arg.PREFERRED))
             .limitedTo(
                     (memory, call) -> !call.has(Arg.AMID) || call.word(Arg.BY).startsWith("kernel"));
 
     /** Returns 1 if the system call has acted on the address. The arguments that could make an alias take no tag. */
-    static final Rule POINTER = returning(call -> switch (call.word(Arg.IN)) {
-        case "brk", "mmap", "mmap-hint", "mremap-to", "shmat", "shmdt", "uffd-range", "uffd-dst" ->
-            call.has(Arg.TAG) ? 0 : 1;
-        default -> 1;
-    });
+    static final Rule POINTER = returning(
+            call -> couldMakeAlias(call) && call.has(Arg.TAG) ? 0 : 1,
+            (call, result) -> (result == 0 ? "a refusal by " : "success of ") + call.word(Arg.IN));
 
     static final Rule REFUSAL = judging(ThreadAbi::judgeRefusal);
 
@@ -59,6 +60,14 @@ public final class ThreadAbi {
     }
 
     private ThreadAbi() {}
+
+    /** Whether {@code mte.pointer} passes its address where a tag would give one page two addresses. */
+    public static boolean couldMakeAlias(Call call) {
+        return switch (call.word(Arg.IN)) {
+            case "brk", "mmap", "mmap-hint", "mremap-to", "shmat", "shmdt", "uffd-range", "uffd-dst" -> true;
+            default -> false;
+        };
+    }
 
     /** The settings after the event. All other events keep them. */
     private static Call settings(Call call) {
@@ -117,14 +126,41 @@ public final class ThreadAbi {
         };
     }
 
-    private static Memory judgeAccess(Memory memory, Call call, Observation seen) throws Violation {
-        long expected = access(call);
-        if (seen.result() != expected) {
-            throw new Violation(
-                    new Violation.Mismatch(Violation.Kind.WRONG_RESULT, 0, 0, seen.result(), List.of(expected)),
-                    "got " + text(seen.result()) + ", expected " + text(expected));
+    /** Decodes a result of {@code mte.state}. */
+    private static String stateText(Call call, long result) {
+        return switch (call.word(Arg.SHOW)) {
+            case "control", "regset" -> controlText(result);
+            case "tco" -> "PSTATE.TCO=" + result;
+            case "generated-tags" -> "the tags " + BitSet.valueOf(new long[] {result});
+            case "initial-tags" -> result == 0 ? "stack and data without PROT_MTE" : "stack or data with PROT_MTE";
+            case "hwcap" -> result == 0 ? "no HWCAP2_MTE" : "HWCAP2_MTE";
+            case "async-faults" -> result + " SEGV_MTEAERR";
+            default ->
+                result > 0 && result <= Arg.PREFERRED.max()
+                        ? "mte_tcf_preferred=" + Arg.PREFERRED.text((int) result)
+                        : "an unknown mte_tcf_preferred";
+        };
+    }
+
+    /** Decodes the result of {@code PR_GET_TAGGED_ADDR_CTRL}. */
+    private static String controlText(long control) {
+        StringJoiner parts = new StringJoiner(" + ").setEmptyValue("no settings");
+        long includeBits = control & ((long) Arg.INCLUDE.max() << PR_MTE_TAG_SHIFT);
+        for (int bit :
+                BitSet.valueOf(new long[] {control & ~includeBits}).stream().toArray()) {
+            parts.add(
+                    switch (bit) {
+                        case 0 -> "PR_TAGGED_ADDR_ENABLE";
+                        case PR_MTE_TCF_SHIFT -> "PR_MTE_TCF_SYNC";
+                        case PR_MTE_TCF_SHIFT + 1 -> "PR_MTE_TCF_ASYNC";
+                        case PR_MTE_STORE_ONLY_SHIFT -> "PR_MTE_STORE_ONLY";
+                        default -> "bit " + bit;
+                    });
         }
-        return memory;
+        if (includeBits != 0) {
+            parts.add("include mask 0x" + Long.toHexString(includeBits >> PR_MTE_TAG_SHIFT));
+        }
+        return parts.toString();
     }
 
     /** Without {@code PROT_MTE} Linux returns EIO, while the document of 6.12 says EOPNOTSUPP. */
@@ -159,8 +195,18 @@ public final class ThreadAbi {
                         .collect(Collectors.joining(" + "));
     }
 
-    private static Rule returning(ToLongFunction<Call> result) {
-        return judging((memory, call, seen) -> Rule.returns(result.applyAsLong(call), memory, seen));
+    /** The rule for a call with one right result. {@code decoder} puts a result that is no error into words. */
+    private static Rule returning(ToLongFunction<Call> result, BiFunction<Call, Long, String> decoder) {
+        return judging((memory, call, seen) -> {
+            long expected = result.applyAsLong(call);
+            if (seen.result() == expected) {
+                return memory;
+            }
+            String found = seen.result() < 0 ? text(seen.result()) : decoder.apply(call, seen.result());
+            throw new Violation(
+                    new Violation.Mismatch(Violation.Kind.WRONG_RESULT, 0, 0, seen.result(), List.of(expected)),
+                    "got " + found + ", expected " + decoder.apply(call, expected));
+        });
     }
 
     private static Rule judging(Rule.Judge judge) {

@@ -20,7 +20,7 @@ import java.util.stream.Stream;
  * @param manPage such as {@code madvise(2)}; empty if there is none
  * @param weight how often the call is drawn; slow calls are rare
  * @param family calls that work on the same state, of which a program stresses one; may be empty
- * @param trait its name in the signature of a failure, which calls with the same effect share
+ * @param trait the call's name in the signature of a failure, which calls with the same effect share
  * @param simpler the call that the shrinker tries in its place, or the call itself
  */
 public record CallRow(
@@ -33,32 +33,34 @@ public record CallRow(
         String trait,
         CallType simpler,
         String meaning) {
+    private static final int COLUMNS = 5;
+
     /** How search, shrinker and reproducer treat a call. */
     public enum Flag {
-        /** Swarm testing never leaves it out. */
+        /** Swarm testing never leaves the call out. */
         ALWAYS,
-        /** Only one program in eight may draw it. */
+        /** Only one program in eight may draw the call. */
         RARE,
-        /** Strategies seldom choose it, and the shrinker drops it first. */
+        /** Strategies seldom choose the call, and the shrinker drops it first. */
         SLOW,
-        /** It is no trait of a failure. */
+        /** The call is no trait of a failure. */
         ORDINARY,
-        /** It discards the state of its pages. */
+        /** The call discards the state of its pages. */
         DESTRUCTIVE,
-        /** It contends for a page or a page table, so it often gets a part in a race. */
+        /** The call contends for a page or a page table, so it often gets a part in a race. */
         CONTENDS,
-        /** It undoes another call, so it often gets a whole VMA. */
+        /** The call undoes another call, so it often gets a whole VMA. */
         UNDOES,
-        /** Its pages may be shared afterwards. */
+        /** The call's pages may be shared afterwards. */
         SHARES,
 
-        /** It reads a counter, changes a setting for the executor, or allocates in a driver. So no failure is injected. */
+        /** The call reads a counter, changes a setting for the executor, or allocates in a driver. So no failure is injected. */
         NO_INJECTION,
-        /** No page state shows its effect, so breadth-first search remembers that it was made. */
+        /** No page state shows the call's effect, so the search remembers that it was made. */
         UNOBSERVABLE,
-        /** It works on all of the machine's memory. So what it counts and costs depends on where the boot has put things. */
+        /** The call works on all of the machine's memory. So what it counts and costs depends on where the boot has put things. */
         MACHINE_WIDE,
-        /** Which pages it takes depends on that too, so only its result is compared with the base. */
+        /** Which pages the call takes depends on the boot, so only its result is compared with the base. */
         NOT_COMPARED,
         READS_DATA,
         READS_TAGS
@@ -74,79 +76,93 @@ public record CallRow(
         ASYNC,
         POOL,
         DISK,
-        /** Its zram has a backing device. */
+        /** The program's zram has a backing device. */
         BACKED,
         LARGE_FOLIOS,
         PMD,
-        /** It maps the file. */
+        /** The program maps the file. */
         FILES,
-        /** It stores few different values, so that KSM can merge. */
+        /** The program stores few different values, so that KSM can merge. */
         FEW_VALUES,
 
-        /** Its processes have KVM guests. {@link #of} leaves this to its caller. */
+        /** The program's processes have KVM guests. {@link #of} leaves this to its caller. */
         GUEST,
         WIDE;
 
-        /** Those that hold in a program with this setup and these properties. */
+        /** Returns the conditions that hold in a program with this setup and these properties. */
         public static Set<Condition> of(Call setup, int pmdOrder, boolean files, boolean fewValues, boolean wide) {
-            Set<Condition> conditions = EnumSet.allOf(Condition.class);
-            conditions.removeIf(condition -> !switch (condition) {
-                case UNCHECKED -> setup.has(Arg.UNCHECKED);
-                case HUGETLB -> setup.has(Arg.HUGETLB);
-                case SEALED -> setup.has(Arg.SEALED);
-                case HANDLER -> setup.has(Arg.HANDLER);
-                case ASYNC -> setup.is(Arg.TRACKING, "async");
-                case POOL -> setup.has(Arg.POOL);
-                case DISK -> setup.has(Arg.FILE);
-                case BACKED -> setup.is(Arg.SWAP, "zram-backed");
-                case LARGE_FOLIOS -> setup.has(Arg.ORDER);
-                case PMD -> setup.get(Arg.ORDER) == pmdOrder;
-                case FILES -> files;
-                case FEW_VALUES -> fewValues;
+            Set<Condition> conditions = EnumSet.noneOf(Condition.class);
+            for (Condition condition : values()) {
+                boolean holds = switch (condition) {
+                    case UNCHECKED -> setup.has(Arg.UNCHECKED);
+                    case HUGETLB -> setup.has(Arg.HUGETLB);
+                    case SEALED -> setup.has(Arg.SEALED);
+                    case HANDLER -> setup.has(Arg.HANDLER);
+                    case ASYNC -> setup.is(Arg.TRACKING, "async");
+                    case POOL -> setup.has(Arg.POOL);
+                    case DISK -> setup.has(Arg.FILE);
+                    case BACKED -> setup.is(Arg.SWAP, "zram-backed");
+                    case LARGE_FOLIOS -> setup.has(Arg.ORDER);
+                    case PMD -> setup.get(Arg.ORDER) == pmdOrder;
+                    case FILES -> files;
+                    case FEW_VALUES -> fewValues;
 
-                case WIDE -> wide;
-                case GUEST -> false;
-            });
+                    case WIDE -> wide;
+                    case GUEST -> false;
+                };
+                if (holds) {
+                    conditions.add(condition);
+                }
+            }
             return conditions;
         }
     }
 
-    /** Written like {@code unchecked+files:6 pmd:2 1}: the first case whose conditions hold applies, or else 0. */
-    public record Weight(List<Map.Entry<List<Condition>, Integer>> cases) {
+    /** How often a call is drawn, written like {@code unchecked+files:6 pmd:2 1}. */
+    public record Weight(List<Case> cases) {
+        /** The weight in a program that meets all of these conditions. */
+        public record Case(List<Condition> conditions, int weight) {}
+
         static Weight parse(String text) {
-            List<Map.Entry<List<Condition>, Integer>> cases = new ArrayList<>();
+            List<Case> cases = new ArrayList<>();
             for (String word : words(text)) {
                 String[] parts = word.split("[+:]");
                 List<Condition> conditions = Stream.of(parts)
                         .limit(parts.length - 1)
                         .map(name -> Condition.valueOf(constant(name)))
                         .toList();
-                cases.add(Map.entry(conditions, Integer.parseInt(parts[parts.length - 1])));
+                cases.add(new Case(conditions, Integer.parseInt(parts[parts.length - 1])));
             }
             return new Weight(cases);
         }
 
+        /** Returns the weight of the first case whose conditions a program meets, or else 0. */
         public int in(Set<Condition> program) {
-            for (Map.Entry<List<Condition>, Integer> one : cases) {
-                if (program.containsAll(one.getKey())) {
-                    return one.getValue();
+            for (Case candidate : cases) {
+                if (program.containsAll(candidate.conditions())) {
+                    return candidate.weight();
                 }
             }
             return 0;
         }
     }
 
-    /** Throws {@link IllegalArgumentException} for an unknown call, flag or condition. */
+    /**
+     * Parses the columns of a row.
+     *
+     * @throws IllegalArgumentException for an unknown call, flag or condition, or a wrong number of columns
+     */
     static CallRow parse(List<String> columns) {
-        if (columns.size() != 5) {
-            throw new IllegalArgumentException("found " + columns.size() + " columns, expected 5");
+        if (columns.size() != COLUMNS) {
+            throw new IllegalArgumentException("found " + columns.size() + " columns, expected " + COLUMNS);
         }
         String name = columns.get(0);
         Set<Flag> flags = EnumSet.noneOf(Flag.class);
         Map<String, String> options = new HashMap<>();
         for (String word : words(columns.get(3))) {
             if (word.matches("(family|trait|simpler)=.+")) {
-                options.put(word.split("=")[0], word.split("=")[1]);
+                String[] option = word.split("=");
+                options.put(option[0], option[1]);
             } else {
                 flags.add(Flag.valueOf(constant(word)));
             }

@@ -12,20 +12,26 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param release as {@code uname -r} prints it
  * @param pageSize in bytes
- * @param missing the features that it lacks, each with the reason
+ * @param missing the features that the kernel lacks, each with the reason
  * @param countsSlabs whether leaks of kmalloc objects, and so of saved tags, can be seen ({@code CONFIG_SLUB_DEBUG})
  */
 public record Capabilities(String release, int pageSize, Map<Feature, Reason> missing, boolean countsSlabs) {
     private static final int MAX_DISK_FILE = 4 << 20;
 
-    /**
-     * Why a feature is missing.
-     *
-     * @param noEffect whether its calls succeed and do nothing; otherwise they fail, or were not tried
-     */
-    public record Reason(String text, boolean noEffect) {
+    /** Why a feature is missing. */
+    public record Reason(String text, Cause cause) {
+        /** How the probe of a feature has ended. */
+        public enum Cause {
+            /** The kernel does not know the request, or the probe could not be tried. */
+            UNAVAILABLE,
+            /** The kernel knows the request, and forbids it. */
+            FORBIDDEN,
+            /** The calls succeed, and do nothing. */
+            NO_EFFECT
+        }
+
         public static Reason unavailable(String text) {
-            return new Reason(text, false);
+            return new Reason(text, Cause.UNAVAILABLE);
         }
 
         @Override
@@ -43,21 +49,26 @@ public record Capabilities(String release, int pageSize, Map<Feature, Reason> mi
         return !missing.containsKey(feature);
     }
 
-    /** {@code CONT_PTES}. */
+    /** The pages in a contpte block, which is the kernel's {@code CONT_PTES}. {@code pageSize} is in bytes. */
     public static int blockPages(int pageSize) {
         int bits = Integer.numberOfTrailingZeros(pageSize);
         return ContpteRule.blockSize(bits, bits);
     }
 
+    /** The folio order of a contpte block. */
     public int contOrder() {
         return Integer.numberOfTrailingZeros(Capabilities.blockPages(pageSize));
     }
 
+    /** The folio order of a PMD mapping. */
     public int pmdOrder() {
         return Integer.numberOfTrailingZeros(pageSize / Long.BYTES);
     }
 
-    /** Puts in the folio orders {@code CONT} of a contpte block and {@code PMD}, and the pages {@code HUGE} of a PMD. */
+    /**
+     * Replaces the placeholders in a program: the folio orders {@code CONT} and {@code PMD}, and {@code HUGE} for the
+     * pages of a PMD.
+     */
     public String resolve(String program) {
         return program.replace("CONT+1", "" + (contOrder() + 1))
                 .replace("CONT", "" + contOrder())
@@ -85,7 +96,9 @@ public record Capabilities(String release, int pageSize, Map<Feature, Reason> mi
     public @Nullable Feature lacks(Program program) {
         Feature feature = lacks(program.setup(), program.setup());
         for (Call call : program.calls()) {
-            feature = feature == null ? lacks(program.setup(), call) : feature;
+            if (feature == null) {
+                feature = lacks(program.setup(), call);
+            }
         }
         return feature;
     }

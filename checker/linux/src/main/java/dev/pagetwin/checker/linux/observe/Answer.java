@@ -10,30 +10,33 @@ import dev.pagetwin.spec.syscall.Errno;
 import dev.pagetwin.spec.syscall.Observation;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.BiConsumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
  * The outcome of one run of a litmus test: all that its calls have shown, and no time, address or counter.
  *
- * @param calls for each, its facts by name. A fact has a value for each page or granule, or one if all are equal.
+ * @param calls the facts of each call, by name. A fact has a value for each page or granule, or one if all are equal.
  */
 public record Answer(List<Map<String, List<String>>> calls) {
-    public static final String RESULT = "result", SIGNAL = "signal", YES = "yes", NO = "no";
+    /** The names of the facts for what a call returns, and for the signal that an access gets. */
+    public static final String RESULT = "result", SIGNAL = "signal";
+
+    /** The values of a fact that is one bit. */
+    public static final String YES = "yes", NO = "no";
 
     /** The data or tag of an access that has faulted, and a fact that a call does not have. */
     public static final String NOTHING = "-";
 
-    /** In the order of {@link Observation.Fault}. */
+    /** The values of {@link #SIGNAL}, in the order of {@link Observation.Fault}. */
     public static final List<String> SIGNALS = List.of("none", "SIGSEGV", "SIGBUS", "SEGV_MTESERR", "error");
 
-    /** Of some calls of a program, by their numbers from 1. */
+    /** Collects the facts of the calls with these numbers, which count from 1. */
     public static Answer of(Program program, Trace trace, List<Integer> numbers) {
         return new Answer(
                 numbers.stream().map(number -> facts(program, trace, number)).toList());
@@ -51,18 +54,20 @@ public record Answer(List<Map<String, List<String>>> calls) {
         return call.has(Arg.KILL) ? List.of() : names;
     }
 
-    /** Of a call, counted from 0. Never empty. */
+    /** Returns the values of a fact of a call, which is counted from 0. The list is never empty. */
     public List<String> values(int call, String fact) {
         return calls.get(call).getOrDefault(fact, List.of(NOTHING));
     }
 
-    /** All facts but some, by names such as {@code 0:result}. */
-    public Map<String, List<String>> without(Set<String> names) {
-        Map<String, List<String>> all = new LinkedHashMap<>();
-        IntStream.range(0, calls.size())
-                .forEach(call -> calls.get(call).forEach((fact, values) -> all.put(call + ":" + fact, values)));
-        all.keySet().removeAll(names);
-        return all;
+    /** Returns the facts of all calls by names such as {@code 0:result}, apart from the excluded ones. */
+    public Map<String, List<String>> without(Set<String> excluded) {
+        Map<String, List<String>> facts = new LinkedHashMap<>();
+        for (int call = 0; call < calls.size(); call++) {
+            String prefix = call + ":";
+            calls.get(call).forEach((name, values) -> facts.put(prefix + name, values));
+        }
+        facts.keySet().removeAll(excluded);
+        return facts;
     }
 
     private static List<Content.Field> fields(Call call) {
@@ -72,44 +77,62 @@ public record Answer(List<Map<String, List<String>>> calls) {
     }
 
     private static Map<String, List<String>> facts(Program program, Trace trace, int number) {
-        Map<String, List<String>> facts = new LinkedHashMap<>();
-        BiConsumer<String, String> add = (name, value) ->
-                facts.computeIfAbsent(name, any -> new ArrayList<>()).add(value);
         Call call = program.calls().get(number - 1);
-        Trace.Completion done = trace.completion(number);
-        if (done == null || call.has(Arg.KILL)) {
-            return facts;
+        Trace.Completion completion = trace.completion(number);
+        if (completion == null || call.has(Arg.KILL)) {
+            return Map.of();
         }
-        add.accept(RESULT, Errno.text(done.seen().result()));
-        List<Content.Field> fields = fields(call);
-        int[] granules = !call.type().takes(Arg.GRANULE) ? written(program) : new int[] {call.get(Arg.GRANULE)};
-        for (Observation.Access page : done.seen().pages()) {
+        Facts facts = new Facts();
+        facts.add(RESULT, Errno.text(completion.seen().result()));
+        int[] granules = call.type().takes(Arg.GRANULE) ? new int[] {call.get(Arg.GRANULE)} : writtenGranules(program);
+        for (Observation.Access page : completion.seen().pages()) {
             for (int granule : granules) {
-                add.accept(SIGNAL, SIGNALS.get(page.fault().ordinal()));
-                fields.forEach(field -> add.accept(
-                        Output.lower(field),
-                        page.fault() == Observation.Fault.NONE
-                                ? Integer.toString(page.content().get(field, granule))
-                                : NOTHING));
+                facts.addAccess(call, page, granule);
             }
         }
-        PageState.of(program, trace, number).stream()
-                .distinct()
-                .forEach(page -> page.facts().forEach(add));
+        for (PageState page : new LinkedHashSet<>(PageState.of(program, trace, number))) {
+            page.facts().forEach(facts::add);
+        }
         if (call.is(Arg.VIEW, "process") || call.is(Arg.VIEW, "file")) {
             Behaviour.of(program.first(number), trace, number, Map.of())
                     .values()
-                    .forEach((one, value) -> add.accept(
-                            one.name().replace(' ', '-'),
-                            value.replace(" kB", "kB").replace(' ', '|')));
+                    .forEach(facts::addObservable);
         }
-        facts.replaceAll((name, values) ->
-                Collections.frequency(values, values.get(0)) == values.size() ? List.of(values.get(0)) : values);
-        return facts;
+        return facts.collapsed();
+    }
+
+    /** Collects the facts of one call. */
+    private static final class Facts {
+        private final Map<String, List<String>> valuesByName = new LinkedHashMap<>();
+
+        void add(String name, String value) {
+            valuesByName.computeIfAbsent(name, absent -> new ArrayList<>()).add(value);
+        }
+
+        void addAccess(Call call, Observation.Access page, int granule) {
+            add(SIGNAL, SIGNALS.get(page.fault().ordinal()));
+            boolean faulted = page.fault() != Observation.Fault.NONE;
+            for (Content.Field field : fields(call)) {
+                add(
+                        Output.lower(field),
+                        faulted ? NOTHING : Integer.toString(page.content().get(field, granule)));
+            }
+        }
+
+        /** Adds an observable without spaces, since a name and a value are one word each in a litmus test. */
+        void addObservable(Observable observable, String value) {
+            add(observable.name().replace(' ', '-'), value.replace(" kB", "kB").replace(' ', '|'));
+        }
+
+        /** Returns the facts, with a single value for each whose values are all equal. */
+        Map<String, List<String>> collapsed() {
+            valuesByName.replaceAll((name, values) -> Set.copyOf(values).size() == 1 ? List.of(values.get(0)) : values);
+            return valuesByName;
+        }
     }
 
     /** The granules that a {@code read} shows. The specification checks the others. */
-    private static int[] written(Program program) {
+    private static int[] writtenGranules(Program program) {
         int[] granules = program.calls().stream()
                 .filter(call -> call.type().takes(Arg.DATA) || call.type().takes(Arg.TAG))
                 .flatMapToInt(

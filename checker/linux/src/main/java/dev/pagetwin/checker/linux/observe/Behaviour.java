@@ -22,7 +22,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** All that the calls of a program have shown from one call on. {@code ignored.txt} lists what is left out. */
+/**
+ * The results, data, page states and counters that a program has shown from one call on, for a comparison with the
+ * base. {@code ignored.txt} lists what is left out.
+ */
 public final class Behaviour {
     private static final Pattern IGNORED = Pattern.compile(Resource.text(Behaviour.class, "ignored.txt")
             .lines()
@@ -43,6 +46,8 @@ public final class Behaviour {
     private final Map<Observable, String> values = new LinkedHashMap<>();
     private final Map<String, Long> counters = new LinkedHashMap<>();
     private final List<PageState> pages = new ArrayList<>();
+
+    /** Whether a call works on all memory, so that the counters of the whole machine cannot be compared. */
     private final boolean machineWide;
 
     /** An observable with its value on the kernel under test, and on the base. */
@@ -63,38 +68,47 @@ public final class Behaviour {
      * @param start the {@link #counters} before that call. The boots of two kernels leave different ones.
      */
     public static Behaviour of(Program program, Trace trace, int first, Map<String, Long> start) {
-        Behaviour seen = new Behaviour(program.calls().stream()
-                .anyMatch(call -> CallTable.row(call.type()).has(CallRow.Flag.MACHINE_WIDE)));
-        for (int index = first; index <= program.calls().size(); index++) {
-            Call call = program.calls().get(index - 1);
-            Trace.Completion done = trace.completion(index);
-            if (done == null) {
-                seen.values.put(END, "before call " + index);
-                break;
+        boolean machineWide = program.calls().stream()
+                .anyMatch(call -> CallTable.row(call.type()).has(CallRow.Flag.MACHINE_WIDE));
+        Behaviour behaviour = new Behaviour(machineWide);
+        behaviour.addCalls(program, trace, first, start);
+        behaviour.removeIncomparable(program, program.calls().get(first - 1).type());
+        return behaviour;
+    }
+
+    private void addCalls(Program program, Trace trace, int first, Map<String, Long> start) {
+        for (int number = first; number <= program.calls().size(); number++) {
+            Call call = program.calls().get(number - 1);
+            Trace.Completion completion = trace.completion(number);
+            if (completion == null) {
+                values.put(END, "before call " + number);
+                return;
             }
             if (call.type() == CallType.OBSERVE) {
-                PageState.of(program, trace, index).forEach(seen::add);
-                seen.addFiles(trace.text(index), "of " + Arg.MM.text(call.mm()), start);
+                PageState.of(program, trace, number).forEach(this::addPage);
+                addFiles(trace.text(number), "of " + Arg.MM.text(call.mm()), start);
             } else {
-                seen.add(call, done.seen(), index == first ? "" : "after swap-out");
+                addCall(call, completion.seen(), number == first ? "" : "after swap-out");
             }
         }
+    }
+
+    /** Removes the observables that depend on where the boot has put things. */
+    private void removeIncomparable(Program program, CallType tested) {
         if (!PageState.reportsSharing(program)) {
-            seen.values.keySet().removeIf(one -> one.name().endsWith("_Hugetlb in smaps"));
+            values.keySet().removeIf(observable -> observable.name().endsWith("_Hugetlb in smaps"));
         }
-        Call made = program.calls().get(first - 1);
-        if (CallTable.row(made.type()).has(CallRow.Flag.NOT_COMPARED)) {
-            seen.values
-                    .keySet()
-                    .removeIf(one -> !one.name().equals(RESULT + made.type().text()) && !one.equals(END));
+        if (CallTable.row(tested).has(CallRow.Flag.NOT_COMPARED)) {
+            String result = RESULT + tested.text();
+            values.keySet().removeIf(observable -> !observable.name().equals(result) && !observable.equals(END));
         }
-        return seen;
     }
 
     Map<Observable, String> values() {
         return values;
     }
 
+    /** The states of the pages that were observed, in that order. */
     public List<PageState> pages() {
         return pages;
     }
@@ -104,43 +118,52 @@ public final class Behaviour {
         return counters;
     }
 
-    /** In the order in which they were observed. */
+    /** Returns the observables that have another value on the base, in the order in which they were observed. */
     public List<Difference> differencesFrom(Behaviour base) {
-        Set<Observable> all = new LinkedHashSet<>(values.keySet());
-        all.addAll(base.values.keySet());
-        return all.stream()
-                .map(one -> new Difference(one, value(one), base.value(one)))
-                .filter(difference -> !difference.now().equals(difference.was()))
-                .toList();
+        Set<Observable> observables = new LinkedHashSet<>(values.keySet());
+        observables.addAll(base.values.keySet());
+        List<Difference> differences = new ArrayList<>();
+        for (Observable observable : observables) {
+            String now = value(observable);
+            String was = base.value(observable);
+            if (!now.equals(was)) {
+                differences.add(new Difference(observable, now, was));
+            }
+        }
+        return differences;
     }
 
     /** The page states and the holes of the file. Unlike counters, they have few values that a race may leave. */
     public Map<Observable, String> afterRace() {
-        Map<Observable, String> some = new LinkedHashMap<>(values);
-        some.keySet().removeIf(one -> one.category() != Category.PAGE_STATE && !HOLES.contains(one.name()));
-        return some;
+        Map<Observable, String> kept = new LinkedHashMap<>(values);
+        kept.keySet()
+                .removeIf(observable ->
+                        observable.category() != Category.PAGE_STATE && !HOLES.contains(observable.name()));
+        return kept;
     }
 
+    /** Returns the value of an observable, which is 0 if it was not seen. */
     public String value(Observable observable) {
         return values.getOrDefault(observable, ZERO);
     }
 
-    /** The value of the observable that prints as this text. */
-    public String value(String observable) {
-        return values.keySet().stream()
-                .filter(one -> one.toString().equals(observable))
-                .map(one -> value(one))
-                .findFirst()
-                .orElse(ZERO);
+    /** Returns the value of the observable that a counterexample names in its title. */
+    public String value(String subject) {
+        for (Observable observable : values.keySet()) {
+            if (observable.toString().equals(subject)) {
+                return value(observable);
+            }
+        }
+        return ZERO;
     }
 
-    private void add(PageState state) {
+    private void addPage(PageState state) {
         pages.add(state);
         String where = "of page " + state.page() + " in " + Arg.MM.text(state.mm());
         state.values().forEach((name, value) -> values.put(new Observable(Category.PAGE_STATE, name, where), value));
     }
 
-    private void add(Call call, Observation seen, String when) {
+    private void addCall(Call call, Observation seen, String when) {
         String name = call.type().text();
         values.put(
                 new Observable(Category.RESULT, RESULT + name, when.isEmpty() ? "" : "(" + call + ") " + when),
@@ -153,7 +176,7 @@ public final class Behaviour {
         }
     }
 
-    /** Programs write the first granule, or one of a call's choice. The specification checks all others. */
+    /** Describes an access by the granule that its call names. The specification checks all other granules. */
     private static String text(Call call, Observation.Access access) {
         if (access.fault() != Observation.Fault.NONE) {
             return access.fault().toString();
@@ -170,7 +193,10 @@ public final class Behaviour {
         return parts.isEmpty() ? "done" : String.join(" with ", parts);
     }
 
-    /** Each section of the text has a form feed, its name, and lines of a key and a value. */
+    /**
+     * Adds the files that {@code observe} has read. Each section of the text has a form feed, its name, and lines of a
+     * key and a value.
+     */
     private void addFiles(String text, String process, Map<String, Long> start) {
         String range = "";
         for (String section : text.split("\f")) {
@@ -190,9 +216,9 @@ public final class Behaviour {
     }
 
     private void addCounter(String file, String line, Map<String, Long> start) {
-        boolean alone = line.indexOf(' ') < 0;
-        String name = alone ? file : key(line) + " in " + file;
-        long value = Usage.number(alone ? line : rest(line));
+        boolean hasNoKey = line.indexOf(' ') < 0;
+        String name = hasNoKey ? file : key(line) + " in " + file;
+        long value = CounterFiles.number(hasNoKey ? line : rest(line));
         long change = value - start.getOrDefault(name, 0L);
         counters.put(name, value);
         if (change != 0 && !(machineWide && MACHINE_WIDE_FILES.matcher(file).matches())) {
@@ -208,6 +234,7 @@ public final class Behaviour {
         }
     }
 
+    /** Returns a line of a /proc file up to its first colon or space. */
     static String key(String line) {
         int end = 0;
         while (end < line.length() && line.charAt(end) != ':' && line.charAt(end) != ' ') {
@@ -216,6 +243,7 @@ public final class Behaviour {
         return line.substring(0, end);
     }
 
+    /** Returns what follows the {@link #key} of a line. */
     static String rest(String line) {
         return line.substring(Math.min(line.length(), key(line).length() + 1)).strip();
     }

@@ -6,14 +6,13 @@ import dev.pagetwin.spec.monitor.Exemption;
 import dev.pagetwin.spec.monitor.MmuChecks;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The counts of a call by {@link Metric}, on the kernel under test and on its base.
  *
- * @param interrupted whether an interrupt hit it on one kernel and not on the other. Its handler is in the counts.
+ * @param interrupted whether an interrupt hit the call on one kernel and not on the other. Its handler is in the counts.
  */
 public record Costs(List<Long> now, List<Long> was, boolean interrupted) {
     /** What a call costs. A loss is 1 if a page lacks what it has on the other kernel. Exemptions count their uses. */
@@ -59,43 +58,56 @@ public record Costs(List<Long> now, List<Long> was, boolean interrupted) {
 
     /** A call on one kernel. {@code before} has the counters from just before it. */
     public record Reading(Trace.Cost cost, Behaviour behaviour, Map<String, Long> before, MmuChecks rules) {
+        /** Returns the count of each {@link Metric}. Losses are relative to the other kernel. */
         private List<Long> counts(Reading other) {
-            Stream<Long> work = Stream.of(
-                    cost.instructions(),
-                    cost.invalidations(),
-                    events("pgfault"),
-                    events("pswpin") + events("pswpout"),
-                    lost("thp", behaviour.pages(), other.behaviour.pages()),
-                    lost("cont", behaviour.pages(), other.behaviour.pages()));
-            return Stream.concat(
-                            work,
-                            Stream.of(Metric.values())
-                                    .filter(Metric::isExemption)
-                                    .map(one -> one.uses(rules)))
+            return Stream.of(Metric.values())
+                    .map(metric -> count(metric, other))
                     .toList();
         }
 
-        /** Both readings include the faults of the process that makes them, which need not be the same one. */
+        private long count(Metric metric, Reading other) {
+            return switch (metric) {
+                case INSTRUCTIONS -> cost.instructions();
+                case INVALIDATIONS -> cost.invalidations();
+                case FAULTS -> events("pgfault");
+                case SWAP_IO -> events("pswpin") + events("pswpout");
+                case LOST_LARGE_FOLIOS -> hasLost("thp", other) ? 1 : 0;
+                case LOST_CONTPTE -> hasLost("cont", other) ? 1 : 0;
+                default -> metric.uses(rules);
+            };
+        }
+
+        /** Whether a mapped page lacks a flag that it has on the other kernel. */
+        private boolean hasLost(String flag, Reading other) {
+            List<PageState> pages = behaviour.pages();
+            List<PageState> otherPages = other.behaviour.pages();
+            for (int i = 0; i < Math.min(pages.size(), otherPages.size()); i++) {
+                if (pages.get(i).has("valid")
+                        && !pages.get(i).has(flag)
+                        && otherPages.get(i).has(flag)) {
+                    return true;
+                }
+            }
+            return false;
+        }
+
+        /**
+         * Returns how often an event has happened. Both readings include the faults of the process that makes them, which
+         * need not be the same one.
+         */
         private long events(String event) {
             String name = event + " in vmstat";
             return Math.max(0, behaviour.counters().getOrDefault(name, 0L) - before.getOrDefault(name, 0L));
         }
     }
 
+    /** Pairs the readings of one call on the kernel under test and on its base. */
     public static Costs of(Reading now, Reading was) {
         return new Costs(now.counts(was), was.counts(now), now.cost.interrupts() != was.cost.interrupts());
     }
 
+    /** How much more the call costs than on the base; negative if it is cheaper. */
     public long difference(Metric metric) {
         return now.get(metric.ordinal()) - was.get(metric.ordinal());
-    }
-
-    private static long lost(String flag, List<PageState> own, List<PageState> other) {
-        return IntStream.range(0, Math.min(own.size(), other.size()))
-                .filter(i -> own.get(i).has("valid")
-                        && !own.get(i).has(flag)
-                        && other.get(i).has(flag))
-                .limit(1)
-                .count();
     }
 }

@@ -1,198 +1,147 @@
 package dev.pagetwin.checker.linux.observe;
 
-import dev.pagetwin.checker.linux.calls.Capabilities;
-import dev.pagetwin.checker.linux.vm.Protocol;
-import dev.pagetwin.checker.linux.vm.VmConfig;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
-import java.util.ArrayList;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Program;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 
-/** An amount that must not grow from one run of a program to the next: a sum of the kernel's counters. */
-public record LeakCounter(String name, List<Term> terms) {
-    /** Holds 1 if slab objects are counted exactly. */
+/**
+ * One direction in which a counter of the kernel must not drift from one run of a program to the next. A counter that
+ * must not fall either has a second leak counter, its {@link #reversed} one.
+ *
+ * @param quantity what is counted, such as {@code swap slots} or {@code nr_mlock in vmstat}
+ * @param terms the numbers whose sum grows when the counter drifts in this direction
+ */
+public record LeakCounter(String quantity, Type type, Direction direction, List<Term> terms) {
+    /** The file that holds 1 if slab objects are counted exactly. */
     public static final String SLAB_DEBUGGING = "/sys/kernel/slab/kmalloc-128/red_zone";
 
-    static final String BRD_PAGES = "/sys/kernel/debug/ramdisk_pages/ram0";
+    /** Saved tags take four bits for each granule of 16 bytes. */
+    private static final int BYTES_PER_TAG_BYTE = 32;
 
-    /** Allocated pages that no counter of the kernel explains, such as a new folio whose last reference was not dropped. */
-    public static final String UNACCOUNTED = "unaccounted memory";
+    /** How a counter of a correct kernel behaves when a program is repeated. No counter may keep falling below zero. */
+    public enum Type {
+        /** The counter returns to its start. */
+        BALANCED,
+        /** The counter grows while a cache fills, but not for ever. Reclaim may lower it. */
+        CACHED,
+        /** The objects in use in a slab cache, which behave like {@link #CACHED}. */
+        SLAB,
+        /** The counter may grow for ever, and does not keep falling. */
+        GROWING,
+        /** An event count, free memory, the page cache, or a counter that pagetwin does not know. */
+        UNCONSTRAINED;
 
-    private static final String PAGE_TABLES = "page tables";
-    private static final String REMOVED_CGROUPS = "removed cgroups";
-    private static final String REMOVED_CHARGES = "bytes charged to " + REMOVED_CGROUPS;
-    private static final String OBJECTS = " objects";
-    private static final String SLABS = "/sys/kernel/slab/";
-    private static final String VMSTAT = "/proc/vmstat";
-    private static final String MEMINFO = "/proc/meminfo";
+        boolean mayKeepRising() {
+            return this == GROWING || this == UNCONSTRAINED;
+        }
 
-    /** The number after a key at the start of a word, times a factor. */
+        boolean mayKeepFalling() {
+            return this != BALANCED && this != GROWING;
+        }
+    }
+
+    /** The side on which a counter has left its start. */
+    public enum Direction {
+        UP,
+        DOWN
+    }
+
+    /**
+     * A number in a file of the guest, times a factor.
+     *
+     * @param key the text before the number, with its delimiter; empty for the first number of the file
+     */
     public record Term(int factor, String path, String key) {
-        private Term negated() {
+        Term negated() {
             return new Term(-factor, path, key);
         }
     }
 
-    private LeakCounter(String name, Term... terms) {
-        this(name, List.of(terms));
+    static LeakCounter rising(String quantity, Type type, Term... terms) {
+        return new LeakCounter(quantity, type, Direction.UP, List.of(terms));
     }
 
-    /** The most telling come first. {@code pageSize} is in bytes. */
-    public static List<LeakCounter> all(int pageSize) {
-        long cont = (long) pageSize * Capabilities.blockPages(pageSize);
-        long pmd = (long) pageSize * pageSize / Long.BYTES;
-        List<LeakCounter> counters = new ArrayList<>(List.of(
-                new LeakCounter(
-                        "swap slots",
-                        meminfo("SwapTotal"),
-                        meminfo("SwapFree").negated(),
-                        meminfo("SwapCached").negated()),
-                new LeakCounter(
-                        "pages", vmstat("inactive_anon"), vmstat("active_anon"), vmstat("shmem"), vmstat("anon_pages")),
-                new LeakCounter("isolated pages", vmstat("isolated_anon"), vmstat("isolated_file")),
-                new LeakCounter("mlocked pages", vmstat("mlock")),
-                new LeakCounter("mapped file pages", vmstat("mapped"), vmstat("shmem_pmdmapped")),
-                new LeakCounter("THPs", vmstat("anon_transparent_hugepages"), vmstat("shmem_hugepages")),
-                // A counter is printed as 0 if it is negative. So the sum grows if a page is uncounted on the wrong
-                // node.
-                new LeakCounter(
-                        "pages in the counters of nodes",
-                        onEachNode(
-                                "anon_pages",
-                                "shmem",
-                                "anon_transparent_hugepages",
-                                "shmem_hugepages",
-                                "file_hugepages")),
-                new LeakCounter(PAGE_TABLES, vmstat("page_table_pages"), withoutKernelTables(1)),
-                new LeakCounter(
-                        "pins",
-                        vmstat("foll_pin_acquired"),
-                        vmstat("foll_pin_released").negated()),
-                new LeakCounter("committed memory", meminfo("Committed_AS")),
-                new LeakCounter(
-                        "uncharges of committed memory", meminfo("Committed_AS").negated()),
-                new LeakCounter("zswap entries", meminfo("Zswapped")),
-                new LeakCounter(
-                        "bytes of swap charged to the cgroup",
-                        new Term(1, "/cgroup/programs/memory.swap.current", ""),
-                        others("memory.swap.current", "")),
-                new LeakCounter(
-                        "hugetlb pages",
-                        pool(cont, "nr"),
-                        pool(cont, "free").negated(),
-                        pool(pmd, "nr"),
-                        pool(pmd, "free").negated()),
-                new LeakCounter("hugetlb reservations", pool(cont, "resv"), pool(pmd, "resv")),
-                new LeakCounter(
-                        "releases of hugetlb reservations",
-                        pool(cont, "resv").negated(),
-                        pool(pmd, "resv").negated()),
-                new LeakCounter("bytes of hugetlb charged to the cgroup", hugetlbCharge(cont, "current", "")),
-                new LeakCounter("bytes of hugetlb charged to node 0", hugetlbCharge(cont, "numa_stat", "N0=")),
-                new LeakCounter("surplus hugetlb pages", pool(cont, "surplus"), pool(pmd, "surplus")),
-                new LeakCounter(REMOVED_CGROUPS, others("cgroup.stat", "nr_dying_descendants ")),
-                new LeakCounter(REMOVED_CHARGES, others("memory.current", ""))));
-        for (String slab : VmConfig.COUNTED_SLABS) {
-            counters.add(new LeakCounter(slab + OBJECTS, new Term(1, SLABS + slab + "/objects", "")));
-        }
-        counters.add(new LeakCounter(UNACCOUNTED, unaccounted(pageSize / 1024)));
-        return counters;
-    }
-
-    /** Unlike {@code MemFree}, the events do not depend on what the per-CPU lists hold. */
-    private static List<Term> unaccounted(int pageKilobytes) {
-        List<Term> terms = new ArrayList<>();
-        for (String key :
-                List.of("Active", "Inactive", "Unevictable", "Slab", "PageTables", "Hugetlb", "HardwareCorrupted")) {
-            terms.add(meminfo(key).negated());
-        }
-        for (String zone : List.of("dma", "dma32", "normal")) {
-            terms.add(new Term(pageKilobytes, VMSTAT, "pgalloc_" + zone + " "));
-        }
-        terms.add(new Term(-pageKilobytes, VMSTAT, "pgfree "));
-        terms.add(new Term(-pageKilobytes, VMSTAT, "nr_zspages "));
-        terms.add(new Term(-pageKilobytes, BRD_PAGES, ""));
-        terms.add(withoutKernelTables(pageKilobytes));
-        return terms;
-    }
-
-    /**
-     * The stack of each new thread takes fresh vmalloc space until the kernel's next purge, and the page tables for that are
-     * never freed. Newer kernels count them as page tables, and older ones not at all.
-     */
-    private static Term withoutKernelTables(int factor) {
-        return new Term(-factor, Protocol.KERNEL_PAGE_TABLES, "");
-    }
-
+    /** Returns the leak counter with this {@link #name}, as a counterexample records it. {@code pageSize} is in bytes. */
     public static Optional<LeakCounter> named(String name, int pageSize) {
-        return all(pageSize).stream()
-                .filter(counter -> counter.name.equals(name))
-                .findFirst();
+        return Optional.ofNullable(CounterCatalog.of(pageSize).named(name));
+    }
+
+    /** Whether the leak counter with this name may drift for a few runs on a correct kernel. */
+    public static boolean holdsCaches(String name) {
+        // The page size decides which files a counter is read from, and not its type.
+        return named(name, CounterCatalog.SMALLEST_PAGE_SIZE)
+                .map(LeakCounter::needsRepetition)
+                .orElse(true);
+    }
+
+    /** The subject of a failure, such as {@code swap slots} or {@code decrements of swap slots}. */
+    public String name() {
+        return direction == Direction.UP ? quantity : CounterSums.nameOfFall(quantity);
+    }
+
+    /** The leak counter for the other direction. */
+    LeakCounter reversed() {
+        Direction opposite = direction == Direction.UP ? Direction.DOWN : Direction.UP;
+        return new LeakCounter(
+                quantity, type, opposite, terms.stream().map(Term::negated).toList());
     }
 
     /**
-     * Whether a leak counter counts anything of a program's. If kernel memory is charged, each new slab of any cache takes a
-     * kmalloc object for its cgroup pointers, and keeps it for as long as the slab is cached. Cached objects stay charged too.
+     * Whether a drift of this counter is a failure of its own. One leak moves many of the kernel's counters, so the others
+     * are reported only if no primary one has drifted.
      */
-    public static boolean countsWith(String counter, Call setup) {
-        return !setup.has(Arg.KMEM) || !counter.startsWith("kmalloc-") && !counter.equals(REMOVED_CHARGES);
+    public boolean primary() {
+        return CounterCatalog.of(CounterCatalog.SMALLEST_PAGE_SIZE).isPrimary(this);
     }
 
-    /** Such as {@code 4 kB more committed memory}. {@code pageSize} is in bytes. */
-    public String more(long amount, int pageSize) {
-        // Four bits for each granule of 16 bytes.
-        int tagBytes = pageSize / 32;
-        boolean tags = name.equals("kmalloc-" + (tagBytes < 1024 ? tagBytes : tagBytes / 1024 + "k") + " objects");
-        return amount + unit() + " more " + name + (tags ? ", the size of a page's saved tags" : "");
+    /** Whether one reading says little, since the counter also moves when the kernel starts a thread or fills a cache. */
+    public boolean needsRepetition() {
+        return type != Type.BALANCED || !primary();
     }
 
-    /** Whether a leak counter also grows when the kernel starts a thread or fills a cache. */
-    public static boolean holdsCaches(String counter) {
-        return counter.equals(UNACCOUNTED)
-                || counter.equals(PAGE_TABLES)
-                || counter.endsWith(OBJECTS)
-                || counter.endsWith(REMOVED_CGROUPS);
+    /** Whether this counter can show a leak of a program. */
+    public boolean countsWith(Program program) {
+        Call setup = program.setup();
+        String path = terms.get(0).path();
+        // A poisoned page is uncharged while it is still in a cache, so it never leaves its cgroup's statistics.
+        if (path.endsWith("memory.stat")
+                && program.calls().stream().anyMatch(call -> call.type() == CallType.HWPOISON)) {
+            return false;
+        }
+        // A hugetlb program has no THP, but released kernels count some of its pages as THPs of their size.
+        if (setup.has(Arg.HUGETLB) && path.startsWith(CounterCatalog.THP)) {
+            return false;
+        }
+        // If kernel memory is charged, each new slab of any cache takes a kmalloc object for its cgroup pointers,
+        // and keeps it for as long as the slab is cached. Cached objects stay charged too.
+        boolean movedByCharging = quantity.startsWith("kmalloc-") || quantity.equals(CounterSums.REMOVED_CHARGES);
+        return !setup.has(Arg.KMEM) || !movedByCharging;
     }
 
-    /** Whether it counts the objects of a slab cache, which takes {@code CONFIG_SLUB_DEBUG}. */
+    /** Whether this counts the objects of a slab cache, which takes {@code CONFIG_SLUB_DEBUG}. */
     public boolean slab() {
-        return terms.get(0).path().startsWith(SLABS);
+        return type == Type.SLAB;
     }
 
     /** What follows an amount: {@code " kB"} or nothing. */
     public String unit() {
-        return terms.get(0).path().equals(MEMINFO) ? " kB" : "";
+        return terms.get(0).path().equals(CounterFiles.MEMINFO) ? " kB" : "";
     }
 
-    private static Term meminfo(String key) {
-        return new Term(1, MEMINFO, key + ":");
+    /** The message for a drift of {@code amount} in each run. {@code pageSize} is in bytes. */
+    public String describe(long amount, int pageSize) {
+        if (direction == Direction.DOWN) {
+            return "a counter fell below its start: each run lowers " + quantity + " by " + amount + unit();
+        }
+        String message = "each run leaves " + amount + unit() + " more " + quantity;
+        return equals(ofSavedTags(pageSize)) ? message + ", the size of a page's saved tags" : message;
     }
 
-    private static Term vmstat(String key) {
-        return new Term(1, VMSTAT, "nr_" + key + " ");
-    }
-
-    private static List<Term> onEachNode(String... keys) {
-        return Stream.of(keys)
-                .flatMap(key -> Stream.of(0, 1)
-                        .map(node ->
-                                new Term(1, "/sys/devices/system/node/node" + node + "/vmstat", "nr_" + key + " ")))
-                .toList();
-    }
-
-    /** Of the parent of each program's second cgroup. */
-    private static Term others(String file, String key) {
-        return new Term(1, "/cgroup/others/" + file, key);
-    }
-
-    private static Term hugetlbCharge(long size, String file, String key) {
-        String name = size < 1 << 20 ? (size >> 10) + "KB" : (size >> 20) + "MB";
-        return new Term(1, "/cgroup/programs/hugetlb." + name + "." + file, key);
-    }
-
-    private static Term pool(long size, String counter) {
-        return new Term(1, "/sys/kernel/mm/hugepages/hugepages-" + size / 1024 + "kB/" + counter + "_hugepages", "");
+    private static LeakCounter ofSavedTags(int pageSize) {
+        int bytes = pageSize / BYTES_PER_TAG_BYTE;
+        return CounterCatalog.slab("kmalloc-" + (bytes < 1024 ? Integer.toString(bytes) : bytes / 1024 + "k"));
     }
 }

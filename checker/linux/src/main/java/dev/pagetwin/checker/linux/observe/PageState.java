@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.StringJoiner;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -19,8 +20,8 @@ import java.util.stream.Stream;
  *
  * @param page counted from the start of the test range
  * @param pte the bits of the last-level descriptor that {@link #PTE} names
- * @param pagemap those of its entry in {@code /proc/PID/pagemap}
- * @param flags those of its frame in {@code /proc/kpageflags}
+ * @param pagemap the bits of the page's entry in {@code /proc/PID/pagemap}
+ * @param flags the bits of the page's frame in {@code /proc/kpageflags}
  * @param mapcount from {@code /proc/kpagecount}
  * @param resident from mincore(2): 0, 1 or a negative errno
  * @param node from move_pages(2): a NUMA node or a negative errno
@@ -28,61 +29,79 @@ import java.util.stream.Stream;
 public record PageState(int mm, int page, long pte, long pagemap, long flags, long mapcount, long resident, long node) {
     static final PageState EMPTY = new PageState(0, 0, 0, 0, 0, 0, 0, 0);
 
-    private static final int WORDS = 5;
+    /** The words of the executor's {@code struct page_state}, and their number. */
+    private static final int PAGEMAP_WORD = 0,
+            FLAGS_WORD = 1,
+            COUNT_WORD = 2,
+            RESIDENT_WORD = 3,
+            NODE_WORD = 4,
+            WORDS = 5;
+
+    private static final long VALID = 1;
+
+    /** The bit of a valid descriptor that tells a page from a block. */
+    private static final long PAGE_DESCRIPTOR = 1 << 1;
+
+    /** Marks a block mapping in {@link #pte}. */
+    private static final long BLOCK = 1L << 63;
 
     /** A PTE that is not valid, and not empty: a swap entry, a marker or {@code PROT_NONE}. Its bits are Linux's own. */
     private static final long INVALID = 1 << 1;
 
-    private static final Bits PTE = new Bits(
+    private static final Bits PTE = Bits.parse(
             "valid=0 non-present=1 user=6 read-only=7 young=10 write=51 cont=52 sw-dirty=55 special=56 block=63");
 
     private static final Bits PAGEMAP =
-            new Bits("present=63 swapped=62 file=61 guard=58 uffd-wp=57 exclusive=56 soft-dirty=55");
+            Bits.parse("present=63 swapped=62 file=61 guard=58 uffd-wp=57 exclusive=56 soft-dirty=55");
 
     private static final long EXCLUSIVE = 1L << 56;
 
     /** With any page size, a smaller hugetlb page is a contpte block. */
     private static final int MIN_PMD_ORDER = 9;
 
+    /** The page flags that ageing in the LRU lists does not change. */
     private static final String LASTING_FLAGS =
             "locked=0 dirty=4 writeback=8 anon=12 swapcache=13 swapbacked=14 head=15"
                     + " tail=16 huge=17 unevictable=18 hwpoison=19 ksm=21 thp=22 zero=24 mlocked=33 mte-tagged=41";
 
-    private static final Bits LASTING = new Bits(LASTING_FLAGS);
-    private static final Bits FLAGS = new Bits(LASTING_FLAGS + " referenced=2 uptodate=3 lru=5 active=6 reclaim=9");
+    private static final Bits LASTING = Bits.parse(LASTING_FLAGS);
+    private static final Bits FLAGS = Bits.parse(LASTING_FLAGS + " referenced=2 uptodate=3 lru=5 active=6 reclaim=9");
 
-    /** Named bits of a word. */
-    private record Bits(List<Map.Entry<String, Long>> bits, long mask) {
-        Bits(String text) {
-            this(Stream.of(text.split(" "))
-                    .map(word -> word.split("="))
-                    .map(pair -> Map.entry(pair[0], 1L << Integer.parseInt(pair[1])))
-                    .toList());
+    /** The named bits of a word: the mask of each by its name, and the union of those. */
+    private record Bits(Map<String, Long> masks, long mask) {
+        /** Parses names and bit numbers, such as {@code valid=0 user=6}. */
+        static Bits parse(String text) {
+            Map<String, Long> masks = new LinkedHashMap<>();
+            long union = 0;
+            for (String definition : text.split(" ")) {
+                String[] parts = definition.split("=");
+                long bit = 1L << Integer.parseInt(parts[1]);
+                masks.put(parts[0], bit);
+                union |= bit;
+            }
+            return new Bits(masks, union);
         }
 
-        private Bits(List<Map.Entry<String, Long>> bits) {
-            this(bits, bits.stream().mapToLong(Map.Entry::getValue).sum());
+        boolean defines(String name) {
+            return masks.containsKey(name);
         }
 
-        /** 0 if none has this name. */
-        long named(String name) {
-            return bits.stream()
-                    .filter(bit -> bit.getKey().equals(name))
-                    .mapToLong(Map.Entry::getValue)
-                    .sum();
+        boolean isSet(String name, long word) {
+            return (word & masks.getOrDefault(name, 0L)) != 0;
         }
 
         String text(long word) {
-            return word == 0
-                    ? "empty"
-                    : bits.stream()
-                            .filter(bit -> (word & bit.getValue()) != 0)
-                            .map(Map.Entry::getKey)
-                            .collect(Collectors.joining("|"));
+            StringJoiner names = new StringJoiner("|").setEmptyValue("empty");
+            for (String name : masks.keySet()) {
+                if (isSet(name, word)) {
+                    names.add(name);
+                }
+            }
+            return names.toString();
         }
     }
 
-    /** The pages that {@code observe} reports for a range. Some are the same in a short one. */
+    /** The pages that {@code observe} reports for a range. In a short range they repeat. */
     public static List<Integer> samples(int va, int len) {
         return List.of(va, va + len / 2, va + len - 1);
     }
@@ -99,21 +118,25 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
     public static List<PageState> of(Program program, Trace trace, int index) {
         long[] words = trace.pageStates(index);
         long[] descriptors = trace.pageTables(index);
+        if (words == null || descriptors == null) {
+            return List.of();
+        }
         Call call = program.calls().get(index - 1);
+        long pagemapMask = reportsSharing(program) ? PAGEMAP.mask : PAGEMAP.mask & ~EXCLUSIVE;
         List<PageState> states = new ArrayList<>();
         List<Integer> pages = reported(call);
-        for (int i = 0; words != null && descriptors != null && i < Math.min(pages.size(), words.length / WORDS); i++) {
+        for (int i = 0; i < Math.min(pages.size(), words.length / WORDS); i++) {
             int page = pages.get(i);
             int at = i * WORDS;
             states.add(new PageState(
                     call.mm(),
                     page,
                     pte(descriptors[page << program.setup().get(Arg.HUGETLB)]),
-                    words[at] & PAGEMAP.mask & (reportsSharing(program) ? -1 : ~EXCLUSIVE),
-                    words[at + 1] & FLAGS.mask,
-                    words[at + 2],
-                    words[at + 3],
-                    words[at + 4]));
+                    words[at + PAGEMAP_WORD] & pagemapMask,
+                    words[at + FLAGS_WORD] & FLAGS.mask,
+                    words[at + COUNT_WORD],
+                    words[at + RESIDENT_WORD],
+                    words[at + NODE_WORD]));
         }
         return states;
     }
@@ -127,12 +150,13 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
         return !program.setup().has(Arg.HUGETLB) || program.setup().get(Arg.HUGETLB) >= MIN_PMD_ORDER;
     }
 
-    /** In a valid descriptor, bit 1 is clear for a block. */
+    /** Reduces a descriptor to the bits that {@link #PTE} names. */
     private static long pte(long descriptor) {
-        if ((descriptor & 1) == 0) {
+        if ((descriptor & VALID) == 0) {
             return descriptor == 0 ? 0 : INVALID;
         }
-        return descriptor & PTE.mask & Long.MAX_VALUE & ~INVALID | ((descriptor & INVALID) == 0 ? Long.MIN_VALUE : 0);
+        long hardwareBits = descriptor & PTE.mask & ~(INVALID | BLOCK);
+        return (descriptor & PAGE_DESCRIPTOR) == 0 ? hardwareBits | BLOCK : hardwareBits;
     }
 
     /**
@@ -145,17 +169,18 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
             case "shared" -> mapcount > 1;
             case "resident" -> resident == 1;
             case "remote" -> node > 0;
-            default -> {
-                if ((PTE.named(property) | PAGEMAP.named(property) | FLAGS.named(property)) == 0) {
-                    throw new IllegalArgumentException("found " + property + ", expected a bit such as young");
-                }
-                yield (pte & PTE.named(property) | pagemap & PAGEMAP.named(property) | flags & FLAGS.named(property))
-                        != 0;
-            }
+            default -> hasBit(property);
         };
     }
 
-    /** Without its place in the LRU lists, which would multiply the states of a search. */
+    private boolean hasBit(String name) {
+        if (!PTE.defines(name) && !PAGEMAP.defines(name) && !FLAGS.defines(name)) {
+            throw new IllegalArgumentException("found " + name + ", expected a bit such as young");
+        }
+        return PTE.isSet(name, pte) || PAGEMAP.isSet(name, pagemap) || FLAGS.isSet(name, flags);
+    }
+
+    /** Returns this state without its place in the LRU lists, which would multiply the states of a search. */
     public PageState abstracted() {
         return new PageState(mm, page, pte, pagemap, flags & LASTING.mask, mapcount, resident, node);
     }
@@ -163,10 +188,12 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
     /** Each lasting bit and number by its own name, for an {@link Answer}. */
     Map<String, String> facts() {
         Map<String, String> facts = new LinkedHashMap<>();
-        Stream.of(PTE, PAGEMAP, LASTING)
-                .flatMap(word -> word.bits.stream())
-                .forEach(bit -> facts.put(bit.getKey(), has(bit.getKey()) ? Answer.YES : Answer.NO));
-        // Linux 6.12 reports it for every anonymous page.
+        for (Bits word : List.of(PTE, PAGEMAP, LASTING)) {
+            for (String bit : word.masks().keySet()) {
+                facts.put(bit, hasBit(bit) ? Answer.YES : Answer.NO);
+            }
+        }
+        // Linux 6.12 reports KPF_KSM for every anonymous page.
         facts.remove("ksm");
         facts.put("resident", has("resident") ? Answer.YES : Answer.NO);
         facts.put("mapcount", Long.toString(mapcount));
@@ -186,7 +213,7 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
         return values;
     }
 
-    /** Such as {@code A0: valid|user|young, present|exclusive, anon|swapbacked}. */
+    /** The page and its bits, such as {@code A0: valid|user|young, present|exclusive, anon|swapbacked}. */
     @Override
     public String toString() {
         return Arg.MM.text(mm) + page + ": "

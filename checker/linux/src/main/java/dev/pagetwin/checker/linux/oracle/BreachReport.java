@@ -31,7 +31,7 @@ public final class BreachReport {
     private final Symbols symbols;
     private final int pageSize;
     private final List<String> lines = new ArrayList<>();
-    private int count;
+    private int eventCount;
 
     private BreachReport(Breach breach, Function<MmuEvent, MmuTrace.Origin> origins, Symbols symbols) {
         this.breach = breach;
@@ -40,7 +40,7 @@ public final class BreachReport {
         this.pageSize = origins.apply(breach.store()).pageSize();
     }
 
-    /** It is named by the rule, and by the function of the store that is at fault. */
+    /** Returns the failure for a breach. Its title has the rule, and the function that made the wrong store. */
     static Failure of(Breach breach, Function<MmuEvent, MmuTrace.Origin> origins, Symbols symbols) {
         BreachReport report = new BreachReport(breach, origins, symbols);
         MmuTrace.Origin store = origins.apply(breach.store());
@@ -56,12 +56,12 @@ public final class BreachReport {
                 0);
     }
 
-    /** From the detail of a failure, which is all that a counterexample keeps. Empty for another kind of failure. */
+    /** Reads the events of a report as a counterexample file stores it. Returns none for another kind of failure. */
     public static List<Event> events(String detail) {
         return EVENT.matcher(detail)
                 .results()
-                .map(one -> new Event(
-                        String.valueOf(one.group(1)), String.valueOf(one.group(2)), String.valueOf(one.group(3))))
+                .map(match -> new Event(
+                        String.valueOf(match.group(1)), String.valueOf(match.group(2)), String.valueOf(match.group(3))))
                 .toList();
     }
 
@@ -87,46 +87,66 @@ public final class BreachReport {
 
     private String detail() {
         Stored store = breach.store();
-        MmuEvent other = breach.other();
-        Breach.Shortfall shortfall = breach.shortfall();
-        String held = text(store.was());
-        if (shortfall == null && other instanceof Filled fill) {
-            event(fill, "frame " + hex(fill.frame()) + " gets new data, and no tags", held, held);
-        }
-        boolean tagsFirst = breach.rule() == MmuRule.BARRIER_AFTER_TAGS;
-        if (tagsFirst && other instanceof TagsFilled tags) {
-            event(tags, "frame " + hex(tags.frame()) + " gets tags, and no barrier follows", held, held);
-        }
-        event(store, describe(store), text(store.now()) + "; was " + held, both(store.was(), store.now()));
-        if (shortfall != null && other != store) {
-            Invalidated flush = breach.flush();
-            event(flush, describe(shortfall, flush), text(store.now()), both(store.was(), store.now()));
-        }
-        if (other instanceof Stored made && made != store) {
-            event(made, describe(made), text(made.now()), both(shortfall == null ? null : store.was(), made.now()));
-        } else if (!tagsFirst && other instanceof TagsFilled tags) {
-            event(
-                    tags,
-                    "the tags of frame " + hex(tags.frame()) + " are written",
-                    text(store.now()),
-                    text(store.now()));
-        } else if (shortfall != null && other != store) {
-            String returning =
-                    breach.rule() == MmuRule.OWED_FLUSH_IS_AWAITED ? "another thread revokes access and" : "the thread";
-            String what = other instanceof Filled fill
-                    ? "frame " + hex(fill.frame()) + " gets new data"
-                    : other instanceof MmuEvent.Recycled pages
-                            ? "frame " + hex(pages.frame()) + " is freed"
-                            : other instanceof MmuEvent.Idle
-                                    ? "the thread sleeps"
-                                    : returning + " returns to user space";
-            event(other, what, text(store.now()), both(store.was(), store.now()));
+        addEventBeforeStore(text(store.was()));
+        event(store, describe(store), text(store.now()) + "; was " + text(store.was()), both(store.was(), store.now()));
+        if (breach.other() != store) {
+            addEventsAfterStore(store);
         }
         return String.join("\n", lines);
     }
 
+    /** Adds the write to the frame that the store maps too early, if the breach has one. */
+    private void addEventBeforeStore(String oldEntry) {
+        MmuEvent other = breach.other();
+        if (breach.shortfall() == null && other instanceof Filled fill) {
+            event(fill, "frame " + hex(fill.frame()) + " gets new data, and no tags", oldEntry, oldEntry);
+        } else if (breach.rule() == MmuRule.BARRIER_AFTER_TAGS && other instanceof TagsFilled tags) {
+            event(tags, "frame " + hex(tags.frame()) + " gets tags, and no barrier follows", oldEntry, oldEntry);
+        }
+    }
+
+    /** Adds the flush that falls short, and the event that completes the breach. */
+    private void addEventsAfterStore(Stored store) {
+        MmuEvent other = breach.other();
+        Breach.Shortfall shortfall = breach.shortfall();
+        String table = text(store.now());
+        String staleTlb = both(store.was(), store.now());
+        if (shortfall != null) {
+            Invalidated flush = breach.flush();
+            event(flush, describe(shortfall, flush), table, staleTlb);
+        }
+        if (other instanceof Stored second) {
+            event(
+                    second,
+                    describe(second),
+                    text(second.now()),
+                    both(shortfall == null ? null : store.was(), second.now()));
+        } else if (breach.rule() != MmuRule.BARRIER_AFTER_TAGS && other instanceof TagsFilled tags) {
+            event(tags, "the tags of frame " + hex(tags.frame()) + " are written", table, table);
+        } else if (shortfall != null) {
+            event(other, describeDeadline(other), table, staleTlb);
+        }
+    }
+
+    /** Describes the event by which the flush had to be complete. */
+    private String describeDeadline(@Nullable MmuEvent event) {
+        if (event instanceof Filled fill) {
+            return "frame " + hex(fill.frame()) + " gets new data";
+        }
+        if (event instanceof MmuEvent.Recycled freed) {
+            return "frame " + hex(freed.frame()) + " is freed";
+        }
+        if (event instanceof MmuEvent.Idle) {
+            return "the thread sleeps";
+        }
+        return breach.rule() == MmuRule.OWED_FLUSH_IS_AWAITED
+                ? "another thread revokes access and returns to user space"
+                : "the thread returns to user space";
+    }
+
     private void event(@Nullable MmuEvent event, String what, String table, String tlb) {
-        lines.addAll(List.of(++count + ". " + what, TABLE + table, TLB + tlb));
+        eventCount++;
+        lines.addAll(List.of(eventCount + ". " + what, TABLE + table, TLB + tlb));
         long[] stack = event == null ? new long[0] : origins.apply(event).stack();
         for (int i = 0; i < stack.length; i++) {
             // The link register names the caller only in a function that has no frame.
@@ -141,11 +161,23 @@ public final class BreachReport {
 
     private String describe(Stored store) {
         Entry entry = store.entry();
-        String name =
-                entry.pages() == 1 ? "the PTE" : entry.pages() == pageSize / Long.BYTES ? "the PMD" : "an upper entry";
-        String verb = store.now() == null ? " clears " : store.was() == null ? " sets " : " changes ";
-        return (breach.rule() == MmuRule.NO_LOST_DIRTY_BIT ? "a plain store" : "a store") + verb + name + " of "
-                + hex(entry.page() * pageSize) + " in ASID " + entry.asid();
+        String subject = breach.rule() == MmuRule.NO_LOST_DIRTY_BIT ? "a plain store" : "a store";
+        return subject + " " + verb(store) + " " + level(entry) + " of " + hex(entry.page() * pageSize) + " in ASID "
+                + entry.asid();
+    }
+
+    private static String verb(Stored store) {
+        if (store.now() == null) {
+            return "clears";
+        }
+        return store.was() == null ? "sets" : "changes";
+    }
+
+    private String level(Entry entry) {
+        if (entry.pages() == 1) {
+            return "the PTE";
+        }
+        return entry.pages() == pageSize / Long.BYTES ? "the PMD" : "an upper entry";
     }
 
     private String describe(Breach.Shortfall shortfall, @Nullable Invalidated flush) {
@@ -170,8 +202,12 @@ public final class BreachReport {
                         + hex(flush.first() * pageSize) + " in " + space;
     }
 
+    /** Describes a TLB that may hold an old entry beside the present one. */
     private static String both(@Nullable Descriptor old, @Nullable Descriptor now) {
-        return old == null ? text(now) : now == null ? text(old) : text(old) + "; and " + text(now);
+        if (old == null) {
+            return text(now);
+        }
+        return now == null ? text(old) : text(old) + "; and " + text(now);
     }
 
     private static String text(@Nullable Descriptor entry) {
@@ -182,12 +218,22 @@ public final class BreachReport {
             return "table " + hex(entry.frame());
         }
         return "frame " + hex(entry.frame())
-                + (!entry.user() ? " no-access" : entry.dirty() ? " dirty" : entry.writable() ? " clean" : " read-only")
+                + " " + permission(entry)
                 + (entry.softwareDirty() && !entry.dirty() ? " sw-dirty" : "")
                 + (entry.executable() ? " exec" : "")
                 + (entry.young() ? "" : " old")
                 + (entry.tagged() ? " tagged" : "")
                 + (entry.contiguous() ? " cont" : "");
+    }
+
+    private static String permission(Descriptor entry) {
+        if (!entry.user()) {
+            return "no-access";
+        }
+        if (entry.dirty()) {
+            return "dirty";
+        }
+        return entry.writable() ? "clean" : "read-only";
     }
 
     private static String hex(long number) {

@@ -11,10 +11,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /** Finds a WARN, BUG, oops, stall or stack dump in what a guest reported, and names it by its function. */
 final class Crashes {
     private static final int MAX_LINES = 60;
+
+    /** The first line of a report. Group 1 is that line without its timestamp. */
     private static final Pattern REPORT = Pattern.compile(
             "^(?:\\[[^]]*] ?)*((?:WARNING:|BUG[: ]|kernel BUG|Unable to handle (?!swap)|Internal error|Kernel panic|UBSAN:|pagealloc: "
                     + "|\\w+: (?:Bad|Unused) swap|\\S+:\\d+: bad p[mu4g]d|page dumped because: VM_).*)$",
             Pattern.MULTILINE);
+
     private static final Pattern FUNCTION = Pattern.compile("([A-Za-z_]\\w*)[.\\w]*\\+0x");
     private static final Pattern PC = Pattern.compile("pc : " + FUNCTION);
 
@@ -42,6 +45,10 @@ final class Crashes {
             "GUP no longer grows",
             "ALLOW_RETRY missing"));
 
+    /** The lines of a report that do not help to find the bug. */
+    private static final Pattern MACHINE_STATE =
+            Pattern.compile("(x\\d+ ?|sp |pstate|Hardware name|Modules linked in):.*");
+
     private Crashes() {}
 
     /** The first crash, or null. {@code symbolize} turns return addresses into lines of {@code function+0xoffset}. */
@@ -49,23 +56,28 @@ final class Crashes {
         return find(trace, trace.console(), call, symbolize);
     }
 
-    /** The same with a console that has begun before the trace. */
+    /** Returns the first crash in a trace or in console output that has begun before it, or null. */
     static @Nullable Failure find(Trace trace, String console, int call, Function<long[], String> symbolize) {
         Matcher report = REPORT.matcher(console);
         if (report.find()) {
-            String line = String.valueOf(report.group(1)).replaceFirst(" CPU: \\d+ PID: \\d+", "");
-            String text = console.substring(report.start());
-            String detail = text.lines()
-                    .takeWhile(one -> !one.contains("[ end trace"))
-                    .filter(one -> !one.matches("(x\\d+ ?|sp |pstate|Hardware name|Modules linked in):.*"))
-                    .limit(MAX_LINES)
-                    .collect(Collectors.joining("\n"));
-            Failure.Kind kind = kind(line);
-            return new Failure(kind, subject(kind, line, text), call, line, detail, null, 0);
+            return reported(String.valueOf(report.group(1)), console.substring(report.start()), call);
         }
-        if (trace.end() != Trace.End.STALLED) {
-            return stackDump(console, call);
-        }
+        return trace.end() == Trace.End.STALLED ? stall(trace, call, symbolize) : stackDump(console, call);
+    }
+
+    /** Returns the failure for a report of the kernel. {@code text} is the console from its headline on. */
+    private static Failure reported(String headline, String text, int call) {
+        String message = headline.replaceFirst(" CPU: \\d+ PID: \\d+", "");
+        String detail = text.lines()
+                .takeWhile(line -> !line.contains("[ end trace"))
+                .filter(line -> !MACHINE_STATE.matcher(line).matches())
+                .limit(MAX_LINES)
+                .collect(Collectors.joining("\n"));
+        Failure.Kind kind = kind(message);
+        return new Failure(kind, subject(kind, message, text), call, message, detail, null, 0);
+    }
+
+    private static Failure stall(Trace trace, int call, Function<long[], String> symbolize) {
         boolean spins = trace.stack().length > 0;
         String stack = spins ? symbolize.apply(trace.stack()) : trace.text().replace("[<0>]", "");
         String message = spins
@@ -75,6 +87,7 @@ final class Crashes {
         return new Failure(Failure.Kind.STALL, first(spins ? ENTRY : FUNCTION, stack), call, message, stack, null, 0);
     }
 
+    /** Returns the first stack dump that no program has provoked, or null. */
     private static @Nullable Failure stackDump(String console, int call) {
         for (Matcher dump = DUMP.matcher(console); dump.find(); ) {
             if (!PROVOKED.matcher(dump.group(1) + dump.group(2)).find()) {
@@ -96,10 +109,12 @@ final class Crashes {
     }
 
     private static String subject(Failure.Kind kind, String line, String text) {
-        return kind != Failure.Kind.REPORT
-                ? first(kind == Failure.Kind.WARNING ? FUNCTION : PC, text)
-                : line.replaceFirst("^\\S+:\\d+: ", "")
-                        .replaceFirst("( in process| mm:|\\+0x| \\(|[ =:]+(0x)?\\d| \\p{XDigit}{8}).*", "");
+        if (kind != Failure.Kind.REPORT) {
+            return first(kind == Failure.Kind.WARNING ? FUNCTION : PC, text);
+        }
+        // A title must not vary, so it lacks the source line and ends before the first process, address or number.
+        return line.replaceFirst("^\\S+:\\d+: ", "")
+                .replaceFirst("( in process| mm:|\\+0x| \\(|[ =:]+(0x)?\\d| \\p{XDigit}{8}).*", "");
     }
 
     private static String first(Pattern function, String text) {

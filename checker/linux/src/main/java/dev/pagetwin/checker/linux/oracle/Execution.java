@@ -5,11 +5,11 @@ import java.util.List;
 /**
  * One run of a user's program, with every oracle that needs no knowledge of its calls.
  *
- * @param output its stdout and stderr, one character for each byte
+ * @param output the program's stdout and stderr, one character for each byte
  * @param log what the kernel printed, apart from a crash
- * @param waitStatus negative if it has not ended
+ * @param waitStatus as from wait(2); negative if the program has not ended
  * @param failures what the kernel did wrong: a crash, a broken rule or invariant, or leaks
- * @param unfinished which budget it has used up; else empty
+ * @param unfinished the budget that the run has used up; empty if it has ended by itself
  * @param checked what was checked, for the report
  */
 public record Execution(

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.oracle;
 
+import dev.pagetwin.checker.linux.calls.Promise;
 import dev.pagetwin.spec.syscall.Violation;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -10,10 +11,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * One way in which a kernel violated the specification.
  *
  * @param subject the function that crashed, the leak counter that leaked, or the gist of another report; else empty
- * @param call the call at which it showed, from 1; 0 if it showed before or after the calls
+ * @param call the call at which the failure showed, from 1; 0 if it showed before or after the calls
  * @param detail the kernel's report with its stack, or empty
  * @param mismatch the wrong value, if a process observed one
- * @param amount what each run leaks, in the unit of the leak counter; else 0
+ * @param amount how far each run moves a leak counter, in its unit and never negative; 0 for other failures
  */
 public record Failure(
         Kind kind,
@@ -30,7 +31,7 @@ public record Failure(
         /** The comparison with the kernel without the patch. */
         BASE,
         PAGE_TABLES,
-        /** Those of the specification, on the state after a call. */
+        /** The specification's invariants, on the state after a call. */
         INVARIANTS,
         LEAK,
         /** The specification's rules for page tables and TLBs. */
@@ -38,7 +39,7 @@ public record Failure(
         /** The console, or the watchdog for stalls. */
         CRASH;
 
-        /** Whether its failures name a kernel function, and have its stack. */
+        /** Whether this oracle's failures name a kernel function, and have its stack. */
         public boolean inKernel() {
             return this == MONITOR || this == CRASH;
         }
@@ -59,7 +60,10 @@ public record Failure(
         /** See {@link Regression}. */
         REGRESSION(Source.BASE, ""),
         WRONG_PTE(Source.PAGE_TABLES, "wrong PTE"),
+        /** A counter that drifts up or down. The subject is the name of its leak counter. */
         LEAK(Source.LEAK, "leaked"),
+        /** A wrong result of a call that tests one {@link Promise}, whose name is the subject. */
+        BROKEN_PROMISE(Source.OBSERVATION, "broken promise"),
         INVARIANT(Source.INVARIANTS, ""),
         BREACH(Source.MONITOR, ""),
         WARNING(Source.CRASH, "WARNING"),
@@ -77,6 +81,10 @@ public record Failure(
             this.text = text;
         }
 
+        private boolean hasSubject() {
+            return this == BROKEN_PROMISE || source != Source.OBSERVATION && source != Source.PAGE_TABLES;
+        }
+
         /** What precedes the subject in a title. */
         private String prefix() {
             return text.isEmpty() ? "" : text + (source == Source.CRASH ? " in " : " ");
@@ -86,6 +94,11 @@ public record Failure(
     /** A failure that has no subject. */
     public static Failure of(Kind kind, int call, String message) {
         return new Failure(kind, "", call, message, "", null, 0);
+    }
+
+    static Failure breaking(Promise promise, Violation violation, int call) {
+        String message = violation.getMessage() + ". The promise: " + promise.text();
+        return new Failure(Kind.BROKEN_PROMISE, promise.name(), call, message, "", violation.mismatch(), 0);
     }
 
     static Failure of(Violation violation, int call, String remark) {
@@ -105,7 +118,7 @@ public record Failure(
             if (title.equals(kind.text)) {
                 return of(kind, 0, "");
             }
-            if (title.startsWith(kind.prefix()) && (source != Source.OBSERVATION && source != Source.PAGE_TABLES)) {
+            if (title.startsWith(kind.prefix()) && kind.hasSubject()) {
                 return new Failure(kind, title.substring(kind.prefix().length()), 0, "", "", null, 0);
             }
         }
@@ -117,7 +130,7 @@ public record Failure(
         return kind.source;
     }
 
-    /** Such as {@code lost tags} or {@code WARNING in unuse_pte}. */
+    /** The name of the failure, such as {@code lost tags} or {@code WARNING in unuse_pte}. */
     public String title() {
         return subject.isEmpty() ? kind.text : kind.prefix() + subject;
     }
@@ -132,11 +145,11 @@ public record Failure(
      * certainly harmless: any other value that it reads may be another owner's. A comparison needs a base that passes.
      */
     public boolean sensitive() {
-        return crashed()
-                || kind != Kind.LOST_DATA
-                        && kind != Kind.LOST_TAGS
-                        && kind != Kind.WRONG_RESULT
-                        && source() != Source.BASE;
+        boolean harmless = switch (kind) {
+            case LOST_DATA, LOST_TAGS, WRONG_RESULT, BROKEN_PROMISE, CHANGE, REGRESSION -> true;
+            default -> false;
+        };
+        return crashed() || !harmless;
     }
 
     /** Whether the kernel has reported something or broken a TLB rule, as this failure or after it. */
@@ -158,11 +171,12 @@ public record Failure(
         return withDetail(crash.text() + "\n" + crash.detail);
     }
 
+    /** This failure with another report of the kernel. */
     public Failure withDetail(String text) {
         return new Failure(kind, subject, call, message, text, mismatch, amount);
     }
 
-    /** One line. */
+    /** The title, the call and the message on one line. */
     public String text() {
         return title() + (call > 0 ? " at call " + call : "") + ": " + message;
     }

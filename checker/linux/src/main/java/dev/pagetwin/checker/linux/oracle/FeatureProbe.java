@@ -5,6 +5,7 @@ import dev.pagetwin.checker.linux.calls.Capabilities;
 import dev.pagetwin.checker.linux.calls.Capabilities.Reason;
 import dev.pagetwin.checker.linux.calls.Feature;
 import dev.pagetwin.checker.linux.observe.LeakCounter;
+import dev.pagetwin.checker.linux.vm.GuestException;
 import dev.pagetwin.checker.linux.vm.Trace;
 import dev.pagetwin.checker.linux.vm.Vm;
 import dev.pagetwin.spec.syscall.Arg;
@@ -14,8 +15,8 @@ import dev.pagetwin.spec.syscall.Errno;
 import dev.pagetwin.spec.syscall.Observation;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.List;
+import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -24,24 +25,25 @@ public final class FeatureProbe {
     private static final Call PLAIN = Call.of(CallType.SETUP);
     private static final int MAX_HUGE_PAGE = 32 << 20;
 
+    /** The errors of a kernel that has understood a request. One that lacks a feature returns EINVAL, ENOSYS or the like. */
+    private static final Set<String> FORBIDDING_ERRORS = Set.of("EPERM", "EACCES", "EBUSY");
+
     private FeatureProbe() {}
 
-    /** Tries every feature, each from the initial state. */
+    /**
+     * Tries every feature, each from the initial state.
+     *
+     * @throws Runner.Crash if the kernel crashes before any call
+     * @throws GuestException if QEMU fails
+     */
     public static Capabilities features(Runner runner) {
-        return features(runner, any -> true);
-    }
-
-    /** Tries some features, and takes the others to work. Every probe needs to know a swap device. */
-    public static Capabilities features(Runner runner, Predicate<Feature> doubted) {
         runner.reset(PLAIN);
         Vm vm = runner.vm();
         String release = vm.read("/proc/sys/kernel/osrelease").text().strip();
         boolean countsSlabs = vm.read(LeakCounter.SLAB_DEBUGGING).text().startsWith("1");
         Capabilities found = new Capabilities(release, vm.pageSize(), new TreeMap<>(), countsSlabs);
         for (Feature feature : CallTable.features()) {
-            Reason reason = doubted.test(feature) || feature == Feature.ZRAM || feature == Feature.BRD
-                    ? refusal(found, feature, runner)
-                    : null;
+            Reason reason = whyMissing(found, feature, runner);
             if (reason != null) {
                 found.missing().put(feature, reason);
             }
@@ -65,61 +67,86 @@ public final class FeatureProbe {
                 : new Program(probe.setup().with(Arg.SWAP, kernel.anySwapDevice()), probe.calls());
     }
 
-    private static @Nullable Reason refusal(Capabilities found, Feature feature, Runner runner) {
-        if (feature == Feature.TWO_CPUS || feature == Feature.HIBERNATION || feature == Feature.GIGANTIC) {
-            String why =
-                    feature == Feature.TWO_CPUS ? runner.image().oneCpuBecause() : noSlowPath(found, feature, runner);
-            return why == null ? null : Reason.unavailable(why);
+    /** Returns why the kernel lacks a feature, or null if it has it. {@code found} has the features that were probed before. */
+    private static @Nullable Reason whyMissing(Capabilities found, Feature feature, Runner runner) {
+        if (feature == Feature.TWO_CPUS) {
+            String obstacle = runner.image().oneCpuBecause();
+            return obstacle == null ? null : Reason.unavailable(obstacle);
+        }
+        if (feature == Feature.GIGANTIC) {
+            return whyNoGiganticPages(found);
+        }
+        if (feature == Feature.HIBERNATION) {
+            return whyNoHibernation(found, runner);
         }
         long pmdSize = (long) found.pageSize() << found.pmdOrder();
         if (feature.probe().contains("PMD") && pmdSize > MAX_HUGE_PAGE) {
             return Reason.unavailable("pages of " + (pmdSize >> 20) + " MB are too large for pagetwin's guest");
         }
         Program probe = program(found, feature);
-        Call setup = probe.setup();
-        if (!found.fitsDisk(setup)) {
+        if (!found.fitsDisk(probe.setup())) {
             return Reason.unavailable(
                     "a file of " + (pmdSize >> 20) + " MB is too large for the disk of pagetwin's guest");
         }
-        runner.reset(setup);
-        String before = counter(runner, feature.counter());
+        return runProbe(probe, feature.counter(), runner);
+    }
+
+    /** Returns why a probe has failed, or null. {@code event} is the counter that it must raise, or empty. */
+    private static @Nullable Reason runProbe(Program probe, String event, Runner runner) {
+        runner.reset(probe.setup());
+        String before = vmstatLine(runner, event);
         Outcome outcome = runner.next(probe, false);
-        Trace trace = outcome.trace();
+        for (int number = 0; number <= probe.calls().size(); number++) {
+            Trace.Completion completion = outcome.trace().completion(number);
+            Call call = number == 0 ? probe.setup() : probe.calls().get(number - 1);
+            Reason refusal = completion == null ? null : refusal(call.type(), completion.seen());
+            if (refusal != null) {
+                return refusal;
+            }
+        }
         // A probe that crashes the kernel has found the feature; the search will report the crash.
-        for (int i = 0; i <= probe.calls().size(); i++) {
-            Trace.Completion completion = trace.completion(i);
-            String name = (i == 0 ? setup : probe.calls().get(i - 1)).type().text();
-            if (completion != null && completion.seen().result() < 0) {
-                return Reason.unavailable(
-                        name + " returns " + Errno.text(completion.seen().result()));
-            }
-            if (completion != null
-                    && completion.seen().pages().stream().anyMatch(page -> page.fault() == Observation.Fault.ERROR)) {
-                return Reason.unavailable(name + " fails");
-            }
+        if (!outcome.crashed() && !before.isEmpty() && before.equals(vmstatLine(runner, event))) {
+            return new Reason(event + " does not rise", Reason.Cause.NO_EFFECT);
         }
-        return !outcome.crashed() && !before.isEmpty() && before.equals(counter(runner, feature.counter()))
-                ? new Reason(feature.counter() + " does not rise", true)
-                : null;
+        return null;
     }
 
-    private static @Nullable String noSlowPath(Capabilities found, Feature feature, Runner runner) {
+    /** Returns how a call has failed, or null if it has succeeded. */
+    static @Nullable Reason refusal(CallType type, Observation seen) {
+        if (seen.result() < 0) {
+            String error = Errno.text(seen.result());
+            // The kernel may decline advice at any time, and a setup's write to a missing file can get these errors
+            // too.
+            boolean forbidden = FORBIDDING_ERRORS.contains(error) && !type.mayReturnError() && type != CallType.SETUP;
+            return new Reason(
+                    type.text() + " returns " + error, forbidden ? Reason.Cause.FORBIDDEN : Reason.Cause.UNAVAILABLE);
+        }
+        if (seen.pages().stream().anyMatch(page -> page.fault() == Observation.Fault.ERROR)) {
+            return Reason.unavailable(type.text() + " fails");
+        }
+        return null;
+    }
+
+    private static @Nullable Reason whyNoGiganticPages(Capabilities found) {
+        if (found.pmdOrder() + found.contOrder() > Arg.HUGETLB.max()) {
+            return Reason.unavailable("too large for pagetwin's guest");
+        }
+        return found.has(Feature.PMD_HUGETLB) ? null : Reason.unavailable("no hugetlb");
+    }
+
+    private static @Nullable Reason whyNoHibernation(Capabilities found, Runner runner) {
         runner.reset(PLAIN);
-        if (feature == Feature.GIGANTIC) {
-            return found.pmdOrder() + found.contOrder() > Arg.HUGETLB.max()
-                    ? "too large for pagetwin's guest"
-                    : found.has(Feature.PMD_HUGETLB) ? null : "no hugetlb";
-        }
         if (!runner.vm().read("/sys/power/disk").text().contains("test_resume")) {
-            return "/sys/power/disk does not offer test_resume";
+            return Reason.unavailable("/sys/power/disk does not offer test_resume");
         }
-        return !found.has(Feature.BRD)
-                ? "no brd for its image"
-                : runner.vm().slowBecause() == null ? null : "needs snapshots";
+        if (!found.has(Feature.BRD)) {
+            return Reason.unavailable("no brd for its image");
+        }
+        return runner.vm().slowBecause() == null ? null : Reason.unavailable("needs snapshots");
     }
 
-    /** The line of {@code /proc/vmstat}; empty if there is none. */
-    private static String counter(Runner runner, String event) {
+    /** Returns an event's line of {@code /proc/vmstat}; empty if there is none. */
+    private static String vmstatLine(Runner runner, String event) {
         if (event.isEmpty()) {
             return "";
         }

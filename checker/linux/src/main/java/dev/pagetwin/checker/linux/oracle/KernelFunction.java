@@ -5,8 +5,8 @@ import dev.pagetwin.checker.linux.vm.Code;
 /**
  * A function of a kernel, with its instructions numbered as by {@code Trace.instruction}.
  *
- * @param name without the suffix of a copy that the compiler has made
- * @param end exclusive
+ * @param name the function's symbol, without the suffix of a copy that the compiler has made
+ * @param end the first instruction after the function
  */
 public record KernelFunction(String name, int start, int end) {
     /** The part of some code that lies in this function. */
@@ -14,6 +14,7 @@ public record KernelFunction(String name, int start, int end) {
         return code.within(new Code(new int[] {start, end}));
     }
 
+    /** Whether any of this code lies in the function. */
     public boolean has(Code code) {
         return !partOf(code).isEmpty();
     }

@@ -14,7 +14,10 @@ import java.util.Set;
 public record Monitoring(MmuChecks rules, StateChecks invariants) {
     static final Monitoring NONE = new Monitoring(MmuChecks.of(List.of(), 0, Set.of()), StateChecks.NONE);
 
-    /** To hardware, a {@code MADV_COLD} that loses a dirty bit looks like {@code MADV_FREE}. Only the calls tell. */
+    /**
+     * Judges the trace of some calls. To hardware, a {@code MADV_COLD} that loses a dirty bit looks like {@code
+     * MADV_FREE}. Only the calls tell.
+     */
     static Monitoring of(List<Call> calls, Trace trace) {
         Set<Exemption> granted = EnumSet.allOf(Exemption.class);
         if (calls.stream().noneMatch(call -> call.type() == CallType.FREE)) {
@@ -23,6 +26,7 @@ public record Monitoring(MmuChecks rules, StateChecks invariants) {
         return new Monitoring(trace.mmu().check(granted), StateChecks.of(trace.states()));
     }
 
+    /** Returns these results with the counts of invariants that were checked elsewhere. */
     Monitoring plus(Map<String, Long> reached) {
         return new Monitoring(rules, invariants.plus(reached));
     }

@@ -13,9 +13,10 @@ import dev.pagetwin.spec.syscall.Memory;
 import dev.pagetwin.spec.syscall.Violation;
 import dev.pagetwin.spec.syscall.Vma;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -25,16 +26,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param pageSize in bytes
  */
 public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize) {
+    /** The low bits of a valid page descriptor. */
     private static final long PAGE = 3;
+
     private static final long CONTIGUOUS = 1L << 52;
 
     /** The names of the invariants and monitors that are checked with these tables. */
-    public static final List<String> CHECKED = Stream.concat(
-                    Stream.concat(
-                            Stream.of(ContpteRule.values()).map(ContpteRule::title), Stream.of(HugetlbRule.TITLE)),
-                    Stream.of(Source.values()).flatMap(source -> Stream.of(source.ofData, source.ofTags)))
-            .distinct()
-            .toList();
+    public static final List<String> CHECKED = checkedNames();
 
     /** Where a read finds its page, and the invariants that it then tests. */
     private enum Source {
@@ -55,7 +53,20 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
         }
     }
 
-    /** Of a program's page, in base pages. */
+    private static List<String> checkedNames() {
+        Set<String> names = new LinkedHashSet<>();
+        for (ContpteRule rule : ContpteRule.values()) {
+            names.add(rule.title());
+        }
+        names.add(HugetlbRule.TITLE);
+        for (Source source : Source.values()) {
+            names.add(source.ofData);
+            names.add(source.ofTags);
+        }
+        return List.copyOf(names);
+    }
+
+    /** The order of the program's pages, which is 0 without hugetlb. */
     private int order() {
         return memory.setup().get(Arg.HUGETLB);
     }
@@ -65,32 +76,45 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
         return (descriptor & (PAGE | CONTIGUOUS)) == (PAGE | CONTIGUOUS);
     }
 
-    /** Checks each PTE against its VMA, and each contpte block. {@code reached} gets the name of each rule that applied. */
+    /**
+     * Checks each PTE against its VMA, each contpte block and each hugetlb page. Returns the first failure, or null.
+     *
+     * @param reached gets the name of each rule that applied
+     */
     @Nullable
     Failure check(int call, Consumer<String> reached) {
-        int size = Capabilities.blockPages(pageSize);
-        int below = memory.setup().get(Arg.BELOW) << order();
         int end = Math.min(descriptors.length, memory.pages() << order());
-        int unchecked = 0;
         // Only the rule for hugetlb applies to a program whose VMAs are not known.
-        for (int i = 0; i < end && !memory.unchecked(); i++) {
+        Failure failure = memory.unchecked() ? null : checkPtes(end, call, reached);
+        if (failure == null && order() > 0) {
+            return checkHugetlb(end >> order(), call, reached);
+        }
+        return failure;
+    }
+
+    private @Nullable Failure checkPtes(int end, int call, Consumer<String> reached) {
+        int blockSize = Capabilities.blockPages(pageSize);
+        int boundary = memory.setup().get(Arg.BELOW) << order();
+        int blockEnd = 0;
+        for (int i = 0; i < end; i++) {
+            int page = i >> order();
             Descriptor pte = MmuTrace.leaf(descriptors[i], pageSize);
-            String wrong = pte == null || !pte.user() ? null : disagreement(pte, memory.vma(mm, i >> order()));
+            String wrong = pte == null || !pte.user() ? null : disagreement(pte, memory.vma(mm, page));
             if (wrong != null) {
-                return Failure.of(Failure.Kind.WRONG_PTE, call, "page " + (i >> order()) + ": " + wrong);
+                return Failure.of(Failure.Kind.WRONG_PTE, call, "page " + page + ": " + wrong);
             }
-            if (i >= unchecked && contiguous(descriptors[i])) {
-                int first = i - Math.floorMod(i - below, size);
-                unchecked = first + size;
+            if (i >= blockEnd && contiguous(descriptors[i])) {
+                int blockStart = i - Math.floorMod(i - boundary, blockSize);
+                blockEnd = blockStart + blockSize;
                 // A wide mapping goes on beyond the end.
-                ContpteRule broken = broken(first, Math.min(unchecked, end), reached);
+                ContpteRule broken = firstBrokenRule(blockStart, Math.min(blockEnd, end), reached);
                 if (broken != null) {
-                    String message = "page " + (i >> order()) + " has PTE_CONT. " + broken.sentence();
+                    String message = "page " + page + " has PTE_CONT. " + broken.sentence();
                     return new Failure(Failure.Kind.INVARIANT, broken.title(), call, message, "", null, 0);
                 }
             }
         }
-        return order() == 0 ? null : checkHugetlb(end >> order(), call, reached);
+        return null;
     }
 
     private @Nullable Failure checkHugetlb(int pages, int call, Consumer<String> reached) {
@@ -116,7 +140,7 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
         return null;
     }
 
-    private @Nullable ContpteRule broken(int first, int end, Consumer<String> reached) {
+    private @Nullable ContpteRule firstBrokenRule(int first, int end, Consumer<String> reached) {
         List<@Nullable Descriptor> block = new ArrayList<>();
         for (int i = first; i < end; i++) {
             block.add(i < 0 ? null : MmuTrace.leaf(descriptors[i], pageSize));
@@ -149,19 +173,20 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
         }
     }
 
-    /** For the message of a wrong read by the next call: where its page was, and the invariant. May be empty. */
+    /** Returns a remark on a wrong read by the next call: where its page was, and the invariant. May be empty. */
     String explain(Call next, Violation.Mismatch wrong) {
         Source source = source(next, wrong.page());
-        return source == null
-                ? ""
-                : switch (wrong.kind()) {
-                    case LOST_DATA, WRONG_DATA -> "; it " + source.text + " (" + source.ofData + ")";
-                    case LOST_TAGS, WRONG_TAGS -> "; it " + source.text + " (" + source.ofTags + ")";
-                    case WRONG_FAULT, WRONG_RESULT, WRONG_VMLCK -> "";
-                };
+        if (source == null) {
+            return "";
+        }
+        return switch (wrong.kind()) {
+            case LOST_DATA, WRONG_DATA -> "; it " + source.text + " (" + source.ofData + ")";
+            case LOST_TAGS, WRONG_TAGS -> "; it " + source.text + " (" + source.ofTags + ")";
+            case WRONG_FAULT, WRONG_RESULT, WRONG_VMLCK -> "";
+        };
     }
 
-    /** Null unless the call can read that page through these tables. */
+    /** Returns where a call finds one of its pages, or null if it cannot read that through these tables. */
     private @Nullable Source source(Call next, int page) {
         int va = next.va() + page;
         if (next.mm() != mm
@@ -178,7 +203,10 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
         Descriptor pte = MmuTrace.leaf(descriptor, pageSize);
         if (pte != null) {
             // In the VMAs of a checked program, no other page is special.
-            return pte.special() ? Source.ZERO_PAGE : vma.shared() ? Source.SHARED_PTE : Source.PRIVATE_PTE;
+            if (pte.special()) {
+                return Source.ZERO_PAGE;
+            }
+            return vma.shared() ? Source.SHARED_PTE : Source.PRIVATE_PTE;
         }
         return descriptor != 0 || vma.fileBacked() ? Source.NOT_PRESENT : Source.EMPTY;
     }

@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.linux.oracle;
 
 import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.linux.observe.LeakCounter;
 import dev.pagetwin.checker.linux.observe.Usage;
 import dev.pagetwin.checker.linux.vm.GuestException;
 import dev.pagetwin.checker.linux.vm.MmuTrace;
@@ -16,16 +17,17 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
 import java.util.function.LongPredicate;
 import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Makes one {@link Execution}. It judges the run slice by slice, so its memory does not grow with the run. */
+/** Runs a user's program, and judges it slice by slice, so that a long run needs no more memory than a short one. */
 public final class ProgramMonitor {
     private static final int MAX_OUTPUT = 4 << 20;
 
-    /** Between two start times, in microseconds. It is no multiple of a tick. */
+    private static final Pattern POISONED_PAGES = Pattern.compile("HardwareCorrupted: +[1-9]");
+
+    /** The microseconds between two start times, which are no multiple of a tick. */
     private static final int START_DISTANCE = 412_300;
 
     private final Runner runner;
@@ -41,7 +43,13 @@ public final class ProgramMonitor {
     private final StringBuilder log = new StringBuilder();
     private final List<Failure> failures = new ArrayList<>();
     private @Nullable Breach breach;
+
+    /** The console output that has not been searched for a crash yet. */
     private String console = "";
+
+    /** What the kernel printed while it settled after the last run. */
+    private String settlingConsole = "";
+
     private String unfinished = "";
     private long instructions;
     private long events;
@@ -66,37 +74,46 @@ public final class ProgramMonitor {
      */
     public static Execution run(Runner runner, int start, boolean leaks, long budget, LongPredicate goesOn) {
         ProgramMonitor first = new ProgramMonitor(runner, budget, goesOn, List.of());
-        Execution execution = first.run(start, leaks);
+        Execution execution = first.execute(start, leaks);
         Breach breach = first.breach;
         if (breach == null) {
             return execution;
         }
         // Runs repeat exactly, so a second one can collect the stacks of the events that turned out to matter.
         List<MmuEvent> wanted = new ArrayList<>(List.of(breach.store()));
-        Optional.ofNullable(breach.flush()).ifPresent(wanted::add);
-        Optional.ofNullable(breach.other()).ifPresent(wanted::add);
-        return new ProgramMonitor(runner, budget, goesOn, wanted).run(start, leaks);
+        MmuEvent flush = breach.flush();
+        if (flush != null) {
+            wanted.add(flush);
+        }
+        MmuEvent other = breach.other();
+        if (other != null) {
+            wanted.add(other);
+        }
+        return new ProgramMonitor(runner, budget, goesOn, wanted).execute(start, leaks);
     }
 
-    private Execution run(int start, boolean leaks) {
+    private Execution execute(int start, boolean checksLeaks) {
         runner.vm().reset();
-        Usage initial = leaks ? Usage.read(runner.vm()) : Usage.NONE;
+        Usage initial = checksLeaks ? Usage.read(runner.vm(), "") : Usage.NONE;
         runner.vm().reset();
-        long status = once(start * START_DISTANCE);
-        String text = output.toString();
-        String printed = log.toString();
+        long waitStatus = runOnce(start * START_DISTANCE);
+        // The leak check repeats the program, and the report is about the first run.
+        String firstOutput = output.toString();
+        String firstLog = log.toString();
         String checked = String.format(
                 Locale.ROOT, "%,d instructions, %,d MMU events, %,d states", instructions, events, states);
-        checked += leaks && passes() ? "; " + findLeaks(initial) : "";
-        return new Execution(text, printed, status, failures, unfinished, checked);
+        if (checksLeaks && passes()) {
+            checked += "; " + findLeaks(initial);
+        }
+        return new Execution(firstOutput, firstLog, waitStatus, failures, unfinished, checked);
     }
 
     private boolean passes() {
         return failures.isEmpty() && breach == null && unfinished.isEmpty();
     }
 
-    /** Returns the wait status, or a negative number. */
-    private long once(int delay) {
+    /** Runs the program after a delay in microseconds. Returns its wait status, or a negative number if it has not ended. */
+    private long runOnce(int delay) {
         long limit = instructions + budget;
         output.setLength(0);
         Trace.Completion end = judge(runner.vm().execute(delay), false);
@@ -113,33 +130,34 @@ public final class ProgramMonitor {
             unfinished = Protocol.COMMAND_SECONDS + " seconds of guest time";
         }
         if (passes()) {
-            judge(runner.vm().settle(), true);
+            Trace settling = runner.vm().settle();
+            settlingConsole = settling.console();
+            judge(settling, true);
         }
         return end == null ? -1 : end.seen().result();
     }
 
-    /** As for system calls, growth that stops is taken for a cache. */
+    /** Repeats the program while a counter drifts, and returns what was checked. A drift that stops is taken for a cache. */
     private String findLeaks(Usage initial) {
-        if (Pattern.compile("HardwareCorrupted: +[1-9]")
-                .matcher(runner.vm().read("/proc/meminfo").text())
-                .find()) {
+        if (POISONED_PAGES.matcher(runner.vm().read("/proc/meminfo").text()).find()) {
             return "no leak check, since it poisons pages";
         }
-        Usage usage = Usage.read(runner.vm());
-        Map<String, Long> least = usage.growthSince(initial);
+        Usage usage = Usage.read(runner.vm(), settlingConsole);
+        Map<LeakCounter, Long> least = usage.driftSince(initial);
         int runs = 1;
-        for (; runs <= Runner.LEAK_READINGS && !least.isEmpty(); runs++) {
-            once(0);
+        while (runs <= Runner.LEAK_READINGS && !least.isEmpty()) {
+            runOnce(0);
+            runs++;
             Usage before = usage;
-            usage = passes() ? Usage.read(runner.vm()) : Usage.NONE;
-            Map<String, Long> more = usage.growthSince(before);
+            usage = passes() ? Usage.read(runner.vm(), settlingConsole) : Usage.NONE;
+            Map<LeakCounter, Long> latest = usage.driftSince(before);
             // The second run frees some of what the first has left, which would hide a small leak.
-            if (runs > 1 || !passes()) {
-                least.keySet().retainAll(more.keySet());
+            if (runs > 2 || !passes()) {
+                least.keySet().retainAll(latest.keySet());
             }
-            least.replaceAll((counter, amount) -> Math.min(amount, more.getOrDefault(counter, amount)));
+            least.replaceAll((counter, amount) -> Math.min(amount, latest.getOrDefault(counter, amount)));
         }
-        failures.addAll(runner.leaks(least));
+        failures.addAll(Leaks.of(least, runner.vm()).reported());
         return "leak check over " + Phrases.count(runs, "run");
     }
 
@@ -152,24 +170,36 @@ public final class ProgramMonitor {
         if (!goesOn.test(instructions)) {
             throw new GuestException("interrupted");
         }
-        // The end of a slice may cut a report, so the console is read once it has fallen silent.
-        console += slice.console();
-        Failure failure = null;
-        if (last || slice.console().isEmpty() || slice.end() != Trace.End.DONE || console.length() > MAX_OUTPUT) {
-            failure = Crashes.find(slice, console, 0, stack -> runner.symbols().stack(stack));
-            if (failure == null && log.length() < MAX_OUTPUT) {
-                log.append(console);
-            }
-            console = "";
+        Failure failure = findCrash(slice, last);
+        if (failure == null) {
+            failure = applyRules(slice.mmu());
         }
-        failure = failure == null ? applyRules(slice.mmu()) : failure;
-        failure = failure == null ? StateChecks.of(slice.states()).failure() : failure;
+        if (failure == null) {
+            failure = StateChecks.of(slice.states()).failure();
+        }
         if (failure != null) {
             failures.add(failure.at(0));
         }
         return slice.completion(0);
     }
 
+    /** The end of a slice may cut a report, so the console is searched once it has fallen silent. */
+    private @Nullable Failure findCrash(Trace slice, boolean last) {
+        console += slice.console();
+        boolean stillPrinting = !last && !slice.console().isEmpty() && slice.end() == Trace.End.DONE;
+        if (stillPrinting && console.length() <= MAX_OUTPUT) {
+            return null;
+        }
+        Failure crash =
+                Crashes.find(slice, console, 0, stack -> runner.symbols().stack(stack));
+        if (crash == null && log.length() < MAX_OUTPUT) {
+            log.append(console);
+        }
+        console = "";
+        return crash;
+    }
+
+    /** Records the first broken TLB rule. Returns its failure only in the second run, which has the stacks. */
     private @Nullable Failure applyRules(MmuTrace mmu) {
         events += mmu.events().size();
         for (int i = 0; !wanted.isEmpty() && i < mmu.events().size(); i++) {
@@ -183,7 +213,10 @@ public final class ProgramMonitor {
     }
 
     private MmuTrace.Origin origin(MmuEvent event) {
-        return Optional.ofNullable(origins.get(event))
-                .orElseThrow(() -> new GuestException("two runs of the program differ"));
+        MmuTrace.Origin origin = origins.get(event);
+        if (origin == null) {
+            throw new GuestException("two runs of the program differ");
+        }
+        return origin;
     }
 }

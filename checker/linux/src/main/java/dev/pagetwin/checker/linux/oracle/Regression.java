@@ -15,44 +15,70 @@ import dev.pagetwin.spec.syscall.Program;
 import dev.pagetwin.spec.syscall.Violation;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The oracle that applies {@link Compatibility} to the runs of one program on a patched kernel and on its base. */
 public final class Regression {
     private Regression() {}
 
-    /** Whether the base has to be asked: from call {@code first} on, a run has an error or a read that no rule judges. */
+    /** Whether the base has to be asked: from call {@code first} on, a run has a result or a read that no rule judges. */
     public static boolean possible(Outcome outcome, int first) {
         Program program = outcome.program();
-        boolean unchecked = program.setup().has(Arg.UNCHECKED);
-        return IntStream.rangeClosed(first, Math.min(passed(outcome), Compatibility.comparableCalls(program)))
-                .anyMatch(index -> {
-                    Call call = program.calls().get(index - 1);
-                    Trace.Completion done = outcome.trace().completion(index);
-                    return done != null
-                            && (done.seen().result() < 0 && !call.has(Arg.ERROR)
-                                    || unchecked && call.type().access());
-                });
+        int last = Math.min(passed(outcome), Compatibility.comparableCalls(program));
+        for (int number = first; number <= last; number++) {
+            Trace.Completion completion = outcome.trace().completion(number);
+            if (completion == null) {
+                continue;
+            }
+            Call call = program.calls().get(number - 1);
+            boolean unexpectedError = completion.seen().result() < 0 && !call.has(Arg.ERROR);
+            boolean uncheckedAccess =
+                    program.setup().has(Arg.UNCHECKED) && call.type().access();
+            if (unexpectedError || uncheckedAccess || call.tagsAddress()) {
+                return true;
+            }
+        }
+        return false;
     }
 
-    /** Null if there is none. A base that has failed another oracle, or reads stale memory, sets no standard. */
+    /** Whether each call of a run has returned without an error or a signal. */
+    public static boolean allCallsSucceed(Outcome outcome) {
+        List<Observation> observations = observations(outcome);
+        return observations.size() == outcome.program().calls().size()
+                && observations.stream().allMatch(Regression::succeeded);
+    }
+
+    private static boolean succeeded(Observation call) {
+        return call.result() >= 0 && call.pages().stream().allMatch(page -> page.fault() == Fault.NONE);
+    }
+
+    /** Returns the regression, or null. A base that has failed another oracle, or reads stale memory, sets no standard. */
     public static @Nullable Failure between(Outcome base, Outcome patched) {
         Violation violation = Compatibility.regression(patched.program(), observations(base), observations(patched));
         if (violation == null) {
             return null;
         }
         Violation.Mismatch value = violation.mismatch();
-        long was = value.allowed().get(0);
-        if (value.kind() == Violation.Kind.WRONG_DATA && (was == Protocol.STALE_DATA || was == Content.TORN)
-                || value.kind() == Violation.Kind.WRONG_TAGS && was == Protocol.STALE_TAG) {
+        if (baseReadsStaleMemory(value)) {
             return null;
         }
         String title = title(patched.program().calls().get(violation.call()), value);
         return new Failure(Failure.Kind.REGRESSION, title, violation.call() + 1, violation.getMessage(), "", value, 0);
     }
 
+    private static boolean baseReadsStaleMemory(Violation.Mismatch value) {
+        long onBase = value.allowed().get(0);
+        return switch (value.kind()) {
+            case WRONG_DATA -> onBase == Protocol.STALE_DATA || onBase == Content.TORN;
+            case WRONG_TAGS -> onBase == Protocol.STALE_TAG;
+            default -> false;
+        };
+    }
+
     private static String title(Call call, Violation.Mismatch value) {
+        if (Compatibility.dropsRefusal(call, value)) {
+            return "dropped refusal of a tagged address in " + call.type().text();
+        }
         return switch (value.kind()) {
             case WRONG_RESULT, WRONG_VMLCK ->
                 Errno.text(value.found()) + " from " + call.type().text();
@@ -70,24 +96,25 @@ public final class Regression {
     /** Whether one kernel alone has the wrong value that a regression records. */
     public static boolean shownBy(Outcome outcome, Failure regression) {
         Violation.Mismatch value = regression.mismatch();
-        Trace.Completion done = outcome.trace().completion(regression.call());
-        if (regression.kind() != Failure.Kind.REGRESSION || value == null || done == null) {
+        Trace.Completion completion = outcome.trace().completion(regression.call());
+        if (regression.kind() != Failure.Kind.REGRESSION || value == null || completion == null) {
             return false;
         }
         if (value.kind() == Violation.Kind.WRONG_RESULT) {
-            return done.seen().result() == value.found();
+            return completion.seen().result() == value.found();
+        }
+        if (value.page() >= completion.seen().pages().size()) {
+            return false;
+        }
+        Observation.Access access = completion.seen().pages().get(value.page());
+        if (value.kind() == Violation.Kind.WRONG_FAULT) {
+            return access.fault().ordinal() == value.found();
         }
         Field field = value.kind() == Violation.Kind.WRONG_TAGS ? Field.TAG : Field.DATA;
-        return done.seen().pages().stream()
-                .skip(value.page())
-                .limit(1)
-                .anyMatch(access -> value.kind() == Violation.Kind.WRONG_FAULT
-                        ? access.fault().ordinal() == value.found()
-                        : access.fault() == Fault.NONE
-                                && access.content().get(field, value.granule()) == value.found());
+        return access.fault() == Fault.NONE && access.content().get(field, value.granule()) == value.found();
     }
 
-    /** The number of calls before the first failure. One that names no call may have come from any. */
+    /** The number of calls before the first failure. A failure that names no call may have come from any. */
     private static int passed(Outcome outcome) {
         return outcome.failures().stream()
                 .mapToInt(failure -> Math.max(0, failure.call() - 1))
@@ -95,20 +122,22 @@ public final class Regression {
     }
 
     private static List<Observation> observations(Outcome outcome) {
-        List<Observation> all = new ArrayList<>();
+        List<Observation> observations = new ArrayList<>();
         for (Call call : outcome.program().calls().subList(0, passed(outcome))) {
-            Trace.Completion done = outcome.trace().completion(all.size() + 1);
-            if (done == null) {
+            Trace.Completion completion = outcome.trace().completion(observations.size() + 1);
+            if (completion == null) {
                 break;
             }
-            all.add(new Observation(
-                    done.seen().result(),
-                    done.seen().pages().stream().map(page -> read(call, page)).toList()));
+            observations.add(new Observation(
+                    completion.seen().result(),
+                    completion.seen().pages().stream()
+                            .map(page -> read(call, page))
+                            .toList()));
         }
-        return all;
+        return observations;
     }
 
-    /** The rest of the executor's message is left over from earlier ones. */
+    /** Keeps only what a call has read. The rest of the executor's message is left over from earlier ones. */
     private static Observation.Access read(Call call, Observation.Access access) {
         Content content = Content.ZERO;
         for (Field field : Field.values()) {

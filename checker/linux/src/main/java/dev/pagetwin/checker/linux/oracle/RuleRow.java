@@ -16,6 +16,7 @@ public record RuleRow(String name, String sentence, String bug, String modelBug,
     private static final String SAME = "by the same rule";
     private static final String COMPARED = "by comparing PTEs and folios with the specification";
 
+    /** A row for each {@link MmuRule}, and one for the rule for hugetlb. */
     public static final List<RuleRow> ALL = Stream.concat(
                     Stream.of(MmuRule.values()).map(RuleRow::of),
                     Stream.of(new RuleRow(
@@ -49,7 +50,7 @@ public record RuleRow(String name, String sentence, String bug, String modelBug,
         };
     }
 
-    /** Such as {@code not in the model: it has no hugetlb}. */
+    /** Says how the model is checked for this rule, such as {@code not in the model: it has no hugetlb}. */
     public String inModel() {
         return modelBug.isEmpty() ? "not in the model: " + model : "in the model " + model + "; bug " + modelBug;
     }

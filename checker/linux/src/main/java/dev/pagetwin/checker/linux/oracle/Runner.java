@@ -10,53 +10,41 @@ import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Program;
-import java.util.ArrayList;
 import java.util.BitSet;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.WeakHashMap;
-import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Runs programs on a kernel, and applies the oracles. Apart from {@link #next} and {@link #growthNow}, every answer is a
  * function of its arguments, since it starts from the initial state. Not thread-safe.
- *
- * <p>Every method may throw {@link Crash} and {@link GuestException}.
  */
 public final class Runner implements AutoCloseable {
     /** How often a leak counter must have grown. A cache fills once or a few times, and a leak keeps growing. */
     public static final int LEAK_READINGS = 6;
 
-    /** Enough to pick a suspect, or while shrinking. */
+    /** The readings that suffice to pick a suspect, or while shrinking. */
     public static final int FEW_LEAK_READINGS = 2;
 
-    /** One more run of a batch is much cheaper than a needless search for its culprit. */
-    private static final int BATCH_READINGS = 3;
-
-    /**
-     * The runs before each later reading. A reading frees empty slabs. Once leaked objects have filled the others, the
-     * next run needs a page for a new one, so that {@code fail-nth} hits another allocation and leaks nothing.
-     */
-    private static final int RUNS_PER_LATE_READING = 3;
-
-    /** What a reading of the leak counters and the start of a program cost, in calls. */
+    /** What a reading of the leak counters costs, in calls. */
     private static final int READING_COST = 30;
 
+    /** What the start of a program costs, in calls. */
     private static final int START_COST = 5;
 
     /** The instructions of an average call. */
     private static final int CALL_INSTRUCTIONS = 40_000;
 
-    /** Hibernation is loops that copy memory. QEMU runs those so many times as fast as other code. */
+    /** How much faster than other code QEMU runs hibernation's loops, which copy memory. */
     private static final int COPY_SPEEDUP = 3;
 
-    /** Each takes a QEMU process. Two let shrinking try another setup and come back without a boot. */
+    /** The VMs that stay booted. Two let shrinking try another setup and come back without a boot. */
     private static final int MAX_VMS = 2;
 
     private static final Call PLAIN = Call.of(CallType.SETUP);
@@ -64,19 +52,19 @@ public final class Runner implements AutoCloseable {
     private final Vm.Image image;
     private final BitSet coverage = new BitSet();
 
-    /** By {@link #bootSettings}; the one that was used last comes last. */
+    /** The booted VMs by their {@link #bootSettings}, with the least recently used first. */
     private final Map<Call, Vm> vms = new LinkedHashMap<>();
 
     /** The leak counters after a setup alone. */
-    private final Map<Call, Usage> references = new HashMap<>();
+    private final Map<Call, Usage> idleUsage = new HashMap<>();
 
-    /** Hundreds of calls follow one path, which is judged once. */
-    private final Map<Trace, Outcome.Prefix> prefixes = new WeakHashMap<>();
+    /** The judgement of each paused trace. Hundreds of calls continue the same one. */
+    private final Map<Trace, CallJudge.Prefix> prefixes = new WeakHashMap<>();
 
     /** The programs whose result is the saved point of the last VM. */
     private List<Program> saved = List.of();
 
-    /** Of the program that is paused at the saved point of the last VM, or null. */
+    /** The outcome of the program that is paused at the saved point of the last VM, or null. */
     private @Nullable Outcome paused;
 
     private Call setup = PLAIN;
@@ -99,9 +87,9 @@ public final class Runner implements AutoCloseable {
     }
 
     /**
-     * The leak counters of a kernel that has finished its deferred work, or their growth.
+     * The leak counters of a kernel that has finished its deferred work, or their drift.
      *
-     * @param crash what it reported in that work, or null. Then there are no leak counters.
+     * @param crash what the kernel reported in that work, or null. Then there are no leak counters.
      * @param ran if a program crashed the kernel, those since the initial state up to that one; else empty
      */
     public record Reading(Usage usage, @Nullable Failure crash, List<Program> ran) {
@@ -110,7 +98,7 @@ public final class Runner implements AutoCloseable {
         }
     }
 
-    /** Boots when it is first used. */
+    /** Creates a runner, which boots the image when it is first used. */
     public Runner(Vm.Image image) {
         this.image = image;
     }
@@ -141,49 +129,71 @@ public final class Runner implements AutoCloseable {
                 .with(Arg.RAM, setup.get(Arg.RAM));
     }
 
-    /** The VM that ran the last program, in the state that it has left. */
+    /**
+     * Returns the VM that ran the last program, in the state that this has left. Boots one if there is none.
+     *
+     * @throws Crash if the kernel crashes before any call
+     * @throws GuestException if QEMU fails
+     */
     public Vm vm() {
-        Call key = bootSettings(setup);
-        Vm vm = vms.remove(key);
+        Call settings = bootSettings(setup);
+        Vm vm = vms.remove(settings);
         if (vm == null) {
-            if (vms.size() == MAX_VMS) {
-                Map.Entry<Call, Vm> oldest = vms.entrySet().iterator().next();
-                image.release(oldest.getKey(), oldest.getValue());
-                vms.remove(oldest.getKey());
-            }
-            vm = image.boot(key);
-            coverage.or(vm.bootTrace().coverage());
-            Failure failure = Crashes.find(vm.bootTrace(), 0, new Symbols("")::stack);
-            if (failure != null) {
-                vm.close();
-                throw new Crash(failure);
-            }
+            vm = boot(settings);
         }
-        vms.put(key, vm);
+        vms.put(settings, vm);
         return vm;
     }
 
-    /** Goes to the initial state of the VM that suits a setup. */
-    public void reset(Call suited) {
-        setup = suited;
+    private Vm boot(Call settings) {
+        if (vms.size() == MAX_VMS) {
+            Map.Entry<Call, Vm> oldest = vms.entrySet().iterator().next();
+            image.release(oldest.getKey(), oldest.getValue());
+            vms.remove(oldest.getKey());
+        }
+        Vm vm = image.boot(settings);
+        coverage.or(vm.bootTrace().coverage());
+        Failure failure = Crashes.find(vm.bootTrace(), 0, new Symbols("")::stack);
+        if (failure != null) {
+            vm.close();
+            throw new Crash(failure);
+        }
+        return vm;
+    }
+
+    /**
+     * Goes to the initial state of the VM that suits a setup.
+     *
+     * @throws Crash if the kernel crashes before any call
+     * @throws GuestException if QEMU fails
+     */
+    public void reset(Call nextSetup) {
+        setup = nextSetup;
         saved = List.of();
         paused = null;
         vm().reset();
     }
 
-    /** Runs a program in the state that the last one has left, with every oracle but that for leaks. */
+    /**
+     * Runs a program in the state that the last one has left, with every oracle but the leak check.
+     *
+     * @throws Crash if the kernel crashes before any call
+     * @throws GuestException if QEMU fails
+     */
     public Outcome next(Program program, boolean profile) {
         setup = program.setup();
         Trace trace = vm().run(program, profile);
         cost += cost(trace) / (setup.is(Arg.RAM, "large") ? COPY_SPEEDUP : 1);
-        return judged(program, trace);
+        return judge(program, trace);
     }
 
     /**
-     * Goes to the state after a program's calls, with its processes alive, if it gets there: see {@link
-     * Outcome#paused}. The second time it returns the same outcome, at the cost of a restore.
+     * Goes to the state after a program's calls, with its processes alive. {@link Outcome#paused} tells whether it got there.
+     * A second call with the same program costs only a restore.
      *
      * @param earlier a program after which the kernel settles first, or null
+     * @throws Crash if the kernel crashes before any call
+     * @throws GuestException if QEMU fails
      */
     public Outcome pauseAfter(@Nullable Program earlier, Program program) {
         Outcome known = paused;
@@ -193,7 +203,7 @@ public final class Runner implements AutoCloseable {
         }
         reset(program.setup());
         Outcome before = earlier == null ? null : next(earlier, false);
-        if (before != null && (before.crashed() || settle() != null)) {
+        if (before != null && (before.crashed() || crashOutsideCalls(vm().settle()) != null)) {
             return before;
         }
         Outcome outcome = resume(program, false);
@@ -207,44 +217,66 @@ public final class Runner implements AutoCloseable {
     /**
      * Makes the further calls of a program that is paused, and pauses it again.
      *
-     * @param unchecked whether one of them is undefined, so that only crashes count
+     * @param unchecked whether one of the calls is undefined, so that only crashes count
+     * @throws Crash if the kernel crashes before any call
+     * @throws GuestException if QEMU fails
      */
     public Outcome resume(Program program, boolean unchecked) {
         Trace trace = vm().runTo(program, program.calls().size(), false);
-        return judged(unchecked ? program.unchecked() : program, trace);
+        return judge(unchecked ? program.unchecked() : program, trace);
     }
 
-    /** As {@link #resume}, with the timing of each call in the trace. Only crashes count. */
+    /**
+     * Resumes a paused program, and records the timing of each call in the trace. Only crashes count.
+     *
+     * @throws Crash if the kernel crashes before any call
+     * @throws GuestException if QEMU fails
+     */
     public Outcome profile(Program program) {
         Trace trace = vm().runTo(program, program.calls().size(), true);
-        return judged(program.unchecked(), trace);
+        return judge(program.unchecked(), trace);
     }
 
-    private Outcome judged(Program program, Trace trace) {
+    private Outcome judge(Program program, Trace trace) {
         Outcome outcome = Outcome.judge(program, trace, vm().pageSize(), prefixes);
-        Failure earlier = outcome.failure();
+        Failure wrongValue = outcome.failure();
         boolean stopped = trace.end() == Trace.End.STALLED || trace.end() == Trace.End.PANICKED;
-        boolean inCall =
-                stopped && earlier == null && outcome.judged() < program.calls().size();
-        Failure crash = crash(trace, inCall ? outcome.judged() + 1 : 0, outcome.monitoring());
+        boolean stoppedInCall = stopped
+                && wrongValue == null
+                && outcome.judged() < program.calls().size();
+        Failure crash = crash(trace, stoppedInCall ? outcome.judged() + 1 : 0, outcome.monitoring());
         if (crash == null) {
             return outcome;
         }
-        // A wrong observation names its call, and so is closer to the cause than the crash that follows it.
-        boolean located = earlier != null
-                && trace.completion(earlier.call()) != null
-                && !(crash.kind() == Failure.Kind.BREACH && 0 < crash.call() && crash.call() <= earlier.call());
-        return earlier != null && located
-                ? outcome.failing(earlier.followedBy(crash)).alsoFailing(List.of(crash))
-                : outcome.failing(crash);
+        if (wrongValue != null && isCloserToCause(wrongValue, crash, trace)) {
+            return outcome.failing(wrongValue.followedBy(crash)).alsoFailing(List.of(crash));
+        }
+        return outcome.failing(crash);
     }
 
-    /** Runs a program from the initial state, with every oracle but that for leaks. */
+    /** A wrong value names its call, and so says more than a crash, unless a TLB rule was broken before it. */
+    private static boolean isCloserToCause(Failure wrongValue, Failure crash, Trace trace) {
+        boolean breachCameFirst =
+                crash.kind() == Failure.Kind.BREACH && 0 < crash.call() && crash.call() <= wrongValue.call();
+        return trace.completion(wrongValue.call()) != null && !breachCameFirst;
+    }
+
+    /**
+     * Runs a program from the initial state, with every oracle but the leak check.
+     *
+     * @throws Crash if the kernel crashes before any call
+     * @throws GuestException if QEMU fails
+     */
     public Outcome run(Program program) {
         return run(List.of(), program, false);
     }
 
-    /** The same after other programs. If one of those crashes the kernel, that is the outcome. */
+    /**
+     * Runs a program after earlier ones, without a leak check. If an earlier one crashes the kernel, returns its outcome.
+     *
+     * @throws Crash if the kernel crashes before any call
+     * @throws GuestException if QEMU fails
+     */
     public Outcome run(List<Program> earlier, Program program, boolean profile) {
         if (!earlier.isEmpty() && earlier.equals(saved)) {
             vm().restore();
@@ -264,32 +296,45 @@ public final class Runner implements AutoCloseable {
         return next(program, profile);
     }
 
-    /** Runs a program from the initial state, with every oracle. */
+    /**
+     * Runs a program from the initial state, with every oracle.
+     *
+     * @throws Crash if the kernel crashes before any call
+     * @throws GuestException if QEMU fails
+     */
     public Outcome check(Program program) {
         return check(List.of(), program, LEAK_READINGS);
     }
 
     /**
-     * Runs programs with every oracle. They have leaked if they leave a leak counter higher than a setup alone does, and
-     * the repetitions raise it again.
+     * Runs programs with every oracle. They have leaked if they leave a counter at another value than a setup alone does,
+     * and each repetition moves it further.
      *
-     * @param readings how often a leak counter must have grown, at least 2
+     * @param readings how often a counter must have moved, at least 2
+     * @throws Crash if the kernel crashes before any call
+     * @throws GuestException if QEMU fails
      */
     public Outcome check(List<Program> earlier, Program program, int readings) {
-        List<Program> all = Stream.concat(earlier.stream(), Stream.of(program)).toList();
+        List<Program> programs =
+                Stream.concat(earlier.stream(), Stream.of(program)).toList();
         Outcome outcome = run(earlier, program, false);
         if (outcome.crashed()) {
             return outcome;
         }
-        Reading growth = growth(all, readings, any -> true);
-        Failure crash = growth.crash();
+        Reading drift = leakDetector(programs).drift(readings, counter -> true);
+        Failure crash = drift.crash();
         if (crash != null) {
             return outcome.alsoFailing(List.of(crash.afterTheCalls()));
         }
-        return outcome.alsoFailing(leaks(growth.usage().counters()));
+        return outcome.leaking(Leaks.of(drift.usage().counters(), vm()));
     }
 
-    /** The instructions that run in the boot, in some programs and in the deferred work after them. */
+    /**
+     * Returns the instructions that run in the boot, in the programs and in the deferred work after them.
+     *
+     * @throws Crash if the kernel crashes before any call
+     * @throws GuestException if QEMU fails
+     */
     public BitSet coverageOf(List<Program> programs) {
         reset(programs.get(0).setup());
         BitSet ran = (BitSet) vm().bootTrace().coverage().clone();
@@ -304,177 +349,106 @@ public final class Runner implements AutoCloseable {
         return ran;
     }
 
-    /** What programs have added to the leak counters, when they have just run from the initial state. It picks suspects. */
+    /**
+     * Returns the drift of the counters after programs that have just run from the initial state. Its few readings suffice
+     * only to suspect a leak.
+     *
+     * @throws Crash if the kernel crashes before any call
+     * @throws GuestException if QEMU fails
+     */
     public Reading growthNow(List<Program> programs) {
-        return growth(programs, BATCH_READINGS, LeakCounter::holdsCaches);
+        return leakDetector(programs).drift(LeakDetector.BATCH_READINGS, LeakCounter::needsRepetition);
     }
 
-    /** The same for programs that have yet to run. */
+    /**
+     * Runs programs from the initial state, and returns their {@link #growthNow}.
+     *
+     * @throws Crash if the kernel crashes before any call
+     * @throws GuestException if QEMU fails
+     */
     public Reading growthOf(List<Program> programs) {
-        Reading crashed = start(programs);
+        Reading crashed = leakDetector(programs).runFromStart();
         return crashed == null ? growthNow(programs) : crashed;
     }
 
-    /** Runs programs from the initial state, and returns those after which one of these leak counters rose or the kernel crashed. */
-    public List<Program> suspects(List<Program> programs, Set<? extends String> counters) {
-        List<Program> suspects = new ArrayList<>();
-        Usage before = reference(undoing(programs.get(0).setup()));
-        reset(programs.get(0).setup());
-        for (Program program : programs) {
-            Reading reading = next(program, false).crashed() ? null : settled(program.setup());
-            if (reading == null || reading.crash() != null) {
-                suspects.add(program);
-                break;
-            }
-            if (!Collections.disjoint(reading.usage().growthSince(before).keySet(), counters)) {
-                suspects.add(program);
-            }
-            before = reading.usage();
-        }
-        return suspects;
+    /**
+     * Runs programs from the initial state, and returns those that moved one of these counters or crashed the kernel.
+     *
+     * @throws Crash if the kernel crashes before any call
+     * @throws GuestException if QEMU fails
+     */
+    public List<Program> suspects(List<Program> programs, Set<? extends LeakCounter> counters) {
+        return leakDetector(programs).suspects(counters);
     }
 
-    /** Repeats the programs for as long as a {@code doubted} leak counter keeps growing, and keeps the least growth. */
-    private Reading growth(List<Program> programs, int readings, Predicate<String> doubted) {
-        Call last = programs.get(programs.size() - 1).setup();
-        // The first use of zswap creates its pool.
-        Call plain = undoing(last).with(Arg.ZSWAP, programs.stream().anyMatch(one -> one.uses(Arg.ZSWAP)));
-        Reading reading = settled(last);
-        if (reading.crash() != null) {
-            return reading;
-        }
-        boolean stateKept = references.containsKey(plain);
-        Usage growth = reading.usage().since(reference(plain));
-        Map<String, Long> least = growth.counters();
-        least.keySet().removeIf(counter -> !LeakCounter.countsWith(counter, last));
-        int done = 1;
-        for (int n = 2; n <= readings && least.keySet().stream().anyMatch(doubted); n++) {
-            if (n == 2) {
-                if (!stateKept) {
-                    again(programs);
-                }
-                // The first reading allocates too, such as the inodes of its files.
-                reading = settled(last);
-            }
-            Usage before = reading.usage();
-            Reading crashed = reading.crash() == null ? null : reading;
-            for (int i = 0; i < (n <= BATCH_READINGS ? 1 : RUNS_PER_LATE_READING) && crashed == null; i++) {
-                crashed = repeat(programs, done++);
-            }
-            reading = crashed == null ? settled(last) : crashed;
-            if (reading.crash() != null) {
-                return reading;
-            }
-            Map<String, Long> more = reading.usage().growthSince(before);
-            least.keySet().retainAll(more.keySet());
-            least.replaceAll((counter, amount) -> Math.min(amount, more.getOrDefault(counter, amount)));
-        }
-        return new Reading(growth, null);
+    private LeakDetector leakDetector(List<Program> programs) {
+        return new LeakDetector(this, idleUsage, programs);
     }
 
-    /** Runs programs from the initial state. Null unless they crash. */
-    private @Nullable Reading start(List<Program> programs) {
-        reset(programs.get(0).setup());
-        return repeat(programs, 0);
-    }
-
-    /** Runs programs that have run so many times before. Null unless they crash. */
-    private @Nullable Reading repeat(List<Program> programs, int times) {
-        List<Program> ran = new ArrayList<>();
-        Collections.nCopies(times, programs).forEach(ran::addAll);
-        for (Program program : programs) {
-            ran.add(program);
-            Outcome outcome = next(program, false);
-            if (outcome.crashed()) {
-                return new Reading(Usage.NONE, outcome.failure(), ran);
-            }
-        }
-        return null;
-    }
-
-    /** Whether this is needed depends on earlier work, so it must not count towards a budget or the coverage. */
-    private Reading again(List<Program> programs) {
-        long before = cost;
-        BitSet ran = (BitSet) coverage.clone();
-        Reading crashed = start(programs);
-        Reading reading =
-                crashed == null ? settled(programs.get(programs.size() - 1).setup()) : crashed;
-        cost = before;
-        coverage.and(ran);
+    /** Takes a reading that only a cache miss has made necessary, and so must not count towards a budget or the coverage. */
+    Reading withoutAccounting(Supplier<Reading> work) {
+        long costBefore = cost;
+        BitSet coverageBefore = (BitSet) coverage.clone();
+        Reading reading = work.get();
+        cost = costBefore;
+        coverage.and(coverageBefore);
         return reading;
     }
 
-    List<Failure> leaks(Map<String, Long> growth) {
-        int pageSize = vm().pageSize();
-        return LeakCounter.all(pageSize).stream()
-                .filter(counter -> growth.containsKey(counter.name()))
-                .map(counter -> {
-                    long amount = growth.getOrDefault(counter.name(), 0L);
-                    String message = "each run leaves " + counter.more(amount, pageSize);
-                    return new Failure(Failure.Kind.LEAK, counter.name(), 0, message, "", null, amount);
-                })
-                .toList();
-    }
-
-    /** The leak counters with no program: after a setup alone. */
-    private Usage reference(Call plain) {
-        Usage usage = references.get(plain);
-        if (usage == null) {
-            Reading reading = again(List.of(new Program(plain, List.of())));
-            Failure crash = reading.crash();
-            if (crash != null) {
-                throw new Crash(crash);
-            }
-            usage = reading.usage();
-            references.put(plain, usage);
-        }
-        return usage;
-    }
-
-    /** Goes on from the present state. A plain setup runs first, to undo what the last program has set. */
-    private Reading settled(Call last) {
+    /** Applies a setup that undoes the last program's settings, lets the kernel settle, and reads its counters. */
+    Reading readCounters(Call plainSetup) {
         cost += READING_COST;
-        Outcome undone = next(new Program(undoing(last), List.of()), false);
-        Failure crash = undone.crashed() ? undone.failure() : settle();
-        return new Reading(crash == null ? Usage.read(vm()) : Usage.NONE, crash);
+        Outcome undone = next(new Program(plainSetup, List.of()), false);
+        if (undone.crashed()) {
+            return new Reading(Usage.NONE, undone.failure());
+        }
+        Trace settling = vm().settle();
+        Failure crash = crashOutsideCalls(settling);
+        return new Reading(crash == null ? Usage.read(vm(), settling.console()) : Usage.NONE, crash);
     }
 
-    /** It keeps the swap device, since a swapoff would free leaked tags. */
-    private static Call undoing(Call setup) {
-        return bootSettings(setup).with(Arg.SWAP, setup.get(Arg.SWAP));
-    }
-
-    private @Nullable Failure settle() {
-        Trace trace = vm().settle();
+    private @Nullable Failure crashOutsideCalls(Trace trace) {
         return crash(trace, 0, Monitoring.of(List.of(), trace));
     }
 
+    /** Adds a trace to the coverage. Returns its crash, or else its first broken TLB rule, or null. */
     private @Nullable Failure crash(Trace trace, int call, Monitoring monitoring) {
         trace.addCoverageTo(coverage);
         Failure crash = Crashes.find(trace, call, stack -> symbols().stack(stack));
         List<Breach> breaches = monitoring.rules().breaches();
-        return crash != null || breaches.isEmpty()
-                ? crash
-                : BreachReport.of(breaches.get(0), trace.mmu()::origin, symbols());
+        if (crash != null || breaches.isEmpty()) {
+            return crash;
+        }
+        return BreachReport.of(breaches.get(0), trace.mmu()::origin, symbols());
     }
 
-    /** Reads a file in the initial state. Whatever the kernel reports meanwhile is a {@link Crash}. */
+    /**
+     * Reads a file of the guest in the initial state.
+     *
+     * @throws Crash if the kernel crashes before any call
+     * @throws GuestException if QEMU fails
+     */
     public Trace read(String path) {
         reset(PLAIN);
         Trace trace = vm().read(path);
-        Failure crash = crash(trace, 0, Monitoring.of(List.of(), trace));
+        Failure crash = crashOutsideCalls(trace);
         if (crash != null) {
             throw new Crash(crash);
         }
         return trace;
     }
 
-    /** In the order of their instructions. It may reset the VM. */
+    /**
+     * Returns the kernel's functions in the order of their instructions. The first call resets the VM.
+     *
+     * @throws Crash if the kernel crashes before any call
+     * @throws GuestException if QEMU fails
+     */
     public List<KernelFunction> functions() {
         return symbols().functions();
     }
 
-    /** It may leave the VM in another state, so it is only for failures that count as a crash. */
+    /** Returns the kernel's symbols. The first call resets the VM, so use this only for failures that count as a crash. */
     Symbols symbols() {
         Symbols known = symbols;
         if (known == null) {

@@ -28,6 +28,7 @@ import dev.pagetwin.spec.state.Pte;
 import dev.pagetwin.spec.state.Slot;
 import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.Va;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntPredicate;
 
@@ -38,6 +39,9 @@ import java.util.function.IntPredicate;
 final class StateAbstraction {
     private static final MmId MM = MmId.of(0);
 
+    /** The bits of a descriptor that matter here are the same for every page size. */
+    private static final int ANY_PAGE_SIZE = 4096;
+
     private final GuestState guest;
     private Machine machine;
 
@@ -46,6 +50,7 @@ final class StateAbstraction {
         this.machine = machine;
     }
 
+    /** Returns the machine for a state. A machine has at least one frame and one slot, even if the state has none. */
     static Machine machine(GuestState guest) {
         int frames = Math.max(1, guest.frames().size());
         int slots = Math.max(1, guest.slots().size());
@@ -69,18 +74,18 @@ final class StateAbstraction {
     static Machine pmdMapping(Mapping mapping) {
         Machine machine = Machine.boot(new Bounds(1, 2, 2, 2, 1, 1, 1, Profile.DEFAULT).withOrder(1));
         for (int i = 0; i < 2; i++) {
-            machine = i < mapping.blockFolios()
-                    ? machine.withFolio(Pfn.of(i), Folio.of(2 - mapping.blockFolios()))
-                    : machine;
+            if (i < mapping.blockFolios()) {
+                // The two pages are one folio of order 1, or two of order 0.
+                machine = machine.withFolio(Pfn.of(i), Folio.of(2 - mapping.blockFolios()));
+            }
             machine = machine.withPte(MM, Va.of(i), new Pte.Present(Pfn.of(i), Prot.RO, false, false));
         }
         return machine.withMm(MM, machine.mm(MM).withLeaf(Va.of(0), new Leaf(1)));
     }
 
     private void addFrame(Pfn id, Frame frame) {
-        TagState tags =
-                frame.is(Flag.TAGGED) ? TagState.TAGGED : frame.is(Flag.TAG_LOCK) ? TagState.LOCKED : TagState.UNTAGGED;
-        machine = machine.withPage(id, new Page(0, machine.blank().tags(), tags, frame.is(Flag.EXCLUSIVE)));
+
+        machine = machine.withPage(id, new Page(0, machine.blank().tags(), tagState(frame), frame.is(Flag.EXCLUSIVE)));
         if (frame.is(Flag.FREE) || frame.is(Flag.OWNERLESS)) {
             return;
         }
@@ -95,11 +100,23 @@ final class StateAbstraction {
         }
     }
 
+    private static TagState tagState(Frame frame) {
+        if (frame.is(Flag.TAGGED)) {
+            return TagState.TAGGED;
+        }
+        return frame.is(Flag.TAG_LOCK) ? TagState.LOCKED : TagState.UNTAGGED;
+    }
+
     /** The swap cache is not searched, so a slot that only an unknown page holds counts as one of the slot cache. */
+    private SlotState slotState(SlotId id, Use use) {
+        if (use == Use.FREE) {
+            return SlotState.FREE;
+        }
+        return use == Use.CACHED && machine.cachedAt(id) == null ? SlotState.IN_SLOT_CACHE : SlotState.IN_USE;
+    }
+
     private void addSlot(SlotId id, GuestState.Slot slot) {
-        SlotState state = slot.use() == Use.FREE
-                ? SlotState.FREE
-                : slot.use() == Use.CACHED && machine.cachedAt(id) == null ? SlotState.IN_SLOT_CACHE : SlotState.IN_USE;
+        SlotState state = slotState(id, slot.use());
         machine = machine.withSlot(id, new Slot(state, machine.blank()));
         if (slot.use() == Use.SHMEM) {
             Offset offset = Offset.of(machine.bounds().pages() + id.index());
@@ -113,9 +130,12 @@ final class StateAbstraction {
         }
         Pfn page =
                 Pfn.of(first(guest.frames().size(), i -> guest.frames().get(i).pfn() == mapping.pfn()));
-        // The bits that matter are the same for every size.
-        Descriptor bits = MmuTrace.leaf(mapping.descriptor(), 4096);
-        Prot prot = bits == null || !bits.user() ? Prot.NONE : bits.writable() ? Prot.RW : Prot.RO;
+
+        Descriptor bits = MmuTrace.leaf(mapping.descriptor(), ANY_PAGE_SIZE);
+        Prot prot = Prot.NONE;
+        if (bits != null && bits.user()) {
+            prot = bits.writable() ? Prot.RW : Prot.RO;
+        }
         return new Pte.Present(page, prot, bits != null && bits.tagged(), false);
     }
 
@@ -132,7 +152,10 @@ final class StateAbstraction {
         throw new IllegalStateException("the plugin has named a frame or slot that it has not reported");
     }
 
-    /** LRU batches, pipes and buffers hold references that cannot be counted from outside, so only too few are reported. */
+    /**
+     * Returns the kernel's own counts. LRU batches, pipes and buffers hold references that cannot be counted from
+     * outside, so only too few are reported.
+     */
     static Accounting accounting(GuestState guest, Machine machine) {
         List<Frame> frames = guest.frames();
         List<GuestState.Slot> slots = guest.slots();
@@ -152,9 +175,16 @@ final class StateAbstraction {
                         machine.bounds().slotIds(),
                         id -> slots.isEmpty() ? 0 : (int) slots.get(id.index()).count()),
                 IdMap.empty(List.of()),
-                slots.stream()
-                        .filter(slot -> slot.savedTags() && slot.use() == Use.FREE)
-                        .map(slot -> SlotId.of(slots.indexOf(slot)).toString())
-                        .toList());
+                freeSlotsWithTags(slots));
+    }
+
+    private static List<String> freeSlotsWithTags(List<GuestState.Slot> slots) {
+        List<String> names = new ArrayList<>();
+        for (int i = 0; i < slots.size(); i++) {
+            if (slots.get(i).savedTags() && slots.get(i).use() == Use.FREE) {
+                names.add(SlotId.of(i).toString());
+            }
+        }
+        return names;
     }
 }

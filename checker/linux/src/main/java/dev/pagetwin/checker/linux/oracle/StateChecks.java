@@ -30,43 +30,55 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * The specification's invariants, applied to the states of a trace.
  *
- * @param reached by name, how often the precondition held
- * @param failure the first, or null
+ * @param reached how often each invariant's precondition held, by its name
+ * @param failure the first broken invariant, or null
  */
 public record StateChecks(
         Map<String, Long> reached, @Nullable Failure failure) {
     static final StateChecks NONE = new StateChecks(Map.of(), null);
 
-    /** What is checked, and what must be read for it. */
-    public static final Map<String, Part> CHECKED = Stream.of(
-                    needing(
-                            Part.PAGES,
-                            "ExposedTagsAreValid FreePageHasNoState MappedPageIsAllocated WritablePageHasOneOwner"
-                                    + " WritableMeansExclusive ExclusivePageHasOneOwner PinnedPageIsExclusive"
-                                    + " MapcountMatchesMappings RefcountMatchesReferences ContpteBlockIsOneFolio PmdMapsOneFolio"),
-                    needing(
-                            Part.SWAP_SLOTS,
-                            "SwapEntrySlotIsInUse CachedSlotIsInUse SlotInUseIsReferenced SwapCountMatchesEntries"
-                                    + " ShmemSlotHasOneUser SlotHasOnePage"),
-                    needing(Part.SAVED_TAGS, "NoLeakedTagStorage"))
-            .flatMap(some -> some)
-            .collect(Collectors.toUnmodifiableMap(Map.Entry::getKey, Map.Entry::getValue));
+    /** The invariants that are checked, each with the part of the state that must be read for it. */
+    public static final Map<String, Part> CHECKED = partsByInvariant();
 
     private static final List<Invariant> INVARIANTS = Invariants.ALL.stream()
-            .filter(one -> CHECKED.containsKey(one.name()))
+            .filter(property -> CHECKED.containsKey(property.name()))
             .toList();
     private static final Invariant ONE_FOLIO = INVARIANTS.stream()
-            .filter(one -> one.name().equals("PmdMapsOneFolio"))
+            .filter(property -> property.name().equals("PmdMapsOneFolio"))
             .findFirst()
             .orElseThrow();
-    private static final List<Monitor> MONITORS =
-            Monitors.ALL.stream().filter(one -> CHECKED.containsKey(one.name())).toList();
+    private static final List<Monitor> MONITORS = Monitors.ALL.stream()
+            .filter(property -> CHECKED.containsKey(property.name()))
+            .toList();
 
-    private static Stream<Map.Entry<String, Part>> needing(Part part, String names) {
-        return Stream.of(names.split(" ")).map(name -> Map.entry(name, part));
+    private static Map<String, Part> partsByInvariant() {
+        List<String> ofPages = List.of(
+                "ExposedTagsAreValid",
+                "FreePageHasNoState",
+                "MappedPageIsAllocated",
+                "WritablePageHasOneOwner",
+                "WritableMeansExclusive",
+                "ExclusivePageHasOneOwner",
+                "PinnedPageIsExclusive",
+                "MapcountMatchesMappings",
+                "RefcountMatchesReferences",
+                "ContpteBlockIsOneFolio",
+                "PmdMapsOneFolio");
+        List<String> ofSwapSlots = List.of(
+                "SwapEntrySlotIsInUse",
+                "CachedSlotIsInUse",
+                "SlotInUseIsReferenced",
+                "SwapCountMatchesEntries",
+                "ShmemSlotHasOneUser",
+                "SlotHasOnePage");
+        Map<String, Part> parts = new HashMap<>();
+        ofPages.forEach(name -> parts.put(name, Part.PAGES));
+        ofSwapSlots.forEach(name -> parts.put(name, Part.SWAP_SLOTS));
+        parts.put("NoLeakedTagStorage", Part.SAVED_TAGS);
+        return Map.copyOf(parts);
     }
 
-    /** The states are by call. */
+    /** Checks the state after each call, up to the first failure. */
     static StateChecks of(SortedMap<Integer, GuestState> states) {
         Map<String, Long> reached = new HashMap<>();
         for (Map.Entry<Integer, GuestState> state : states.entrySet()) {
@@ -84,6 +96,18 @@ public record StateChecks(
         }
         Machine machine = StateAbstraction.machine(guest);
         Accounting accounting = StateAbstraction.accounting(guest, machine);
+        Failure failure = checkInvariants(guest, machine, accounting, call, reached);
+        if (failure == null) {
+            failure = checkPmdMappings(guest, accounting, call, reached);
+        }
+        if (failure == null) {
+            failure = checkContpteBlocks(guest, machine, call, reached);
+        }
+        return failure;
+    }
+
+    private static @Nullable Failure checkInvariants(
+            GuestState guest, Machine machine, Accounting accounting, int call, Map<String, Long> reached) {
         for (Invariant invariant : INVARIANTS) {
             Checks checks = new Checks();
             if (hasSubject(guest, CHECKED.getOrDefault(invariant.name(), Part.PAGES))) {
@@ -93,6 +117,11 @@ public record StateChecks(
                 return failure(call, invariant.name(), place(guest, checks), invariant.sentence());
             }
         }
+        return null;
+    }
+
+    private static @Nullable Failure checkPmdMappings(
+            GuestState guest, Accounting accounting, int call, Map<String, Long> reached) {
         for (Mapping mapping : guest.mappings()) {
             Checks checks = new Checks();
             if (mapping.pmd()) {
@@ -102,6 +131,11 @@ public record StateChecks(
                 return failure(call, ONE_FOLIO.name(), text(guest, mapping), ONE_FOLIO.sentence());
             }
         }
+        return null;
+    }
+
+    private static @Nullable Failure checkContpteBlocks(
+            GuestState guest, Machine machine, int call, Map<String, Long> reached) {
         for (Monitor monitor : MONITORS) {
             Checks checks = new Checks();
             monitor.judge(machine, blocks(guest), checks);
@@ -121,14 +155,14 @@ public record StateChecks(
         };
     }
 
-    /** With the counts of checks that were made elsewhere. */
+    /** Returns these results with the counts of checks that were made elsewhere. */
     StateChecks plus(Map<String, Long> more) {
-        Map<String, Long> all = new HashMap<>(reached);
-        all.putAll(more);
-        return new StateChecks(all, failure);
+        Map<String, Long> counts = new HashMap<>(reached);
+        counts.putAll(more);
+        return new StateChecks(counts, failure);
     }
 
-    /** Returns whether a check has failed. */
+    /** Adds the checks of one invariant to {@code reached}, and returns whether one has failed. */
     private static boolean count(String name, Checks checks, Map<String, Long> reached) {
         if (checks.reached() > 0) {
             reached.merge(name, checks.reached(), Long::sum);
@@ -152,7 +186,10 @@ public record StateChecks(
         return new Failure(Failure.Kind.INVARIANT, name, call, found + ". " + sentence, "", null, 0);
     }
 
-    /** Its last id is a mapping, a slot, a frame, or an offset in the file, where the slots follow the frames. */
+    /**
+     * Describes where the first check has failed. The specification names the place by ids, of which the last is a
+     * mapping, a slot, a frame, or an offset in the file, where the slots follow the frames.
+     */
     private static String place(GuestState guest, Checks checks) {
         String id = checks.broken().get(0).replaceFirst(".* ", "");
         int index = Integer.parseInt(id.substring(1));
@@ -183,7 +220,7 @@ public record StateChecks(
 
     private static String text(GuestState guest, Frame frame) {
         long mappings = guest.mappings().stream()
-                .filter(one -> one.pfn() == frame.pfn())
+                .filter(mapping -> mapping.pfn() == frame.pfn())
                 .count();
         return "frame 0x" + Long.toHexString(frame.pfn()) + " ("
                 + Stream.of(Flag.values())
@@ -197,7 +234,7 @@ public record StateChecks(
 
     private static String text(GuestState guest, GuestState.Slot slot) {
         long entries = guest.mappings().stream()
-                .filter(one -> one.slot() == slot.entry())
+                .filter(mapping -> mapping.slot() == slot.entry())
                 .count();
         return "swap slot " + GuestState.Slot.name(slot.entry()) + " (" + Output.lower(slot.use()) + ", swap count "
                 + slot.count() + (slot.savedTags() ? ", saved tags" : "") + ") in " + Phrases.count(entries, "PTE");

@@ -13,36 +13,37 @@ import java.util.stream.LongStream;
 
 /** The names of a kernel's functions. */
 final class Symbols {
-    private static final int DIGITS = 16;
+    private static final int ADDRESS_DIGITS = 16;
 
     private final NavigableMap<Long, String> names = new TreeMap<>();
 
-    /** From the text of {@code /proc/kallsyms}, which may be empty. */
+    /** Parses the text of {@code /proc/kallsyms}, which may be empty. */
     Symbols(String kallsyms) {
         for (String line : kallsyms.lines().toList()) {
             String[] words = line.replace('\t', ' ').split(" ");
             if (words.length > 2
-                    && words[0].length() == DIGITS
+                    && words[0].length() == ADDRESS_DIGITS
                     && words[0].chars().allMatch(HexFormat::isHexDigit)) {
                 names.put(Long.parseUnsignedLong(words[0], 16), words[2]);
             }
         }
     }
 
-    /** {@code function+0xoffset}, or the bare address. */
+    /** Returns {@code function+0xoffset}, or the bare address. */
     String frame(long address) {
-        Map.Entry<Long, String> symbol = address < 0 ? names.floorEntry(address) : null;
+        boolean inKernel = address < 0;
+        Map.Entry<Long, String> symbol = inKernel ? names.floorEntry(address) : null;
         return symbol == null
                 ? "0x" + Long.toHexString(address)
                 : symbol.getValue() + "+0x" + Long.toHexString(address - symbol.getKey());
     }
 
-    /** Without the suffix of a copy that the compiler has made. */
+    /** Returns the function at an address, without the suffix of a copy that the compiler has made. */
     String function(long address) {
         return frame(address).replaceFirst("[.+].*", "");
     }
 
-    /** In the order of their instructions. */
+    /** Returns all functions in the order of their instructions. */
     List<KernelFunction> functions() {
         List<KernelFunction> functions = new ArrayList<>();
         names.forEach((start, name) -> {
@@ -58,6 +59,8 @@ final class Symbols {
 
     /** A line for each frame, as in the kernel's reports. */
     String stack(long[] addresses) {
-        return LongStream.of(addresses).mapToObj(one -> " " + frame(one) + "\n").collect(Collectors.joining());
+        return LongStream.of(addresses)
+                .mapToObj(address -> " " + frame(address) + "\n")
+                .collect(Collectors.joining());
     }
 }

@@ -45,6 +45,10 @@ final class Blame {
         List<TestResult> results = new ArrayList<>();
         if (run != null) {
             for (TestResult difference : pair.compareFeatures(run.features())) {
+                if (difference.verdict() == Verdict.PASS) {
+                    pair.session().summary().line(Topic.NEW, difference.name() + " " + difference.message());
+                    continue;
+                }
                 results.add(explainFeature(difference, run.features()));
             }
         }

@@ -121,7 +121,7 @@ record KernelPair(
     /** A result for each feature in which the two kernels differ. */
     List<TestResult> compareFeatures(Capabilities ofPatched) {
         List<TestResult> results = new ArrayList<>();
-        for (TestResult result : PatchVerdict.lostFeatures(baseFeatures(ofPatched), ofPatched)) {
+        for (TestResult result : PatchVerdict.compareFeatures(baseFeatures(ofPatched), ofPatched)) {
             // To take a call's effect away may be what a knob is for.
             boolean intended =
                     result.verdict() == Verdict.INCONCLUSIVE && !session.knobs().isEmpty();

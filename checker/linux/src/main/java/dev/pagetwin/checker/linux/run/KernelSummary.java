@@ -144,12 +144,17 @@ final class KernelSummary {
     }
 
     private void describePromises() {
-        Map<String, Long> calls = searches.group(CounterGroup.PROMISE);
-        for (Promise promise : calls.isEmpty() ? List.<Promise>of() : Promise.ALL) {
-            long count = calls.getOrDefault(promise.name(), 0L);
-            String passed = promise.rule().isEmpty() ? "not checked" : Phrases.count(count, "call") + " passed";
-            detail(Topic.PROMISES, promise.name() + ": " + passed);
+        if (searches.sum(CounterGroup.PROMISE) + searches.sum(CounterGroup.BROKEN_PROMISE) > 0) {
+            Promise.ALL.forEach(promise -> detail(Topic.PROMISES, promise.name() + ": " + statusOf(promise, searches)));
         }
+    }
+
+    static String statusOf(Promise promise, Statistics counts) {
+        if (counts.get(CounterGroup.BROKEN_PROMISE, promise.name()) > 0) {
+            return "failed";
+        }
+        long passed = counts.get(CounterGroup.PROMISE, promise.name());
+        return passed == 0 ? "not checked" : Phrases.count(passed, "call") + " passed";
     }
 
     private void describeMonitors() {

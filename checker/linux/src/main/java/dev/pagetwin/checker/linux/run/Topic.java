@@ -17,6 +17,8 @@ enum Topic {
     COSTLIER,
     CHEAPER,
     FIXED,
+    /** Features that the base refuses or lacks. */
+    NEW,
     KNOWN,
     FAILED,
     SKIPPED,

@@ -18,6 +18,8 @@ public enum CounterGroup {
     INVARIANT,
     /** Calls that have passed, by the promise of the ABI that they test. */
     PROMISE,
+    /** The failures in the programs of each promise. */
+    BROKEN_PROMISE,
     /** Events during leak checks, by their name in {@code /proc/vmstat}. */
     VMSTAT,
     /** Runs of a litmus test that have no outcome, by the reason. */

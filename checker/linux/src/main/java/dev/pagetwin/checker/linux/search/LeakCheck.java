@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.linux.search;
 
 import dev.pagetwin.checker.linux.calls.Capabilities;
+import dev.pagetwin.checker.linux.observe.LeakCounter;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Outcome;
 import dev.pagetwin.checker.linux.oracle.Runner;
@@ -71,7 +72,7 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
     /** Finds the programs that have raised a leak counter or caused a late crash. */
     private static void locate(Worker worker, List<Program> programs, Runner.Reading growth) {
         Runner runner = worker.tested().runner();
-        Set<String> raised = Set.copyOf(growth.usage().counters().keySet());
+        Set<LeakCounter> raised = Set.copyOf(growth.usage().counters().keySet());
         Failure crash = growth.crash();
         List<Program> ran = growth.ran();
         if (crash != null && !ran.isEmpty()) {

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.linux.triage;
 
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.linux.calls.Capabilities;
+import dev.pagetwin.checker.linux.observe.LeakCounter;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.triage.Judgement.Known;
@@ -59,6 +60,7 @@ final class BaseInquiry {
     Judgement judge() {
         return lateCrash()
                 .or(this::otherFailure)
+                .or(this::otherSlabCache)
                 .or(this::otherTiming)
                 .or(this::otherFrames)
                 .or(this::otherSettings)
@@ -104,6 +106,28 @@ final class BaseInquiry {
     private boolean baseLacksACall() {
         Capabilities features = known.features(base);
         return finding.programs().stream().anyMatch(program -> features.lacks(program) != null);
+    }
+
+    /** The base may leak the same objects from another slab cache: a patch can rename a cache, add one, or resize an object. */
+    private Optional<Judgement> otherSlabCache() {
+        if (!isSlabLeak(finding.failure())) {
+            return Optional.empty();
+        }
+        List<Failure> withPatch = cut.runOn(tested, Runner.LEAK_READINGS).allFailures();
+        for (Failure onBase : cut.runOn(base, Runner.LEAK_READINGS).allFailures()) {
+            boolean moved = isSlabLeak(onBase) && withPatch.stream().noneMatch(onBase::sameAs);
+            if (moved && onBase.amount() >= finding.failure().amount()) {
+                return confirmedOnBase(Rule.BASE_FAILS_TOO);
+            }
+        }
+        return Optional.empty();
+    }
+
+    private boolean isSlabLeak(Failure failure) {
+        return failure.kind() == Failure.Kind.LEAK
+                && LeakCounter.named(failure.subject(), kernel.pageSize())
+                        .filter(LeakCounter::slab)
+                        .isPresent();
     }
 
     private Optional<Judgement> otherTiming() {
@@ -175,6 +199,10 @@ final class BaseInquiry {
 
     /** A harmless patch can make a bug of the base easier to reach, so that the base needs one call more, or another order. */
     private Judgement nearbyPrograms() {
+        if (finding.failure().kind() == Failure.Kind.BROKEN_PROMISE) {
+            // The call runs in a thread and on a page of its own, so no other call can change its result.
+            return new New(finding);
+        }
         boolean resembles = known.resembles(finding);
         long limit = base.cost() + (resembles ? NEARBY_BUDGET : SHORT_NEARBY_BUDGET);
         Stream<Program> programs = NearbyPrograms.of(cut.program(), known.exampleCalls(finding.failure()), kernel);
@@ -246,7 +274,7 @@ final class BaseInquiry {
     /** Whether a kernel has the failure in a variant. A leak of another size is another leak. */
     private boolean showsAgain(Runner runner, Finding variant) {
         Failure expected = variant.failure();
-        List<Failure> failures = variant.runOn(runner, readings).failures();
+        List<Failure> failures = variant.runOn(runner, readings).allFailures();
         if (isLeak()) {
             return failures.stream().anyMatch(found -> found.sameAs(expected) && found.amount() == expected.amount());
         }

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.triage;
 
+import dev.pagetwin.checker.linux.calls.Promise;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
@@ -87,10 +88,14 @@ public final class Bugs {
         return bug;
     }
 
-    /** A bug that a baseline accepts, or is likely to, must not stand for a failure whose program lacks its traits. */
+    /**
+     * A bug that a baseline accepts, or is likely to, must not stand for a failure whose program lacks its traits.
+     * Nor must any bug stand for such a failure in the test of a promise.
+     */
     private boolean mayBeAnother(Finding raw, List<Bug> alike) {
-        return alike.stream()
-                        .allMatch(bug -> raw.failure().source() == Failure.Source.BASE || judge.listed(bug.finding()))
+        boolean mayBeAccepted = alike.stream()
+                .allMatch(bug -> raw.failure().source() == Failure.Source.BASE || judge.listed(bug.finding()));
+        return (mayBeAccepted || Promise.isTest(raw.program()))
                 && alike.stream().noneMatch(bug -> bug.signature().covers(raw.signature()))
                 && doubted.add(raw.signature());
     }

@@ -94,7 +94,7 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
         if (outcome.program().equals(program) && Regression.shownBy(outcome, failure)) {
             return this;
         }
-        return outcome.failures().stream()
+        return outcome.allFailures().stream()
                 .filter(other -> other.sameAs(failure) && outcome.program().equals(program))
                 .findFirst()
                 .map(same -> new Finding(earlier, program, same))

@@ -32,8 +32,22 @@ public record VmConfig(
         List<Setting> settings,
         Layout layout)
         implements Vm.Image {
-    /** The slab caches that are counted exactly: debugging turns their per-CPU caches off. It also poisons them. */
-    public static final List<String> COUNTED_SLABS = Stream.concat(
+    /**
+     * The slab caches that a leak check leaves out, since they grow on a correct kernel: until memory is short, until a lazy
+     * purge, or with each new block of a RAM disk. All others get red zones, which turn their per-CPU caches off, so that their objects are counted exactly.
+     */
+    public static final List<String> UNCOUNTED_SLABS = List.of(
+            "dentry",
+            "inode_cache",
+            "proc_inode_cache",
+            "lsm_inode_cache",
+            "buffer_head",
+            "extent_status",
+            "radix_tree_node",
+            "vmap_area");
+
+    /** The slab caches that mm uses most, whose free objects are poisoned. */
+    public static final List<String> POISONED_SLABS = Stream.concat(
                     Stream.of("8", "16", "32", "64", "96", "128", "192", "256", "512", "1k", "2k")
                             .map(size -> "kmalloc-" + size),
                     Stream.of(
@@ -205,7 +219,9 @@ public record VmConfig(
         String memory = " mem=" + visible + "M device_megabyte=" + (RAM_BASE_MEGABYTES + visible);
         // Without F, SLUB writes its poison and red zones, and never looks at them again.
         String slabs = unlessGiven(
-                "slub_debug=", (parameters.contains(PAGE_POISON) ? "FZP," : "ZP,") + String.join(",", COUNTED_SLABS));
+                "slub_debug=",
+                (parameters.contains(PAGE_POISON) ? "FZP," : "ZP,") + String.join(",", POISONED_SLABS) + ";-,"
+                        + String.join(",", UNCOUNTED_SLABS) + ";Z");
         command.addAll(List.of(
                 "-append",
                 COMMAND_LINE + unlessGiven(CGROUP_MEMORY, "nokmem") + slabs + memory + " "

@@ -50,7 +50,10 @@ public class PromiseTest {
         }
         String[] rule = promise.rule().split("\\.");
         Class<?> owner = Class.forName(Call.class.getPackageName() + "." + rule[0]);
-        assertThat(owner.getDeclaredField(rule[1]).getType().getSimpleName()).isEqualTo("Rule");
+        if (!promise.needsBase()) {
+            assertThat(owner.getDeclaredField(rule[1]).getType().getSimpleName())
+                    .isEqualTo("Rule");
+        }
         assertThat(Files.readAllLines(Path.of("../bench/kernel/cases.toml"))).contains("[" + promise.bug() + "]");
         promise.programs().forEach(program -> assertThat(program.defined()).isEqualTo(program));
     }
@@ -61,5 +64,27 @@ public class PromiseTest {
                 .flatExtracting(Promise::programs)
                 .contains(Program.parse("setup; mte.access tag=2; mte.access tag=2 enable=yes;"
                         + " mte.access tag=2 by=store; mte.access tag=2 by=store enable=yes"));
+    }
+
+    @Test
+    void eachSelfContainedCallNamesAPromise() {
+        assertThat(Promise.ALL)
+                .flatExtracting(Promise::programs)
+                .flatExtracting(Program::calls)
+                .filteredOn(call -> ONLY_IN_PROMISES.contains(call.type()))
+                .allMatch(call -> Promise.testedBy(call) != null);
+    }
+
+    @Test
+    void eachAddressOfEachCallGetsATag() {
+        List<Call> calls = TaggedCalls.programs().stream()
+                .flatMap(program -> program.calls().stream())
+                .toList();
+        for (CallType type : CallType.values()) {
+            assertThat(calls.stream().anyMatch(call -> call.type() == type && call.has(Arg.VA_TAG)))
+                    .isEqualTo(type.passesAddress());
+            assertThat(calls.stream().anyMatch(call -> call.type() == type && call.has(Arg.TO_TAG)))
+                    .isEqualTo(type.takes(Arg.TO));
+        }
     }
 }

@@ -15,7 +15,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class OutcomeTest {
     @Test
     void aPausedProgramIsJudgedFromItsPauseOnUnlessItsSetupHasChanged() {
-        Map<Trace, Outcome.Prefix> prefixes = new HashMap<>();
+        Map<Trace, CallJudge.Prefix> prefixes = new HashMap<>();
         Trace path = Traces.paused(Traces.paused(Traces.paused(Traces.printed(""), 0), 0), 0);
         assertThat(Outcome.judge(Program.parse("setup; mmap; mlock"), path, 4096, prefixes)
                         .paused())

@@ -13,6 +13,7 @@ import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.linux.calls.Promise;
 import dev.pagetwin.checker.linux.coverage.ChangedLine;
 import dev.pagetwin.checker.linux.coverage.CoverageGate;
 import dev.pagetwin.checker.linux.coverage.CoverageReport;
@@ -21,7 +22,9 @@ import dev.pagetwin.checker.linux.coverage.HunkCoverage;
 import dev.pagetwin.checker.linux.coverage.Reason;
 import dev.pagetwin.checker.linux.patch.Overlay;
 import dev.pagetwin.checker.linux.patch.Series;
+import dev.pagetwin.checker.linux.search.CounterGroup;
 import dev.pagetwin.checker.linux.search.JobResult;
+import dev.pagetwin.checker.linux.search.Statistics;
 import dev.pagetwin.checker.linux.vm.Code;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -171,5 +174,16 @@ class KernelSummaryTest {
                 new JobResult.Replayed("y/b.cex", Verdict.SKIP, "step 2 (fork) races", Code.NONE)));
         summary.report(List.of(PASSED), context(), "").written(context(), false);
         assertThat(out.resolve("pagetwin-report.txt")).content().contains("SKIP 2 (a step races): a.cex, b.cex");
+    }
+
+    @Test
+    void aBrokenPromiseIsNotListedAsPassed() {
+        Promise promise = Promise.ALL.get(0);
+        Statistics counts = new Statistics();
+        assertThat(KernelSummary.statusOf(promise, counts)).isEqualTo("not checked");
+        counts.add(CounterGroup.PROMISE, promise.name(), 9);
+        assertThat(KernelSummary.statusOf(promise, counts)).isEqualTo("9 calls passed");
+        counts.add(CounterGroup.BROKEN_PROMISE, promise.name(), 1);
+        assertThat(KernelSummary.statusOf(promise, counts)).isEqualTo("failed");
     }
 }

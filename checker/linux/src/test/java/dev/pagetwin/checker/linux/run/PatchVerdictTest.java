@@ -14,6 +14,8 @@ import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.linux.calls.Capabilities;
 import dev.pagetwin.checker.linux.calls.Feature;
 import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.oracle.FeatureProbe;
+import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.patch.Overlay;
 import dev.pagetwin.checker.linux.patch.Series;
 import dev.pagetwin.checker.linux.search.FakeSearch;
@@ -22,6 +24,7 @@ import dev.pagetwin.checker.linux.setup.Mirror;
 import dev.pagetwin.checker.linux.triage.Bug;
 import dev.pagetwin.checker.linux.triage.Finding;
 import dev.pagetwin.checker.linux.triage.Judgement;
+import dev.pagetwin.checker.linux.vm.FakeKernel;
 import dev.pagetwin.checker.linux.vm.VmConfig;
 import dev.pagetwin.checker.linux.vm.VmHost;
 import dev.pagetwin.spec.syscall.Program;
@@ -46,22 +49,24 @@ class PatchVerdictTest {
     @Test
     void onlyAFeatureOfTheBaseCanBeLost() {
         Capabilities less = FakeSearch.without(KERNEL, Feature.ZSWAP, "EINVAL");
-        assertThat(PatchVerdict.lostFeatures(KERNEL, less)).singleElement().matches(TestResult::isNewFailure);
-        assertThat(PatchVerdict.lostFeatures(less, less)).isEmpty();
-        assertThat(PatchVerdict.lostFeatures(less, KERNEL)).isEmpty();
+        assertThat(PatchVerdict.compareFeatures(KERNEL, less)).singleElement().matches(TestResult::isNewFailure);
+        assertThat(PatchVerdict.compareFeatures(less, less)).isEmpty();
+        assertThat(PatchVerdict.compareFeatures(less, KERNEL))
+                .extracting(TestResult::verdict)
+                .containsExactly(Verdict.PASS);
     }
 
     @Test
     void aCallThatNoLongerHasAnEffectIsNeitherPassedNorBlamed() {
-        Capabilities.Reason idle = new Capabilities.Reason("in any words", true);
+        Capabilities.Reason idle = new Capabilities.Reason("in any words", Capabilities.Reason.Cause.NO_EFFECT);
         Capabilities less = new Capabilities("6.12", 4096, Map.of(Feature.named("storing in zswap"), idle), true);
-        assertThat(exitCode(PatchVerdict.lostFeatures(KERNEL, less).get(0))).isEqualTo(3);
+        assertThat(exitCode(PatchVerdict.compareFeatures(KERNEL, less).get(0))).isEqualTo(3);
     }
 
     @Test
     void anEarlierPatchIsBlamedOnlyForTheSameFailureAtBoot() {
         Capabilities less = FakeSearch.without(KERNEL, Feature.ZSWAP, "EINVAL");
-        TestResult lost = PatchVerdict.lostFeatures(KERNEL, less).get(0);
+        TestResult lost = PatchVerdict.compareFeatures(KERNEL, less).get(0);
         TestResult crash = TestResult.of("boot", Verdict.FAIL, "panic");
         assertThat(Stream.of(KERNEL, less).map(kernel -> PatchVerdict.atBoot(lost, KERNEL, kernel)))
                 .containsExactly(Verdict.PASS, Verdict.FAIL);
@@ -162,5 +167,22 @@ class PatchVerdictTest {
                         Baseline.NONE,
                         line -> {}),
                 false);
+    }
+
+    @Test
+    void aRefusalThatThePatchDropsIsNoNewFeature() {
+        Capabilities patched = FeatureProbe.features(new Runner(FakeKernel.CORRECT));
+        Capabilities forbidding =
+                FeatureProbe.features(new Runner(FakeKernel.parse("returns-error 1 on mmap map=droppable")));
+        Capabilities older =
+                FeatureProbe.features(new Runner(FakeKernel.parse("returns-error 22 on mmap map=droppable")));
+        assertThat(PatchVerdict.compareFeatures(forbidding, patched))
+                .containsExactly(TestResult.of(
+                        "dropped refusal of MAP_DROPPABLE",
+                        Verdict.FAIL,
+                        "works only with the patch; on the base, mmap returns EPERM"));
+        assertThat(PatchVerdict.compareFeatures(older, patched))
+                .containsExactly(TestResult.of(
+                        "MAP_DROPPABLE", Verdict.PASS, "works only with the patch; on the base, mmap returns EINVAL"));
     }
 }

@@ -30,7 +30,7 @@ public record FakeBug(
         Effect effect, int amount, String subject, List<Call> trigger, List<Call> after, List<Call> unless) {
     private static final Pattern SYNTAX =
             Pattern.compile("(\\S+)(?: (\\d+))? ?(.*?) on (.+?)(?: after (.+?))?(?: unless (.+))?");
-    private static final Map<String, LeakCounter.Term> COUNTERS = new ConcurrentHashMap<>();
+    private static final Map<String, LeakCounter> COUNTERS = new ConcurrentHashMap<>();
 
     public enum Effect {
         /** The call reads zeros. */
@@ -39,6 +39,10 @@ public record FakeBug(
         WRONG_DATA,
         /** The call returns EINVAL, as one that the kernel does not have. */
         WRONG_RESULT,
+        /** The call fails with the amount as its errno. */
+        RETURNS_ERROR,
+        /** The bits of the amount are set in the result. */
+        SETS_BITS,
         SIGBUS,
         WARNING,
         PANIC,
@@ -102,13 +106,9 @@ public record FakeBug(
     }
 
     /** The counter that a leak raises. */
-    LeakCounter.Term counter() {
+    LeakCounter counter() {
         return COUNTERS.computeIfAbsent(
-                subject,
-                name -> LeakCounter.named(name, FakeVm.PAGE_SIZE)
-                        .orElseThrow()
-                        .terms()
-                        .get(0));
+                subject, name -> LeakCounter.named(name, FakeVm.PAGE_SIZE).orElseThrow());
     }
 
     /** How much its leak counter has grown after it has struck so often. */

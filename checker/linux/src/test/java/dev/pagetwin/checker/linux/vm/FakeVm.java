@@ -127,7 +127,7 @@ public final class FakeVm implements Vm {
                     return stop(answer, bug);
                 }
                 answer.console.append(bug.effect() == Effect.WARNING ? warning(bug) : "");
-                seen = spoiled(seen, bug.effect());
+                seen = spoiled(seen, bug);
                 monitor(answer, index, bug.effect());
                 pages.strike(bug.effect());
                 blocks += bug.effect() == Effect.KEPT_BLOCK ? 1 : 0;
@@ -262,8 +262,10 @@ public final class FakeVm implements Vm {
         return bug.subject() + "+0x10/0x20\n";
     }
 
-    private static Observation spoiled(Observation seen, Effect effect) {
-        return switch (effect) {
+    private static Observation spoiled(Observation seen, FakeBug bug) {
+        return switch (bug.effect()) {
+            case RETURNS_ERROR -> new Observation(-bug.amount(), seen.pages());
+            case SETS_BITS -> new Observation(seen.result() | bug.amount(), seen.pages());
             case WRONG_RESULT -> new Observation(-EINVAL, seen.pages());
             case SIGBUS ->
                 new Observation(
@@ -354,25 +356,32 @@ public final class FakeVm implements Vm {
                     case "/proc/kallsyms" -> Long.toHexString(TEXT) + " t zap_one.isra.0\n";
                     case "/proc/sys/kernel/osrelease" -> "0.0.0-fake\n";
                     case "/sys/power/disk" -> "[shutdown] test_resume\n";
-                    case LeakCounter.SLAB_DEBUGGING -> "1\n";
+                    case LeakCounter.SLAB_DEBUGGING, "/sys/kernel/slab/reclaimable/reclaim_account" -> "1\n";
                     default -> counters(path);
                 });
         return answer.ending(Protocol.Message.READY);
     }
 
-    /** A leak raises the first counter of its leak counter. A counter that is not listed reads as 0. */
+    /** A leak moves the first term of its leak counter. Only the terms of this kernel's bugs are listed. */
     private String counters(String path) {
-        Map<String, Long> counters = new TreeMap<>();
-        state.strikes.forEach((bug, strikes) -> {
-            if (bug.growth(strikes) > 0) {
-                LeakCounter.Term term = bug.counter();
+        Map<String, Long> values = new TreeMap<>();
+        for (FakeBug bug : kernel.bugs()) {
+            if (bug.growth(1) == 0) {
+                continue;
+            }
+            LeakCounter counter = bug.counter();
+            long growth = bug.growth(state.strikes.getOrDefault(bug, 0));
+            if (counter.slab() && path.equals("/proc/slabinfo")) {
+                values.merge(counter.name().split(" ")[0], growth, Long::sum);
+            }
+            for (LeakCounter.Term term : counter.terms()) {
                 if (term.path().equals(path)) {
-                    counters.merge(term.key(), bug.growth(strikes), Long::sum);
+                    values.merge(term.key(), term == counter.terms().get(0) ? term.factor() * growth : 0, Long::sum);
                 }
             }
-        });
-        return counters.entrySet().stream()
-                .map(counter -> counter.getKey() + " " + counter.getValue() + "\n")
+        }
+        return values.entrySet().stream()
+                .map(entry -> entry.getKey() + " " + Long.toUnsignedString(entry.getValue()) + "\n")
                 .collect(Collectors.joining());
     }
 

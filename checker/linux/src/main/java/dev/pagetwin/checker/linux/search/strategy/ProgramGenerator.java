@@ -401,7 +401,8 @@ final class ProgramGenerator {
         CallType type = call.type();
         Vma vma = memory.vma(range.mm(), range.va());
         return switch (arg) {
-            case MM, VA, LEN, BEYOND, WAIT, FAIL_NTH, ERROR, RACE, KILL, DELAY, RESUME, RESUME_FLUSH -> call.get(arg);
+            case MM, VA, LEN, BEYOND, WAIT, FAIL_NTH, ERROR, VA_TAG, TO_TAG, RACE, KILL, DELAY, RESUME, RESUME_FLUSH ->
+                call.get(arg);
             case IO -> memory.setup().has(Arg.FILE) ? dice.weighted(2, 1, 1) : 0;
             case OFF ->
                 dice.oneIn(6)

@@ -2,11 +2,17 @@ package dev.pagetwin.checker.linux.search.strategy;
 
 import dev.pagetwin.checker.linux.calls.Capabilities;
 import dev.pagetwin.checker.linux.calls.Promise;
+import dev.pagetwin.checker.linux.calls.TaggedCalls;
+import dev.pagetwin.checker.linux.oracle.BrokenPromises;
+import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Outcome;
+import dev.pagetwin.checker.linux.oracle.Regression;
+import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.search.CounterGroup;
 import dev.pagetwin.checker.linux.search.Job;
 import dev.pagetwin.checker.linux.search.LeakCheck;
 import dev.pagetwin.checker.linux.search.Source;
+import dev.pagetwin.checker.linux.search.Subject;
 import dev.pagetwin.checker.linux.search.Worker;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Program;
@@ -56,21 +62,56 @@ final class PromisePrograms implements Source {
         private static void run(Worker worker, Promise promise, Program written) {
             Capabilities kernel = worker.kernels().features();
             Program program = new Program(written.setup().with(Arg.SWAP, kernel.anySwapDevice()), written.calls());
-            if (kernel.lacks(program) == null && !program.uses(Arg.RAM) && !worker.requested()) {
-                Outcome outcome = worker.tested().runner().run(program);
-                worker.result().branches().addAll(outcome.trace().branches());
-                worker.report(List.of(), outcome, null);
-                worker.count(CounterGroup.PROMISE, promise.name(), outcome.judged());
-                // No other strategy takes the error paths of a refusal, or looks for what they leak.
-                boolean refused =
-                        program.calls().stream().anyMatch(call -> call.type().refusal());
-                if (refused
-                        && !outcome.trace()
-                                .code()
-                                .within(worker.kernels().patch().changed())
-                                .isEmpty()) {
-                    LeakCheck.test(worker, List.of(program));
-                }
+            Subject base = promise.needsBase() ? worker.base() : null;
+            if (kernel.lacks(program) != null
+                    || program.uses(Arg.RAM)
+                    || promise.needsBase() && base == null
+                    || worker.requested()) {
+                return;
+            }
+            int earlierFailures = worker.result().failures().size();
+            Runner runner = worker.tested().runner();
+            Outcome outcome = runner.run(program);
+            worker.result().branches().addAll(outcome.trace().branches());
+            for (Outcome failing : BrokenPromises.separate(runner, outcome)) {
+                report(worker, failing);
+            }
+            if (base != null) {
+                compareTaggedCall(worker, outcome, base.runner());
+            }
+            // No other source takes the error paths of a refusal, or looks for what they leak.
+            boolean refused =
+                    program.calls().stream().anyMatch(call -> call.type().refusal());
+            if (refused
+                    && !outcome.trace()
+                            .code()
+                            .within(worker.kernels().patch().changed())
+                            .isEmpty()) {
+                LeakCheck.test(worker, List.of(program));
+            }
+            worker.count(CounterGroup.PROMISE, promise.name(), outcome.judged());
+            worker.count(
+                    CounterGroup.BROKEN_PROMISE,
+                    promise.name(),
+                    worker.result().failures().size() - earlierFailures);
+        }
+
+        /** Reports a failure, and counts it for the promise that it names, which need not be the one of its program. */
+        private static void report(Worker worker, Outcome outcome) {
+            worker.report(List.of(), outcome, null);
+            Failure failure = outcome.failure();
+            if (failure != null && failure.kind() == Failure.Kind.BROKEN_PROMISE) {
+                worker.count(CounterGroup.BROKEN_PROMISE, failure.subject(), 1);
+            }
+        }
+
+        private static void compareTaggedCall(Worker worker, Outcome patched, Runner base) {
+            Outcome unpatched = base.run(patched.program());
+            boolean differs = Regression.between(unpatched, patched) != null;
+            // A base that refuses the plain address too lacks the call, so the patch has dropped no check of the tag.
+            boolean newCall = differs && !Regression.allCallsSucceed(base.run(TaggedCalls.untagged(patched.program())));
+            if (!newCall) {
+                worker.compare(patched, unpatched);
             }
         }
     }

@@ -52,9 +52,10 @@ public record SearchPlan(
         Source seedsOnly = new RoundRobin()
                 .add(1, new SeedTransitions(visits, seeds))
                 .addFallback(0, DistantStates.untilPatchRuns(visits, starts));
+        // The promises come first, so that no slow counterexample can use up their budget.
         Source replay = new RoundRobin()
-                .add(1, new SavedPrograms(counterexamples, redundant, dice.split()))
-                .add(1, new PromisePrograms(Promise.ALL));
+                .add(1, new PromisePrograms(Promise.ALL))
+                .addFallback(0, new SavedPrograms(counterexamples, redundant, dice.split()));
         Source manySchedules = new RoundRobin()
                 .addFallback(1, new ManySchedules(races))
                 .add(2, races.leakChecks())

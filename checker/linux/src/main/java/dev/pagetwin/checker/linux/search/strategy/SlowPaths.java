@@ -248,6 +248,12 @@ public final class SlowPaths implements Source {
             if (ours.abandoned() == null) {
                 worker.count(Counter.SLOW_PROGRAMS, 1);
                 worker.count(CounterGroup.PROMISE, Feature.HIBERNATION.text(), resumed ? 1 : 0);
+                if (ours.program().calls().contains(HIBERNATE)) {
+                    worker.count(
+                            CounterGroup.BROKEN_PROMISE,
+                            Feature.HIBERNATION.text(),
+                            ours.failures().size());
+                }
             }
         }
 

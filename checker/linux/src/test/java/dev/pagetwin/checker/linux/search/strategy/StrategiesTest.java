@@ -184,7 +184,9 @@ class StrategiesTest {
         assertThat(Promise.ALL)
                 .allSatisfy(promise -> assertThat(counts.get(CounterGroup.PROMISE, promise.name()))
                         .isEqualTo(promise.programs().stream()
-                                .filter(one -> !one.uses(Arg.RAM))
+                                .filter(one -> !one.uses(Arg.RAM)
+                                        && (!promise.needsBase()
+                                                || search("").corpus.kernels().compared()))
                                 .mapToLong(one -> one.calls().size())
                                 .sum()));
         assertThat(promises("warning made_up on mte.pointer").blamed().failure().title())

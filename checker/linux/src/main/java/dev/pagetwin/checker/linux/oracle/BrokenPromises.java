@@ -1,0 +1,99 @@
+package dev.pagetwin.checker.linux.oracle;
+
+import dev.pagetwin.checker.linux.vm.GuestException;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.spec.syscall.Violation;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Separates the bugs that one program of a {@link Promise} shows. Its calls do not depend on each other, so those after a
+ * failure are run too. Each failing call is then simplified, since a bug in synchronous checks also fails them after a fork
+ * or under a tracer, and is still one bug.
+ */
+public final class BrokenPromises {
+    private BrokenPromises() {}
+
+    /**
+     * Returns a failing outcome for each different failure in the program of an outcome; none if it has passed.
+     *
+     * @throws GuestException if QEMU fails
+     */
+    public static List<Outcome> separate(Runner runner, Outcome first) {
+        List<Outcome> failing = new ArrayList<>();
+        Set<Symptom> symptoms = new HashSet<>();
+        Outcome outcome = first;
+        for (Symptom symptom = Symptom.of(outcome); symptom != null; symptom = Symptom.of(outcome)) {
+            Program program = outcome.program();
+            if (symptoms.add(symptom)) {
+                failing.add(simplify(runner, outcome, symptom));
+            }
+            List<Call> laterCalls = program.calls()
+                    .subList(outcome.judged() + 1, program.calls().size());
+            outcome = runner.run(new Program(program.setup(), laterCalls));
+        }
+        if (outcome.failure() != null) {
+            failing.add(outcome);
+        }
+        return failing;
+    }
+
+    /** A broken promise, and the bits of the result that are wrong. */
+    private record Symptom(String promise, long wrongBits) {
+        /** Returns null unless the outcome's only failure is a broken promise. */
+        static @Nullable Symptom of(Outcome outcome) {
+            Failure failure = outcome.failure();
+            if (failure == null || failure.kind() != Failure.Kind.BROKEN_PROMISE || outcome.crashed()) {
+                return null;
+            }
+            Violation.Mismatch result = failure.mismatch();
+            return result == null
+                    ? null
+                    : new Symptom(
+                            failure.subject(), result.found() ^ result.allowed().get(0));
+        }
+    }
+
+    /** Returns the outcome of the simplest call that gets the same bits wrong. */
+    private static Outcome simplify(Runner runner, Outcome outcome, Symptom symptom) {
+        for (Call call : simplerCalls(outcome.program().calls().get(outcome.judged()))) {
+            Program program = new Program(outcome.program().setup(), List.of(call));
+            if (!program.defined().equals(program)) {
+                continue;
+            }
+            Outcome simpler = runner.run(program);
+            Symptom shown = Symptom.of(simpler);
+            if (shown != null && shown.wrongBits() == symptom.wrongBits()) {
+                return simplify(runner, simpler, symptom);
+            }
+        }
+        return outcome;
+    }
+
+    /** Returns the calls that lack one of the circumstances that have a promise of their own. */
+    private static List<Call> simplerCalls(Call call) {
+        List<Call> calls = new ArrayList<>();
+        for (Arg circumstance : List.of(Arg.ACROSS, Arg.TCO, Arg.STORE_ONLY, Arg.PREFERRED)) {
+            if (call.has(circumstance)) {
+                calls.add(call.with(circumstance, 0));
+            }
+        }
+        if (call.is(Arg.ACROSS, "handler")) {
+            // A signal handler starts without TCO, so the two cancel out.
+            calls.add(call.with(Arg.ACROSS, 0).with(Arg.TCO, 0));
+        }
+        if (call.is(Arg.SHOW, "regset")) {
+            calls.add(call.with(Arg.SHOW, "control"));
+        }
+        if (call.is(Arg.CHECKS, "both")) {
+            calls.add(call.with(Arg.CHECKS, "sync"));
+            calls.add(call.with(Arg.CHECKS, "async"));
+        }
+        return calls;
+    }
+}

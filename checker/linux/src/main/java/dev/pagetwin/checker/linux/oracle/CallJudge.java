@@ -1,0 +1,206 @@
+package dev.pagetwin.checker.linux.oracle;
+
+import dev.pagetwin.checker.linux.calls.Promise;
+import dev.pagetwin.checker.linux.vm.Signals;
+import dev.pagetwin.checker.linux.vm.Trace;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Observation;
+import dev.pagetwin.spec.syscall.Oracle;
+import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.spec.syscall.Step;
+import dev.pagetwin.spec.syscall.Violation;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Judges what the calls of one run have observed, and the page tables after them, step by step up to the first failure. */
+final class CallJudge {
+    private static final int SIGKILL = 9;
+    private static final long EIO = -5;
+    private static final long ENOMEM = -12;
+    private static final long EFAULT = -14;
+
+    /** The results that a memory limit or an I/O error can cause. */
+    private static final Set<Long> SHORTAGES = Set.of(EIO, ENOMEM, EFAULT);
+
+    private final Program program;
+    private final Trace trace;
+    private final int pageSize;
+    private final Map<Trace, Prefix> prefixes;
+    private final Map<String, Long> checksMade = new HashMap<>();
+
+    /** The part of the program that has passed. */
+    private Prefix passed;
+
+    /**
+     * The judgement of the first steps of a program, all of which have passed.
+     *
+     * @param tables the page tables after the last of the steps; null if they or the VMAs are not known
+     */
+    record Prefix(
+            int steps, int calls, Oracle oracle, @Nullable PageTables tables) {}
+
+    /** @param prefixes the judgements of paused traces, to which this judge adds */
+    CallJudge(Program program, Trace trace, int pageSize, Map<Trace, Prefix> prefixes) {
+        this.program = program;
+        this.trace = trace;
+        this.pageSize = pageSize;
+        this.prefixes = prefixes;
+        Trace earlier = trace.earlier();
+        Prefix known = earlier == null ? null : prefixes.get(earlier);
+        if (known != null && known.oracle().memory().setup().equals(program.setup())) {
+            this.passed = known;
+        } else {
+            this.passed = new Prefix(0, 0, Oracle.initial(program.setup()), null);
+        }
+    }
+
+    /** How often {@link #judge} has checked each invariant since the trace's last pause, by its name. */
+    Map<String, Long> checksMade() {
+        return checksMade;
+    }
+
+    Outcome judge() {
+        Trace.Completion setup = trace.completion(0);
+        if (setup == null || setup.seen().result() != 0) {
+            boolean needsRam = program.setup().get(Arg.HUGETLB) == Arg.HUGETLB.max() && !program.uses(Arg.RAM);
+            return abandoned("the kernel refused the setup" + (needsRam ? "; it needs ram=gigantic" : ""));
+        }
+        List<Step> steps = program.steps();
+        for (Step step : steps.subList(passed.steps(), steps.size())) {
+            Outcome end = judgeStep(step);
+            if (end != null) {
+                return end;
+            }
+        }
+        if (trace.end() == Trace.End.PAUSED) {
+            prefixes.put(trace, passed);
+        }
+        return new Outcome(program, trace, passed.calls(), List.of(), null);
+    }
+
+    /** Returns the outcome if the judgement ends at this step, or null if the step has passed. */
+    private @Nullable Outcome judgeStep(Step step) {
+        if (program.setup().has(Arg.UNCHECKED) && forkFailed(step)) {
+            return abandoned("fork failed");
+        }
+        List<Observation> observations = new ArrayList<>();
+        for (Call call : step.calls()) {
+            Trace.Completion completion = trace.completion(nextCall() + observations.size());
+            if (completion == null) {
+                return unfinished();
+            }
+            if (call.type().access()
+                    && !call.has(Arg.KILL)
+                    && completion.seen().pages().size() != call.len()) {
+                return abandoned("the executor could not prepare " + call.type().text());
+            }
+            observations.add(completion.seen());
+        }
+        try {
+            return judgePageTables(step, passed.oracle().after(step, observations));
+        } catch (Violation violation) {
+            return violated(step, violation);
+        }
+    }
+
+    /** Returns the outcome if the page tables after a step are wrong. Otherwise records that it has passed, and returns null. */
+    private @Nullable Outcome judgePageTables(Step step, Oracle oracle) {
+        PageTables before = passed.tables();
+        if (before != null) {
+            before.count(step.first(), this::countCheck);
+        }
+        long[] descriptors = Outcome.checksPageTables(program) ? trace.pageTables(nextCall()) : null;
+        PageTables after = null;
+        if (descriptors != null) {
+            after = new PageTables(descriptors, oracle.memory(), step.first().mm(), pageSize);
+            Failure failure = after.check(nextCall(), this::countCheck);
+            if (failure != null) {
+                return failed(failure);
+            }
+        }
+        int calls = passed.calls() + step.calls().size();
+        passed = new Prefix(passed.steps() + 1, calls, oracle, program.setup().has(Arg.UNCHECKED) ? null : after);
+        return null;
+    }
+
+    /** The number of the first call that has not passed yet, from 1. */
+    private int nextCall() {
+        return passed.calls() + 1;
+    }
+
+    private void countCheck(String invariant) {
+        if (nextCall() >= trace.firstCall()) {
+            checksMade.merge(invariant, 1L, Long::sum);
+        }
+    }
+
+    /** A failed fork ends its process, even while another of its threads is in an earlier call. */
+    private boolean forkFailed(Step step) {
+        for (int i = 0; i < step.calls().size(); i++) {
+            Trace.Completion completion = trace.completion(nextCall() + i);
+            if (step.calls().get(i).type() == CallType.FORK
+                    && completion != null
+                    && completion.seen().result() < 0) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private Outcome violated(Step step, Violation violation) {
+        Call call = step.calls().get(violation.call());
+        int number = nextCall() + violation.call();
+        String shortage = shortage(call, violation.mismatch());
+        if (shortage != null) {
+            return abandoned(shortage);
+        }
+        Promise promise = Promise.testedBy(call);
+        if (promise != null) {
+            return failed(Failure.breaking(promise, violation, number));
+        }
+        PageTables tables = passed.tables();
+        String remark = tables == null ? "" : tables.explain(step.first(), violation.mismatch());
+        return failed(Failure.of(violation, number, remark));
+    }
+
+    /** Returns why a call was entitled to fail, or null. */
+    private @Nullable String shortage(Call call, Violation.Mismatch mismatch) {
+        if (mismatch.kind() != Violation.Kind.WRONG_RESULT || !SHORTAGES.contains(mismatch.found())) {
+            return null;
+        }
+        // Released kernels leak reservations, which the leak counters report.
+        if (program.uses(Arg.HUGETLB) && call.type() == CallType.MMAP && mismatch.found() == ENOMEM) {
+            return "the hugetlb pool ran out";
+        }
+        if (program.uses(Arg.LIMIT) || program.uses(Arg.IO_ERRORS)) {
+            return "a call failed for good after an injected failure";
+        }
+        return null;
+    }
+
+    private Outcome unfinished() {
+        if (trace.end() != Trace.End.DIED) {
+            return abandoned("the program did not run to its end");
+        }
+        if (trace.waitStatus() == SIGKILL
+                && (program.uses(Arg.LIMIT) || trace.console().contains("Out of memory"))) {
+            return abandoned("the OOM killer ended a process");
+        }
+        return failed(
+                Failure.of(Failure.Kind.PROCESS_DIED, nextCall(), "a process " + Signals.ending(trace.waitStatus())));
+    }
+
+    private Outcome failed(Failure failure) {
+        return new Outcome(program, trace, passed.calls(), List.of(failure), null);
+    }
+
+    private Outcome abandoned(String reason) {
+        return new Outcome(program, trace, passed.calls(), List.of(), reason);
+    }
+}

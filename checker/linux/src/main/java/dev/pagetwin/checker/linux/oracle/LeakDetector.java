@@ -1,0 +1,176 @@
+package dev.pagetwin.checker.linux.oracle;
+
+import dev.pagetwin.checker.linux.observe.LeakCounter;
+import dev.pagetwin.checker.linux.observe.Usage;
+import dev.pagetwin.checker.linux.oracle.Runner.Reading;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Repeats programs on a {@link Runner}, and finds the counters that drift in every repetition. */
+final class LeakDetector {
+    /** The readings for a batch of programs. One more run of it is much cheaper than a needless search for its culprit. */
+    static final int BATCH_READINGS = 3;
+
+    /**
+     * The runs before each later reading. A reading frees empty slabs. Once leaked objects have filled the others, the
+     * next run needs a page for a new one, so that {@code fail-nth} hits another allocation and leaks nothing.
+     */
+    private static final int RUNS_PER_LATE_READING = 3;
+
+    private final Runner runner;
+    private final Map<Call, Usage> idleUsage;
+    private final List<Program> programs;
+    private final Call lastSetup;
+
+    /** @param idleUsage the runner's cache of the counters after a setup alone, to which this detector adds */
+    LeakDetector(Runner runner, Map<Call, Usage> idleUsage, List<Program> programs) {
+        this.runner = runner;
+        this.idleUsage = idleUsage;
+        this.programs = programs;
+        this.lastSetup = programs.get(programs.size() - 1).setup();
+    }
+
+    /**
+     * Returns the least drift of each counter that has drifted at every reading. The programs must just have run from the
+     * initial state.
+     *
+     * @param readings the most readings to take
+     * @param doubted the programs are repeated only for as long as one of these counters drifts
+     */
+    Reading drift(int readings, Predicate<LeakCounter> doubted) {
+        Reading first = readAfter(lastSetup);
+        if (first.crash() != null) {
+            return first;
+        }
+        // The first use of zswap creates its pool.
+        boolean usesZswap = programs.stream().anyMatch(program -> program.uses(Arg.ZSWAP));
+        Call idleSetup = plainSetup(lastSetup).with(Arg.ZSWAP, usesZswap);
+        boolean resetsVm = !idleUsage.containsKey(idleSetup);
+        Usage drift = first.usage().since(usageWhenIdle(idleSetup));
+        for (Program program : programs) {
+            drift.counters().keySet().removeIf(counter -> !counter.countsWith(program));
+        }
+        if (readings < 2 || drift.counters().keySet().stream().noneMatch(doubted)) {
+            return new Reading(drift, null);
+        }
+        if (resetsVm) {
+            runner.withoutAccounting(this::runAndRead);
+        }
+        return confirm(drift, readings, doubted);
+    }
+
+    /** Takes the readings from the second on, and removes from {@code drift} the counters that come to rest. */
+    private Reading confirm(Usage drift, int readings, Predicate<LeakCounter> doubted) {
+        Map<LeakCounter, Long> least = drift.counters();
+        // The first reading has allocated too, such as the inodes of its files, so it is no basis for the second.
+        Reading previous = readAfter(lastSetup);
+        if (previous.crash() != null) {
+            return previous;
+        }
+        int runsSoFar = 1;
+        for (int number = 2; number <= readings && least.keySet().stream().anyMatch(doubted); number++) {
+            int runs = number <= BATCH_READINGS ? 1 : RUNS_PER_LATE_READING;
+            Reading current = repeatAndRead(runsSoFar, runs);
+            if (current.crash() != null) {
+                return current;
+            }
+            Map<LeakCounter, Long> latest = current.usage().driftSince(previous.usage());
+            least.keySet().retainAll(latest.keySet());
+            least.replaceAll((counter, amount) -> Math.min(amount, latest.getOrDefault(counter, amount)));
+            runsSoFar += runs;
+            previous = current;
+        }
+        return new Reading(drift, null);
+    }
+
+    /** Runs the programs from the initial state, and returns those that moved one of these counters or crashed the kernel. */
+    List<Program> suspects(Set<? extends LeakCounter> counters) {
+        List<Program> suspects = new ArrayList<>();
+        Call firstSetup = programs.get(0).setup();
+        Usage before = usageWhenIdle(plainSetup(firstSetup));
+        runner.reset(firstSetup);
+        for (Program program : programs) {
+            Reading reading = runner.next(program, false).crashed() ? null : readAfter(program.setup());
+            if (reading == null || reading.crash() != null) {
+                suspects.add(program);
+                break;
+            }
+            if (!Collections.disjoint(reading.usage().driftSince(before).keySet(), counters)) {
+                suspects.add(program);
+            }
+            before = reading.usage();
+        }
+        return suspects;
+    }
+
+    /** Runs the programs from the initial state. Returns their crash, or null. */
+    @Nullable
+    Reading runFromStart() {
+        runner.reset(programs.get(0).setup());
+        return runOnce(0);
+    }
+
+    private Reading runAndRead() {
+        Reading crashed = runFromStart();
+        return crashed == null ? readAfter(lastSetup) : crashed;
+    }
+
+    private Reading repeatAndRead(int runsSoFar, int runs) {
+        for (int run = 0; run < runs; run++) {
+            Reading crashed = runOnce(runsSoFar + run);
+            if (crashed != null) {
+                return crashed;
+            }
+        }
+        return readAfter(lastSetup);
+    }
+
+    /** Runs the programs in the present state. Returns their crash with all programs that led to it, or null. */
+    private @Nullable Reading runOnce(int runsSoFar) {
+        List<Program> history = new ArrayList<>();
+        for (int run = 0; run < runsSoFar; run++) {
+            history.addAll(programs);
+        }
+        for (Program program : programs) {
+            history.add(program);
+            Outcome outcome = runner.next(program, false);
+            if (outcome.crashed()) {
+                return new Reading(Usage.NONE, outcome.failure(), history);
+            }
+        }
+        return null;
+    }
+
+    /** Returns the counters after a setup alone. The first call for each setup resets the VM. */
+    private Usage usageWhenIdle(Call setup) {
+        Usage cached = idleUsage.get(setup);
+        if (cached != null) {
+            return cached;
+        }
+        LeakDetector idle = new LeakDetector(runner, idleUsage, List.of(new Program(setup, List.of())));
+        Reading reading = runner.withoutAccounting(idle::runAndRead);
+        Failure crash = reading.crash();
+        if (crash != null) {
+            throw new Runner.Crash(crash);
+        }
+        idleUsage.put(setup, reading.usage());
+        return reading.usage();
+    }
+
+    private Reading readAfter(Call setup) {
+        return runner.readCounters(plainSetup(setup));
+    }
+
+    /** The setup that undoes a program's settings. The swap device stays, since a swapoff would free leaked tags. */
+    private static Call plainSetup(Call setup) {
+        return Runner.bootSettings(setup).with(Arg.SWAP, setup.get(Arg.SWAP));
+    }
+}

@@ -1,0 +1,35 @@
+package dev.pagetwin.checker.linux.oracle;
+
+import dev.pagetwin.checker.linux.observe.LeakCounter;
+import dev.pagetwin.checker.linux.observe.Usage;
+import dev.pagetwin.checker.linux.vm.Vm;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The failures for the counters that drift in each run of a program. One leak moves many counters, so not each is reported.
+ *
+ * @param reported a failure for each {@link LeakCounter#primary} counter, or else one for the first counter
+ * @param implied the failures for the other counters
+ */
+record Leaks(List<Failure> reported, List<Failure> implied) {
+    /** Sorts the drift that the kernel in a VM has shown. */
+    static Leaks of(Map<LeakCounter, Long> drift, Vm vm) {
+        List<Failure> reported = new ArrayList<>();
+        List<Failure> implied = new ArrayList<>();
+        drift.forEach((counter, amount) -> {
+            String message = counter.describe(amount, vm.pageSize());
+            Failure failure = new Failure(Failure.Kind.LEAK, counter.name(), 0, message, "", null, amount);
+            if (counter.primary()) {
+                reported.add(failure);
+            } else if (!Usage.isReclaimable(vm, counter)) {
+                implied.add(failure);
+            }
+        });
+        if (reported.isEmpty() && !implied.isEmpty()) {
+            reported.add(implied.remove(0));
+        }
+        return new Leaks(reported, implied);
+    }
+}

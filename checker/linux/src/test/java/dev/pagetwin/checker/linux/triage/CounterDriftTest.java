@@ -1,0 +1,77 @@
+package dev.pagetwin.checker.linux.triage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class CounterDriftTest {
+    private static final Program PROGRAM = Program.parse("setup; mmap; munmap");
+
+    private static List<Failure> failures(String kernel) {
+        return JudgeTest.runner(kernel).check(PROGRAM).failures();
+    }
+
+    private static Judgement judgement(String patched, String base) {
+        return JudgeTest.judge(patched, base, Stop.NEVER).judge(JudgeTest.finding(patched, PROGRAM), false);
+    }
+
+    @Test
+    void aCounterMustNotFallBelowItsStart() {
+        assertThat(failures("leak 4 decrements of zswap entries on munmap"))
+                .singleElement()
+                .satisfies(failure -> {
+                    assertThat(failure.message())
+                            .isEqualTo("a counter fell below its start: each run lowers zswap entries by 4 kB");
+                    assertThat(failure.amount()).isEqualTo(4);
+                });
+    }
+
+    @Test
+    void aLeakThatMovesManyCountersIsOneFailure() {
+        String many = "leak filp objects on mmap; leak pid objects on mmap; leak anon in memory.stat on mmap";
+        assertThat(failures(many)).extracting(Failure::title).containsExactly("leaked filp objects");
+        assertThat(failures(many + "; leak pages on mmap"))
+                .extracting(Failure::title)
+                .containsExactly("leaked pages");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "leak nr_new_events in vmstat on mmap",
+                "cache 5 new objects on mmap",
+                "leak reclaimable objects on mmap"
+            })
+    void aNewEventOrCacheIsNoLeak(String kernel) {
+        assertThat(failures(kernel)).isEmpty();
+    }
+
+    @Test
+    void aLeakOfTheBaseStaysKnownInARenamedCache() {
+        String old = "leak old objects on mmap";
+        assertThat(judgement("leak new objects on mmap", old)).isInstanceOf(Judgement.Known.class);
+        assertThat(judgement("leak new objects on mmap; " + old, old)).isInstanceOf(Judgement.New.class);
+    }
+
+    @Test
+    void aLeakOfTheBaseStaysKnownWhenThePatchFixesAnother() {
+        assertThat(judgement("leak filp objects on mmap", "leak filp objects on mmap; leak pages on mmap"))
+                .isInstanceOf(Judgement.Known.class);
+    }
+
+    @Test
+    void aPoisonedPageMayStayInTheStatisticsOfItsCgroup() {
+        String kernel = "leak shmem in memory.stat on mmap";
+        assertThat(failures(kernel)).hasSize(1);
+        assertThat(JudgeTest.runner(kernel)
+                        .check(Program.parse("setup unchecked=yes; mmap; hwpoison"))
+                        .failures())
+                .isEmpty();
+    }
+}
