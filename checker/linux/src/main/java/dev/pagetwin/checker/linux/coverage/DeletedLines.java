@@ -18,6 +18,9 @@ public final class DeletedLines {
     /** The deleted lines that have to run, numbered as in the base. */
     private final Set<SourceLine> counted = new HashSet<>();
 
+    /** Whether a stop has kept the base from running the programs. */
+    private boolean interrupted;
+
     /**
      * Chooses the deleted lines that count.
      *
@@ -65,6 +68,10 @@ public final class DeletedLines {
         if (counted.isEmpty()) {
             return;
         }
+        if (context.stop().requested()) {
+            interrupted = true;
+            return;
+        }
         base.vm().bootTrace().addCoverageTo(ran);
         // To find out which lines cannot run takes longer than the first programs, which mostly run them all.
         BitSet missed = missedIn(reversed.lines(ran));
@@ -84,11 +91,15 @@ public final class DeletedLines {
                 missed = missed(ran);
             }
         }
+        interrupted = context.stop().requested() && !missed.isEmpty();
     }
 
-    /** Puts the deleted lines in place of the code around them, given the instructions that the base has run. */
+    /**
+     * Puts the deleted lines in place of the code around them, given the instructions that the base has run. After an
+     * interrupt the code around them stays, since the base has not had its turn.
+     */
     public CoverageReport addTo(CoverageReport report, BitSet ran) {
-        if (counted.isEmpty()) {
+        if (counted.isEmpty() || interrupted) {
             return report;
         }
         CoverageReport ofBase = reversed.measure(ran);

@@ -65,6 +65,7 @@ public final class Worker implements Stop {
             if (result.failures().isEmpty()) {
                 throw e;
             }
+            result.coverage().or(testedRunner.coverage());
             result.errors().add(String.valueOf(e.getMessage()));
         }
         return result;

@@ -2,10 +2,16 @@ package dev.pagetwin.checker.linux.coverage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.common.result.Baseline;
+import dev.pagetwin.checker.common.result.Progress;
+import dev.pagetwin.checker.common.result.RunContext;
+import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.patch.Overlay;
 import dev.pagetwin.checker.linux.patch.Series;
+import dev.pagetwin.checker.linux.vm.FakeKernel;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
@@ -43,5 +49,10 @@ class DeletedLinesTest {
         assertThat(deleted.addTo(around, base.ran("hot", "rare")).lines()).allMatch(ChangedLine::ran);
         assertThat(DeletedLines.withoutBase(around).count(ChangedLine.Status.RAN))
                 .isEqualTo(added);
+
+        RunContext interrupted =
+                new RunContext(null, 0, 1, tree, Progress.NONE, () -> true, Baseline.NONE, error -> {});
+        deleted.run(new Runner(FakeKernel.parse("")), List.of(), new BitSet(), interrupted);
+        assertThat(deleted.addTo(around, new BitSet()).linesRan()).isEqualTo("1 of 1 changed line ran");
     }
 }
