@@ -226,7 +226,7 @@ final class KernelSearch {
                             Topic.RESUMED,
                             Phrases.count(journal.reused(), "step") + " were saved for these kernels and this seed");
         }
-        run.runner().coverage().or(corpus.total().coverage());
+
         corpus.entries().stream()
                 .filter(entry -> entry.transition().ranPatch() && entry.rank() <= MAX_SAMPLE_RANK)
                 .forEach(entry -> run.samples().add(entry.transition().program()));

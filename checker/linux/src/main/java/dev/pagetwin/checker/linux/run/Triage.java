@@ -71,6 +71,8 @@ final class Triage implements Scheduler.Listener {
             // An interrupt leaves differences unconfirmed, which must not read as none.
             return context.stop().requested() ? null : comparison;
         } finally {
+            // The lines that have run count even if QEMU fails.
+            run.runner().coverage().or(corpus.total().coverage());
             report(whole);
         }
     }
@@ -116,7 +118,7 @@ final class Triage implements Scheduler.Listener {
                 failed = newBug() != null;
             }
         }
-        run.judge().watchShrinking(smallest -> {});
+        run.judge().watch(activity -> {});
         run.releaseVms();
         return Subject.steps(run.cost() - before);
     }
@@ -125,14 +127,7 @@ final class Triage implements Scheduler.Listener {
     private void showJudging(Failure failure) {
         String found = "found " + failure.title();
         context.progress().at(found + "; confirming it", 0, 0);
-        run.judge()
-                .watchShrinking(smallest -> context.progress()
-                        .at(
-                                found + "; shrinking, "
-                                        + Phrases.count(
-                                                smallest.program().calls().size(), "call") + " left",
-                                0,
-                                0));
+        run.judge().watch(activity -> context.progress().at(found + "; " + activity, 0, 0));
     }
 
     /** A bug of a released kernel fails thousands of transitions, and the judge needs to see only the first. */

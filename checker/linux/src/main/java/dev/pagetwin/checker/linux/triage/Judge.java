@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.linux.triage;
 
 import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.linux.calls.Capabilities;
 import dev.pagetwin.checker.linux.observe.LeakCounter;
 import dev.pagetwin.checker.linux.oracle.Failure;
@@ -33,7 +34,7 @@ public final class Judge {
     /** The result of each {@link BaseInquiry}. Many failures shrink to one program. */
     private final Map<Finding, Judgement> inquiries = new HashMap<>();
 
-    private Consumer<Finding> shrinkWatcher = smallest -> {};
+    private Consumer<String> watcher = activity -> {};
 
     /**
      * @param kernel the features of the kernel under test
@@ -56,9 +57,9 @@ public final class Judge {
         this.stop = stop;
     }
 
-    /** From now on, {@code watcher} gets each finding that is about to be shrunk, and each smaller one. */
-    public void watchShrinking(Consumer<Finding> watcher) {
-        shrinkWatcher = watcher;
+    /** From now on, {@code watcher} is told what the judge is doing, for a progress line. */
+    public void watch(Consumer<String> watcher) {
+        this.watcher = watcher;
     }
 
     /** Notes a failure that a search has seen on the base. The base is asked harder about failures with its title. */
@@ -139,18 +140,23 @@ public final class Judge {
     }
 
     private Finding shrink(Finding start, Predicate<Finding> wanted, Predicate<Finding> looksKnown) {
-        shrinkWatcher.accept(start);
+        showShrinking(start);
         Predicate<Finding> watched = smaller -> {
             boolean accepted = wanted.test(smaller);
             if (accepted) {
-                shrinkWatcher.accept(smaller);
+                showShrinking(smaller);
             }
             return accepted;
         };
         return Shrinker.shrink(tested, kernel, stop, start, watched, looksKnown);
     }
 
+    private void showShrinking(Finding smallest) {
+        watcher.accept("shrinking, " + Phrases.count(smallest.program().calls().size(), "call") + " left");
+    }
+
     private Judgement inquire(Runner unpatched, Finding finding) {
+        watcher.accept("trying it on the base");
         if (stop.requested()) {
             return new Unconfirmed(finding, Reason.INTERRUPTED);
         }
