@@ -38,8 +38,8 @@ public final class Recorder {
     private static final Map<String, Hooks.Kind> INTERRUPT_HANDLERS =
             Map.of("el1h_64_irq_handler", Hooks.Kind.INTERRUPT, "el0t_64_irq_handler", Hooks.Kind.INTERRUPT);
 
-    /** Context switches, and page faults on the executor's code. */
-    private static final Set<String> ALWAYS_HIDDEN = Set.of("__switch_to", "el0_ia");
+    /** Context switches, page faults on the executor's code, and the printing of a WARNING or a stack. */
+    private static final Set<String> ALWAYS_HIDDEN = Set.of("__switch_to", "el0_ia", "__warn", "dump_backtrace");
 
     private static final String USER_DATA_ABORT = "el0_da";
 

@@ -59,17 +59,6 @@ public record Answer(List<Map<String, List<String>>> calls) {
         return calls.get(call).getOrDefault(fact, List.of(NOTHING));
     }
 
-    /** Returns the facts of all calls by names such as {@code 0:result}, apart from the excluded ones. */
-    public Map<String, List<String>> without(Set<String> excluded) {
-        Map<String, List<String>> facts = new LinkedHashMap<>();
-        for (int call = 0; call < calls.size(); call++) {
-            String prefix = call + ":";
-            calls.get(call).forEach((name, values) -> facts.put(prefix + name, values));
-        }
-        facts.keySet().removeAll(excluded);
-        return facts;
-    }
-
     private static List<Content.Field> fields(Call call) {
         return Stream.of(Content.Field.values())
                 .filter(CallTable.row(call.type())::reads)

@@ -14,6 +14,7 @@ import dev.pagetwin.spec.monitor.MmuRule;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
+import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -23,8 +24,19 @@ public final class BreachReport {
     private static final String TLB = "   TLB may hold: ";
     private static final Pattern EVENT = Pattern.compile("(?m)^\\d+\\. (.*)\n" + TABLE + "(.*)\n" + TLB + "(.*)");
 
-    /** One event of a report, and the state after it. */
-    public record Event(String what, String table, String tlb) {}
+    /**
+     * One event of a report, and the state after it.
+     *
+     * @param table the translation in the page table
+     * @param tlb the translations that a TLB may hold
+     */
+    public record Event(String what, String table, List<String> tlb) {
+        private static Event of(MatchResult match) {
+            String current = String.valueOf(match.group(2)).split("; was ")[0];
+            List<String> held = List.of(String.valueOf(match.group(3)).split("; and "));
+            return new Event(String.valueOf(match.group(1)), current, held);
+        }
+    }
 
     private final Breach breach;
     private final Function<MmuEvent, MmuTrace.Origin> origins;
@@ -58,11 +70,7 @@ public final class BreachReport {
 
     /** Reads the events of a report as a counterexample file stores it. Returns none for another kind of failure. */
     public static List<Event> events(String detail) {
-        return EVENT.matcher(detail)
-                .results()
-                .map(match -> new Event(
-                        String.valueOf(match.group(1)), String.valueOf(match.group(2)), String.valueOf(match.group(3))))
-                .toList();
+        return EVENT.matcher(detail).results().map(Event::of).toList();
     }
 
     private String message() {

@@ -19,7 +19,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.StringJoiner;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** The HTML report of a kernel counterexample. It is self-contained and has no script. */
 public final class KernelCexPage {
@@ -29,6 +28,10 @@ public final class KernelCexPage {
     private record CallLine(int n, String call, boolean racing, boolean here) {}
 
     private record ProcessCell(List<String> vmas, boolean same) {}
+
+    private record EventRow(String what, String table, List<TlbLine> held) {}
+
+    private record TlbLine(String text, boolean stale) {}
 
     private record LegendEntry(String term, String meaning) {}
 
@@ -60,7 +63,7 @@ public final class KernelCexPage {
         model.put("setup", program.setup().toString());
         model.put("processes", Arg.MM.words().subList(0, processes));
         model.put("steps", steps(program, failure.call(), processes));
-        List<Map<String, Object>> events = BreachReport.events(failure.detail()).stream()
+        List<EventRow> events = BreachReport.events(failure.detail()).stream()
                 .map(KernelCexPage::row)
                 .toList();
         model.put("hasEvents", !events.isEmpty());
@@ -74,13 +77,12 @@ public final class KernelCexPage {
         return Templates.page(KernelCexPage.class, "kernel-cex", model, "");
     }
 
-    /** A translation that the page table does not have is marked. */
-    private static Map<String, Object> row(BreachReport.Event event) {
-        String current = event.table().split("; ")[0];
-        List<Map<String, Object>> held = Stream.of(event.tlb().split("; and "))
-                .map(one -> Map.<String, Object>of("text", one, "stale", !one.equals(current)))
+    /** The row of an event. A translation that the page table does not have is stale. */
+    private static EventRow row(BreachReport.Event event) {
+        List<TlbLine> held = event.tlb().stream()
+                .map(translation -> new TlbLine(translation, !translation.equals(event.table())))
                 .toList();
-        return Map.of("what", event.what(), "table", current, "held", held);
+        return new EventRow(event.what(), event.table(), held);
     }
 
     private static String expected(Violation.Mismatch value) {
