@@ -129,9 +129,11 @@ final class SetupCommand extends Command {
             out().print(KernelConfig.enough());
             return ExitCode.PASS;
         }
-        List<String> missing = KernelConfig.missing(text(Path.of(file)));
-        print(missing.isEmpty() ? List.of(file + ": has all that is needed") : missing);
-        return missing.stream().anyMatch(KernelConfig::prevents) ? ExitCode.BAD_INPUT : ExitCode.PASS;
+        List<KernelConfig.MissingOptions> missing = KernelConfig.missing(text(Path.of(file)));
+        List<String> lines =
+                missing.stream().map(KernelConfig.MissingOptions::line).toList();
+        print(missing.isEmpty() ? List.of(file + ": has all that is needed") : lines);
+        return missing.stream().anyMatch(KernelConfig.MissingOptions::required) ? ExitCode.BAD_INPUT : ExitCode.PASS;
     }
 
     private static String text(Path file) {

@@ -22,6 +22,11 @@ public record Build(Path directory, String sourceRoot, Set<String> inputs, List<
         return directory.resolve("Image");
     }
 
+    /**
+     * Returns the contents of the Image.
+     *
+     * @throws dev.pagetwin.checker.common.host.SetupException if the file cannot be read
+     */
     public byte[] imageBytes() {
         return Directories.bytes(image());
     }
@@ -34,7 +39,7 @@ public record Build(Path directory, String sourceRoot, Set<String> inputs, List<
         return Layout.parse(Directories.text(directory.resolve("layout")));
     }
 
-    /** A path of the debug information, relative to the tree if it lies there. */
+    /** Returns a path of the debug information relative to the tree, or unchanged if it lies outside. */
     public String relative(String file) {
         Path root = Path.of(sourceRoot).normalize();
         Path path = Path.of(file).normalize();
@@ -49,7 +54,7 @@ public record Build(Path directory, String sourceRoot, Set<String> inputs, List<
         return directory.resolve("config");
     }
 
-    /** From the config's heading, so that it is known without a boot. */
+    /** Returns the kernel's release. The config's heading has it, so no boot is needed. */
     public String release() {
         Matcher heading = Pattern.compile("Linux/\\w+ (\\S+)").matcher(Directories.text(config()));
         return heading.find() ? String.valueOf(heading.group(1)) : "unknown";

@@ -34,12 +34,15 @@ public final class BuildCache implements Closeable {
 
     private static final String SIZE = "size";
 
-    /** Closing any channel to a file drops the process's lock on it, so threads must exclude each other first. */
+    /**
+     * The lock files that this process holds. Closing any channel to a file drops the process's lock on it, so threads
+     * must exclude each other first.
+     */
     private static final Set<Path> LOCKED = ConcurrentHashMap.newKeySet();
 
     private final Path root;
 
-    private final Map<Path, FileLock> used = new HashMap<>();
+    private final Map<Path, FileLock> leases = new HashMap<>();
 
     /** The directories whose subdirectories can be evicted. */
     enum Kind {
@@ -54,6 +57,11 @@ public final class BuildCache implements Closeable {
     /** A kernel or a workspace. */
     public record Entry(Path directory, String description, long bytes) {}
 
+    /**
+     * Opens the cache below a directory, which need not exist yet.
+     *
+     * @throws dev.pagetwin.checker.common.host.SetupException if the path cannot be resolved
+     */
     public BuildCache(Path cacheDirectory) {
 
         try {
@@ -67,7 +75,11 @@ public final class BuildCache implements Closeable {
         return root;
     }
 
-    /** In bytes, for a value of {@link #LIMIT}. */
+    /**
+     * Converts a value of {@link #LIMIT} to bytes.
+     *
+     * @throws BadInput if the value is not a number
+     */
     static long limit(@Nullable String value) {
         String gigabytes = value == null || value.isEmpty() ? DEFAULT_GB : value;
         if (!gigabytes.matches("\\d+(\\.\\d+)?")) {
@@ -89,44 +101,51 @@ public final class BuildCache implements Closeable {
     /** The directory of an entry, which need not exist yet. No process evicts it before {@link #close}. */
     Path use(Kind kind, String name) throws IOException {
         Path entry = directory(kind).resolve(name);
-        if (!used.containsKey(entry)) {
-            used.put(entry, Leases.share(root, entry));
+        if (!leases.containsKey(entry)) {
+            leases.put(entry, Leases.share(root, entry));
             entry.toFile().setLastModified(System.currentTimeMillis());
         }
         return entry;
     }
 
-    /** Likewise, the file for a small result. */
+    /** Returns the file for a small cached result, and protects it as {@link #use} does. */
     Path result(String key) throws IOException {
         return use(Kind.RESULTS, key).resolve("result");
     }
 
-    /** Ends the use of all entries. */
+    /**
+     * Lets other processes evict the entries that this one has used.
+     *
+     * @throws IOException if a lease cannot be released
+     */
     @Override
     public void close() throws IOException {
-        for (FileLock lease : used.values()) {
+        for (FileLock lease : leases.values()) {
             lease.release();
         }
-        used.clear();
+        leases.clear();
     }
 
-    /** Evicts the least recently used entries until the rest fit into so many bytes, or all of them are in use. */
+    /** Evicts the least recently used entries until the rest fit into {@code limit} bytes, or are all in use. */
     void trim(long limit) throws IOException {
         record Aged(Path entry, long time, long bytes) {}
-        List<Aged> all = new ArrayList<>();
+        List<Aged> byAge = new ArrayList<>();
         for (Path entry : entries(Kind.values())) {
-            all.add(new Aged(entry, entry.toFile().lastModified(), measure(entry)));
+            byAge.add(new Aged(entry, entry.toFile().lastModified(), measure(entry)));
         }
-        all.sort(Comparator.comparingLong(Aged::time));
-        long total = all.stream().mapToLong(Aged::bytes).sum();
-        for (Aged oldest : all) {
+        byAge.sort(Comparator.comparingLong(Aged::time));
+        long total = byAge.stream().mapToLong(Aged::bytes).sum();
+        for (Aged oldest : byAge) {
             if (total > limit && evict(oldest.entry())) {
                 total -= oldest.bytes();
             }
         }
     }
 
-    /** A workspace has too many files to count them in each run, so it keeps its size until {@link #resized}. */
+    /**
+     * Returns an entry's size in bytes. A workspace has too many files to count in each run, so its size is remembered
+     * until {@link #resized}.
+     */
     private long measure(Path entry) throws IOException {
         Path memo = entry.resolve(SIZE);
         if (entry.startsWith(directory(Kind.WORKSPACES)) && !Files.exists(memo)) {
@@ -140,15 +159,15 @@ public final class BuildCache implements Closeable {
         return known.matches("\\d{1,18}") ? Long.parseLong(known) : Directories.size(entry);
     }
 
-    /** For the holder of the workspace's lock. */
+    /** Forgets a workspace's size. The caller holds the workspace's lock. */
     void resized(Path workspace) throws IOException {
         Files.deleteIfExists(workspace.resolve(SIZE));
     }
 
-    /** Returns false if the entry is in use. */
+    /** Deletes an entry, or returns false if it is in use. */
     private boolean evict(Path entry) throws IOException {
-        try (FileLock alone = Leases.tryExclusive(root, entry)) {
-            if (alone == null) {
+        try (FileLock exclusive = Leases.tryExclusive(root, entry)) {
+            if (exclusive == null) {
                 return false;
             }
             if (entry.startsWith(directory(Kind.WORKSPACES))) {
@@ -159,11 +178,16 @@ public final class BuildCache implements Closeable {
         }
     }
 
+    /**
+     * Lists the workspaces and kernels.
+     *
+     * @throws BadInput if the cache cannot be read
+     */
     public List<Entry> list() {
         List<Entry> entries = new ArrayList<>();
         try {
-            for (Path one : entries(Kind.WORKSPACES, Kind.KERNELS)) {
-                entries.add(new Entry(one, StateFiles.read(one.resolve("description")), Directories.size(one)));
+            for (Path entry : entries(Kind.WORKSPACES, Kind.KERNELS)) {
+                entries.add(new Entry(entry, StateFiles.read(entry.resolve("description")), Directories.size(entry)));
             }
         } catch (IOException e) {
             throw new BadInput(root + ": cannot be read, " + Output.reason(e));
@@ -172,7 +196,11 @@ public final class BuildCache implements Closeable {
         return entries;
     }
 
-    /** Deletes all builds, and returns the bytes freed. Stops at one that is in use. */
+    /**
+     * Deletes all builds, and returns the bytes freed.
+     *
+     * @throws BadInput at the first entry that is in use or cannot be deleted
+     */
     public long clean() {
         long bytes = Directories.size(root);
         try {
@@ -201,7 +229,7 @@ public final class BuildCache implements Closeable {
         }
     }
 
-    /** Renames first, so that an interruption leaves nothing half deleted in use. */
+    /** Deletes a directory after moving it to the trash, so that an interruption leaves nothing half deleted in use. */
     void discard(Path directory) throws IOException {
         if (Files.exists(directory)) {
             Files.createDirectories(directory(Kind.TRASH));

@@ -4,6 +4,7 @@ import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -12,13 +13,16 @@ import java.util.function.Consumer;
 
 /** Reports a build's progress with an estimate of the time left, and ends the build on request. */
 final class BuildProgress {
-    /** Work is counted in bytes of source. Starting the compiler and reading the headers is worth so many. */
+    /** The fixed cost of compiling a file, mostly for its headers. Work is counted in bytes of source. */
     private static final long FILE_WORK = 20_000;
 
     private static final long LINK_WORK = 10 * FILE_WORK;
 
-    /** Until then, too little is known of this machine's speed. */
+    /** How long this machine's speed is measured before the first estimate. */
     private static final int MEASURING_SECONDS = 10;
+
+    private static final int MAX_SECONDS_SHOWN = 99;
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
     static final int JOBS = Runtime.getRuntime().availableProcessors();
 
@@ -36,9 +40,9 @@ final class BuildProgress {
         notice = text + "; ";
     }
 
-    void phase(String what) {
+    void phase(String message) {
         checkStop();
-        progress.at(notice + what, 0, 0);
+        progress.at(notice + message, 0, 0);
     }
 
     /**
@@ -54,25 +58,32 @@ final class BuildProgress {
         return started -> compiled(work, started, (System.nanoTime() - start) / 1e9);
     }
 
-    /** cached-headers optimises some directories more than others. */
+    /** Estimates the work of compiling a file. cached-headers optimises some directories more than others. */
     private static long work(String path, long bytes) {
         return FILE_WORK + bytes * (path.matches("(mm|arch|kernel/sched)/.*") ? 2 : 1);
     }
 
+    /** Reports the progress after some seconds, given each object's work and the objects that make has started. */
     void compiled(Map<String, Long> work, List<String> started, double seconds) {
         List<String> begun =
                 started.stream().filter(work::containsKey).distinct().toList();
-        long all = work.values().stream().mapToLong(Long::longValue).sum() + LINK_WORK;
+        long total = work.values().stream().mapToLong(Long::longValue).sum() + LINK_WORK;
         long done =
                 begun.stream().mapToLong(stem -> work.getOrDefault(stem, 0L)).sum();
-        String what = begun.size() == work.size() ? "linking" : "compiling file " + begun.size() + " of " + work.size();
+        String message =
+                begun.size() == work.size() ? "linking" : "compiling file " + begun.size() + " of " + work.size();
         if (seconds >= MEASURING_SECONDS && done > 0) {
-            long left = (long) Math.ceil(seconds * (all - done) / done);
-            what += ", about " + (left < 100 ? left + " s" : (left + 30) / 60 + " min") + " left";
+            long left = (long) Math.ceil(seconds * (total - done) / done);
+            message += ", about " + rounded(left) + " left";
         }
-        progress.at(notice + what, done, all);
+        progress.at(notice + message, done, total);
     }
 
+    private static String rounded(long seconds) {
+        return seconds <= MAX_SECONDS_SHOWN ? seconds + " s" : Math.round(seconds / 60.0) + " min";
+    }
+
+    /** Throws {@link Unsupported} if the user has asked to stop. */
     void checkStop() {
         if (stop.requested() || Thread.currentThread().isInterrupted()) {
             throw new Unsupported("the kernel build was interrupted; the same command resumes it");
@@ -81,6 +92,6 @@ final class BuildProgress {
 
     /** Waits between two polls. */
     static void pause() {
-        LockSupport.parkNanos(100_000_000);
+        LockSupport.parkNanos(POLL_INTERVAL.toNanos());
     }
 }

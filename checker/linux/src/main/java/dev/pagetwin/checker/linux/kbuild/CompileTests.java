@@ -20,9 +20,10 @@ import java.util.regex.Pattern;
 record CompileTests(SeriesBuilds builds, Jobs jobs, BuildCache cache) {
     private static final Pattern INCLUDE = Pattern.compile("(?m)^#\\s*include\\s*[<\"]([^>\"]+)");
 
-    /** Stands in for a header that only other headers include. It reads most of those that mm uses. */
+    /** The file that tests a header which no C file includes directly. This file reads most of mm's headers. */
     private static final String CENTRAL_FILE = "mm/memory.c";
 
+    /** Returns the warnings that the patched kernel has and the base has not. */
     List<Warning> newWarnings(Build base, Build patched) throws IOException {
         List<Warning> before = new ArrayList<>(Warning.read(base.warnings()));
         List<Warning> after = Warning.read(patched.warnings());
@@ -39,6 +40,7 @@ record CompileTests(SeriesBuilds builds, Jobs jobs, BuildCache cache) {
         return Warning.added(before, after);
     }
 
+    /** Compiles some files of the base without the precompiled header, and returns their warnings. */
     private String warningsOfBase(Set<String> sources) throws IOException {
         Make make = builds.configure(builds.job(jobs.series().base()), sources).make();
         try {
@@ -51,6 +53,7 @@ record CompileTests(SeriesBuilds builds, Jobs jobs, BuildCache cache) {
         return String.join("\n", new BuildRecords(make.workspace()).warnings(objects));
     }
 
+    /** Runs the compiler's front end after each patch but the last. */
     List<MiddlePatch> middlePatches(Build base, Build patched) throws IOException {
         List<Series.Patch> patches = jobs.series().patches();
         List<Set<String>> sources = new ArrayList<>();
@@ -103,14 +106,15 @@ record CompileTests(SeriesBuilds builds, Jobs jobs, BuildCache cache) {
         return sources;
     }
 
-    /** For each name in an {@code #include}, also as a path in the tree: a C file of the kernel that has it. */
+    /** Maps each included name, and its path beside the includer, to a C file of the kernel that includes it. */
     private Map<String, String> includers(Build patched) throws IOException {
         Map<String, String> includers = new HashMap<>();
         for (String path : new TreeSet<>(patched.inputs())) {
             if (path.endsWith(".c")) {
                 String text = Snapshot.read(jobs.tree(), jobs.series().patched(), path)
                         .text();
-                for (Matcher include = INCLUDE.matcher(text); include.find(); ) {
+                Matcher include = INCLUDE.matcher(text);
+                while (include.find()) {
                     String name = String.valueOf(include.group(1));
                     includers.put(name, path);
                     includers.put(path.substring(0, path.lastIndexOf('/') + 1) + name, path);

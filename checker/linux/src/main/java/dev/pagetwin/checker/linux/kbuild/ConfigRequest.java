@@ -19,9 +19,12 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The options that the user asks for, in order: within a Kconfig choice the last one wins.
+ * The options that are requested from Kconfig.
  *
- * @param needed those that are switched on besides, for the changed code
+ * @param origin the file of {@code --config}, for messages
+ * @param user the user's options in order; within a Kconfig choice the last one wins
+ * @param full whether the user gave a whole .config and not a fragment
+ * @param needed further options that the changed code needs
  */
 record ConfigRequest(String origin, Map<String, String> user, boolean full, DebugOptions debug, List<String> needed) {
     private static final Pattern SET = Pattern.compile("CONFIG_\\w+=([\\w-]*|\".*\")");
@@ -35,6 +38,11 @@ record ConfigRequest(String origin, Map<String, String> user, boolean full, Debu
         return Stream.of(names.split(" ")).map(name -> "CONFIG_" + name).toList();
     }
 
+    /**
+     * Reads the file of {@code --config}, or without one returns the default request.
+     *
+     * @throws BadInput if the file is unreadable, malformed, empty or for another architecture
+     */
     static ConfigRequest read(@Nullable Path file, DebugOptions debug) {
         if (file == null) {
             return new ConfigRequest("default config", Map.of(), false, debug, List.of());
@@ -57,6 +65,11 @@ record ConfigRequest(String origin, Map<String, String> user, boolean full, Debu
         }
     }
 
+    /**
+     * Returns the value of each option in a config, with "n" for one that is not set.
+     *
+     * @throws BadInput with the first malformed line
+     */
     static Map<String, String> parse(String origin, String text) {
         Map<String, String> values = new LinkedHashMap<>();
         int number = 0;
@@ -75,6 +88,7 @@ record ConfigRequest(String origin, Map<String, String> user, boolean full, Debu
         return values;
     }
 
+    /** Sets an option and moves it to the end of the map. */
     private static void append(Map<String, String> values, String option, String value) {
         values.remove(option);
         values.put(option, value);
@@ -124,6 +138,7 @@ record ConfigRequest(String origin, Map<String, String> user, boolean full, Debu
         return values;
     }
 
+    /** Makes a distribution's config usable: what the guest needs is built in, and foreign files are dropped. */
     private Map<String, String> adaptFull(Map<String, String> defaults) {
         Map<String, String> values = new LinkedHashMap<>(user);
         values.replaceAll((option, value) -> value.equals("m") && defaults.containsKey(option) ? "y" : value);

@@ -13,7 +13,12 @@ import java.util.stream.Stream;
 
 /** Writes a workspace's .config, and checks that the request took effect. */
 record Configurator(Make make, ConfigRequest request) {
-    /** Switches the {@code added} options on if it can. Returns notes for the summary. */
+    /**
+     * Writes .config with the {@code added} options on if possible, and returns notes for the summary.
+     *
+     * @param files the digest of each source file
+     * @throws BadInput if a required option, or one of the user's fragment, did not take effect
+     */
     List<String> configure(Map<String, String> files, List<String> added) throws IOException {
         Map<String, String> result = resolve(
                 rules(files),
@@ -22,12 +27,12 @@ record Configurator(Make make, ConfigRequest request) {
         return notes(result, added);
     }
 
-    /** Tries configs out, and leaves any of them in the workspace. */
+    /** Returns the options that the changed code needs. The workspace is left with the last config tried. */
     List<String> choose(Map<String, String> files, NeededOptions needed) throws IOException {
         return needed.choose(options -> resolve(rules(files), options));
     }
 
-    /** Names the files on which the answers of Kconfig depend, given the digest of each source. */
+    /** Joins the digests of the files on which Kconfig's answers depend. */
     private static String rules(Map<String, String> files) {
         StringBuilder inputs = new StringBuilder();
         files.forEach((path, digest) -> {
@@ -38,7 +43,7 @@ record Configurator(Make make, ConfigRequest request) {
         return inputs.toString();
     }
 
-    private static boolean on(Map<String, String> config, String option) {
+    private static boolean isOn(Map<String, String> config, String option) {
         return "y".equals(config.get(option));
     }
 
@@ -59,6 +64,7 @@ record Configurator(Make make, ConfigRequest request) {
         return ConfigRequest.parse(file().toString(), StateFiles.read(file()));
     }
 
+    /** Returns the user's options that have another value in the resulting config. */
     private List<String> overridden(Map<String, String> result) {
         List<String> options = new ArrayList<>(request.user().keySet());
         options.removeIf(
@@ -71,44 +77,51 @@ record Configurator(Make make, ConfigRequest request) {
         List<String> required = request.required();
         for (String option : overridden(result)) {
             if (request.pins(option)) {
-                String reason = required.contains(option)
-                        ? "pagetwin needs it"
-                        : on(result, option) ? "Kconfig forces it on" : "check its name and dependencies";
+
                 errors.add(request.origin() + ": found " + option + "=" + result.getOrDefault(option, "n")
-                        + " after configuring, expected " + request.user().get(option) + "; " + reason);
+                        + " after configuring, expected " + request.user().get(option) + "; "
+                        + whyOverridden(option, result));
             }
         }
-        note(
+        addIfAny(
                 errors,
                 request.origin() + ": required options have unmet dependencies",
-                required.stream().filter(option -> !on(result, option)));
+                required.stream().filter(option -> !isOn(result, option)));
         if (!errors.isEmpty()) {
             throw new BadInput(errors);
         }
     }
 
+    private String whyOverridden(String option, Map<String, String> result) {
+        if (request.required().contains(option)) {
+            return "pagetwin needs it";
+        }
+        return isOn(result, option) ? "Kconfig forces it on" : "check its name and dependencies";
+    }
+
     private List<String> notes(Map<String, String> result, List<String> added) throws IOException {
         List<String> notes = new ArrayList<>();
-        note(notes, "new options switched on", added.stream().filter(option -> on(result, option)));
-        note(
+        addIfAny(notes, "new options switched on", added.stream().filter(option -> isOn(result, option)));
+        addIfAny(
                 notes,
                 "switched on for the changed code, with and without the series",
-                request.needed().stream().filter(option -> on(result, option)));
-        note(notes, "new options that stayed off", added.stream().filter(option -> !on(result, option)));
+                request.needed().stream().filter(option -> isOn(result, option)));
+        addIfAny(notes, "new options that stayed off", added.stream().filter(option -> !isOn(result, option)));
         List<String> overridden = overridden(result);
-        note(notes, "built in on top of --config", overridden.stream().filter(option -> on(result, option)));
-        note(notes, "changed or dropped from --config", overridden.stream().filter(option -> !on(result, option)));
+        addIfAny(notes, "built in on top of --config", overridden.stream().filter(option -> isOn(result, option)));
+        addIfAny(
+                notes, "changed or dropped from --config", overridden.stream().filter(option -> !isOn(result, option)));
         if (result.containsValue("m")) {
             notes.add("modules (=m) were not built");
         }
-        notes.addAll(KernelConfig.missing(StateFiles.read(file())));
+        KernelConfig.missing(StateFiles.read(file())).forEach(missing -> notes.add(missing.line()));
         return notes;
     }
 
-    private static void note(List<String> notes, String heading, Stream<String> options) {
-        List<String> all = options.toList();
-        if (!all.isEmpty()) {
-            notes.add(heading + ": " + String.join(", ", all));
+    private static void addIfAny(List<String> notes, String heading, Stream<String> options) {
+        List<String> names = options.toList();
+        if (!names.isEmpty()) {
+            notes.add(heading + ": " + String.join(", ", names));
         }
     }
 }

@@ -17,7 +17,10 @@ public record DebugInfo(Build kernel, Path directory) {
     /** A SHA-1 of vmlinux, debug information included. */
     private static final int BUILD_ID_BYTES = 20;
 
-    /** The commands that load it into gdb. A series is untrusted, so no script in its vmlinux may run. */
+    /** The name of the ELF note, which directly precedes the build ID. */
+    private static final String BUILD_ID_NOTE = "GNU\0";
+
+    /** The commands that load vmlinux into gdb. A series is untrusted, so no script in its vmlinux may run. */
     public List<String> gdbCommands() {
         return List.of(
                 "set auto-load no",
@@ -44,14 +47,17 @@ public record DebugInfo(Build kernel, Path directory) {
         });
     }
 
-    /** Whether two images are equal but for their build IDs, each of which follows its note's name. */
-    static boolean sameCode(byte[] one, byte[] other) {
-        int first = Arrays.mismatch(one, other);
-        int name = new String(one, StandardCharsets.ISO_8859_1).lastIndexOf("GNU\0", first);
-        int end = name + Integer.BYTES + BUILD_ID_BYTES;
-        return first < 0
-                || name >= 0
-                        && end <= Math.min(one.length, other.length)
-                        && Arrays.equals(one, end, one.length, other, end, other.length);
+    /** Returns whether two images are equal but for their build IDs. */
+    static boolean sameCode(byte[] original, byte[] rebuilt) {
+        int firstDifference = Arrays.mismatch(original, rebuilt);
+        if (firstDifference < 0) {
+            return true;
+        }
+        int note = new String(original, StandardCharsets.ISO_8859_1).lastIndexOf(BUILD_ID_NOTE, firstDifference);
+        int endOfId = note + BUILD_ID_NOTE.length() + BUILD_ID_BYTES;
+        if (note < 0 || endOfId > Math.min(original.length, rebuilt.length)) {
+            return false;
+        }
+        return Arrays.equals(original, endOfId, original.length, rebuilt, endOfId, rebuilt.length);
     }
 }

@@ -10,132 +10,165 @@ import java.util.List;
 import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /** Finds the conditions under which code is built: in Makefiles, {@code #if}s and tests of {@code IS_ENABLED()}. */
 public final class Guards {
-    private static final Pattern RULE = Pattern.compile("([\\w-]+?)-(y|objs|\\$\\(.*?\\))\\s*([:+]?=)(.*)");
+    /** A line of a Makefile such as {@code obj-$(CONFIG_KSM) += ksm.o}. */
+    private static final Pattern RULE =
+            Pattern.compile("(?<list>[\\w-]+?)-(?<condition>y|objs|\\$\\(.*?\\))\\s*(?<operator>[:+]?=)(?<entries>.*)");
+
     private static final Pattern OPTION = Pattern.compile("CONFIG_\\w+");
 
     private Guards() {}
 
     /**
-     * The condition of each hunk and each line of code that a series changes, and the options that such a line tests.
+     * Returns the condition of each hunk and each line of code that a series changes, and the options that such a line
+     * tests.
      *
      * @param tree gives the text of a file with the series applied; empty if there is none
      */
     public static List<Formula> ofChanges(Series series, UnaryOperator<String> tree) {
-        List<Formula> all = new ArrayList<>();
+        List<Formula> guards = new ArrayList<>();
         for (Series.FileChange change : series.changes()) {
-            if (!SourceFile.isSource(change.path())
-                    || change.after().isEmpty()
-                    || change.path().matches("(tools|arch/(?!arm64/)\\w+)/.*")) {
+            boolean outsideKernel = change.path().matches("(tools|arch/(?!arm64/)\\w+)/.*");
+            if (SourceFile.isSource(change.path()) && !change.after().isEmpty() && !outsideKernel) {
+                Formula built = ofFile(change.path(), tree);
+                for (Formula guard : ofHunks(change)) {
+                    guards.add(new Formula.All(List.of(built, guard)));
+                }
+            }
+        }
+        return guards;
+    }
+
+    /** Returns the conditions within a file of the hunks that change more than comments and white space. */
+    private static List<Formula> ofHunks(Series.FileChange change) {
+        SourceFile before = SourceFile.of(change.path(), change.before());
+        SourceFile after = SourceFile.of(change.path(), change.after());
+        List<Formula> guards = new ArrayList<>();
+        for (Series.Hunk hunk : change.hunks()) {
+            if (after.words(hunk.newFirst(), hunk.newLast()).equals(before.words(hunk.oldFirst(), hunk.oldLast()))) {
                 continue;
             }
-            SourceFile before = SourceFile.of(change.path(), change.before());
-            SourceFile after = SourceFile.of(change.path(), change.after());
-            Formula built = ofFile(change.path(), tree);
-            for (Series.Hunk hunk : change.hunks()) {
-                List<String> words = after.words(hunk.newFirst(), hunk.newLast());
-                if (!words.equals(before.words(hunk.oldFirst(), hunk.oldLast()))) {
-                    after.on(hunk.newFirst(), hunk.newLast())
-                            .mapToObj(after.units()::get)
-                            .filter(unit -> !unit.structural())
-                            .flatMap(unit -> ofUnit(after, unit, hunk))
-                            .forEach(guard -> all.add(new Formula.All(List.of(built, guard))));
-                    all.add(new Formula.All(List.of(built, ofLine(after, hunk.newFirst()))));
+            for (int index : after.on(hunk.newFirst(), hunk.newLast()).toArray()) {
+                Unit unit = after.units().get(index);
+                if (!unit.structural()) {
+                    guards.addAll(ofUnit(after, unit, hunk));
                 }
             }
+            guards.add(ofLine(after, hunk.newFirst()));
         }
-        return all;
+        return guards;
     }
 
-    /** An {@code #if} may cover only some lines of a table. */
-    private static Stream<Formula> ofUnit(SourceFile file, Unit unit, Series.Hunk hunk) {
-        return IntStream.rangeClosed(Math.max(unit.first(), hunk.newFirst()), Math.min(unit.last(), hunk.newLast()))
-                .boxed()
-                .flatMap(line -> {
-                    Formula guard = ofLine(file, line);
-                    return unit.words().contains("IS_ENABLED")
-                            ? Stream.of(
-                                    guard,
-                                    new Formula.All(
-                                            List.of(guard, named(unit.words().toString(), true))))
-                            : Stream.of(guard);
-                });
+    /**
+     * Returns the condition of each changed line of a unit, since an {@code #if} may cover only some lines of a table.
+     */
+    private static List<Formula> ofUnit(SourceFile file, Unit unit, Series.Hunk hunk) {
+        List<Formula> guards = new ArrayList<>();
+        int last = Math.min(unit.last(), hunk.newLast());
+        for (int line = Math.max(unit.first(), hunk.newFirst()); line <= last; line++) {
+            Formula guard = ofLine(file, line);
+            guards.add(guard);
+            if (unit.words().contains("IS_ENABLED")) {
+                guards.add(new Formula.All(List.of(guard, optionsIn(unit.words().toString(), true))));
+            }
+        }
+        return guards;
     }
 
-    /** The condition of the place just before a line, within its file. */
+    /** Returns the condition of the place just before a line, within its file. */
     public static Formula ofLine(SourceFile file, int line) {
-        Deque<List<List<String>>> open = new ArrayDeque<>();
-        for (Unit unit : file.units()) {
-            if (unit.is(Unit.Kind.CONDITIONAL) && unit.first() < line) {
-                if (unit.words().get(1).startsWith("if") || open.isEmpty()) {
-                    open.push(new ArrayList<>());
-                }
-                open.element()
-                        .add(unit.words().stream()
-                                .map(String::strip)
-                                .filter(word -> !word.matches("#|else|"))
-                                .toList());
-                if (unit.words().get(1).equals("endif")) {
-                    open.pop();
-                }
-            }
+        List<Formula> guards = new ArrayList<>();
+        for (Conditional conditional : openConditionals(file, line)) {
+            guards.addAll(conditional.selectingLastArm());
         }
-        List<Formula> all = new ArrayList<>();
-        for (List<List<String>> arms : open) {
-            IntStream.range(0, arms.size()).forEach(i -> all.add(Formula.parse(arms.get(i), i + 1 == arms.size())));
-        }
-        file.functionAt(line).ifPresent(function -> all.addAll(branches(function.units(), line)));
-        return new Formula.All(all);
+        file.functionAt(line).ifPresent(function -> guards.addAll(branches(function.units(), line)));
+        return new Formula.All(guards);
     }
 
-    /** Those around a line, and those that jump past it. */
+    /** An {@code #if}, with the tokens of each arm's condition so far. */
+    private record Conditional(List<List<String>> arms) {
+        List<Formula> selectingLastArm() {
+            List<Formula> guards = new ArrayList<>();
+            for (int i = 0; i < arms.size(); i++) {
+                guards.add(Formula.parse(arms.get(i), i == arms.size() - 1));
+            }
+            return guards;
+        }
+    }
+
+    private static Deque<Conditional> openConditionals(SourceFile file, int line) {
+        Deque<Conditional> open = new ArrayDeque<>();
+        for (Unit unit : file.units()) {
+            if (!unit.is(Unit.Kind.CONDITIONAL) || unit.first() >= line) {
+                continue;
+            }
+            String directive = unit.words().get(1);
+            if (directive.startsWith("if") || open.isEmpty()) {
+                open.push(new Conditional(new ArrayList<>()));
+            }
+            List<String> condition = unit.words().stream()
+                    .map(String::strip)
+                    .filter(word -> !word.matches("#|else|"))
+                    .toList();
+            open.element().arms().add(condition);
+            if (directive.equals("endif")) {
+                open.pop();
+            }
+        }
+        return open;
+    }
+
+    /** Returns the {@code IS_ENABLED()} tests of a function that enclose a line, or that jump past it. */
     private static List<Formula> branches(List<Unit> units, int line) {
-        List<Formula> all = new ArrayList<>();
+        List<Formula> guards = new ArrayList<>();
         int index = (int) units.stream().takeWhile(unit -> unit.last() < line).count();
         int depth = units.get(index).depth();
-        boolean otherwise = false;
-        boolean label = false;
+        boolean inElse = false;
+        boolean labelFollows = false;
         for (int i = index - 1; i > 0; i--) {
             Unit unit = units.get(i);
-            label |= units.get(i + 1).is(Unit.Kind.LABEL);
+            labelFollows |= units.get(i + 1).is(Unit.Kind.LABEL);
             if (unit.is(Unit.Kind.CONTROL) && unit.depth() <= depth) {
                 boolean encloses = unit.depth() < depth;
                 boolean jumps = units.subList(i + 1, index).stream()
                         .takeWhile(inner -> inner.depth() > unit.depth())
                         .anyMatch(inner -> inner.depth() == unit.depth() + 1 && inner.jumps());
-                if (unit.words().contains("IS_ENABLED") && (encloses || otherwise || jumps && !label)) {
-                    all.add(Formula.parse(unit.words(), encloses));
+                if (unit.words().contains("IS_ENABLED") && (encloses || inElse || jumps && !labelFollows)) {
+                    guards.add(Formula.parse(unit.words(), encloses));
                 }
-                otherwise = encloses && unit.words().get(0).equals("else");
+                inElse = encloses && unit.words().get(0).equals("else");
                 depth = unit.depth();
             }
         }
-        return all;
+        return guards;
     }
 
     /** What the Makefiles of its directories require of a source file. {@code tree} gives their text. */
     public static Formula ofFile(String path, UnaryOperator<String> tree) {
-        List<Formula> all = new ArrayList<>();
+        List<Formula> guards = new ArrayList<>();
         String object = path.replaceFirst("\\.[cS]$", ".o");
         String directory = "";
         for (String part : object.split("/")) {
             String text = tree.apply(directory + "Kbuild") + "\n" + tree.apply(directory + "Makefile");
             List<String> lines =
                     text.replace("\\\n", " ").lines().map(String::strip).toList();
-            all.add(ofEntry(lines, object.substring(directory.length()), true));
-            all.add(ofEntry(lines, part + "/", false));
+            guards.add(ofEntry(lines, object.substring(directory.length()), true));
+            guards.add(ofEntry(lines, part + "/", false));
             directory += part + "/";
         }
-        return new Formula.All(all);
+        return new Formula.All(guards);
     }
 
+    /**
+     * Returns the condition under which a Makefile lists an object or a directory.
+     *
+     * @param mayBePart whether to follow the entry into a composite object
+     */
     private static Formula ofEntry(List<String> makefile, String entry, boolean mayBePart) {
         List<Formula> rules = new ArrayList<>();
-        List<Formula> all = new ArrayList<>();
+        List<Formula> guards = new ArrayList<>();
         Deque<Formula> open = new ArrayDeque<>();
         String list = "";
         for (String line : makefile) {
@@ -144,24 +177,26 @@ public final class Guards {
                 open.poll();
             }
             if (line.matches("(ifn?(def|eq)|else)\\b.*")) {
-                open.push(line.matches("ifdef.*|ifeq.*, *y\\)") ? named(line, true) : Formula.TRUE);
+                open.push(line.matches("ifdef.*|ifeq.*, *y\\)") ? optionsIn(line, true) : Formula.TRUE);
             } else if (rule.matches()
-                    && List.of(String.valueOf(rule.group(4)).split("\\s+")).contains(entry)) {
-                list = String.valueOf(rule.group(1));
+                    && List.of(String.valueOf(rule.group("entries")).split("\\s+"))
+                            .contains(entry)) {
+                list = String.valueOf(rule.group("list"));
                 List<Formula> conditions = new ArrayList<>(open);
-                conditions.add(named(String.valueOf(rule.group(2)), true));
+                conditions.add(optionsIn(String.valueOf(rule.group("condition")), true));
                 conditions.add(mayBePart ? ofEntry(makefile, list + ".o", false) : Formula.TRUE);
                 rules.add(new Formula.All(conditions));
-            } else if (rule.matches() && list.equals(rule.group(1)) && ":=".equals(rule.group(3))) {
+            } else if (rule.matches() && list.equals(rule.group("list")) && ":=".equals(rule.group("operator"))) {
                 // The option replaces the list, as CONFIG_MMU does that with nommu.o.
-                all.add(named(String.valueOf(rule.group(2)), false));
+                guards.add(optionsIn(String.valueOf(rule.group("condition")), false));
             }
         }
-        all.add(rules.isEmpty() ? Formula.TRUE : new Formula.Any(rules));
-        return new Formula.All(all);
+        guards.add(rules.isEmpty() ? Formula.TRUE : new Formula.Any(rules));
+        return new Formula.All(guards);
     }
 
-    private static Formula named(String text, boolean on) {
+    /** Returns the condition that all options named in a text are on, or all are off. */
+    private static Formula optionsIn(String text, boolean on) {
         return new Formula.All(OPTION.matcher(text)
                 .results()
                 .<Formula>map(option -> new Formula.Literal(option.group(), on))

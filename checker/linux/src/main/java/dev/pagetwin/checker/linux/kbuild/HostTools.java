@@ -11,7 +11,9 @@ import java.util.List;
 
 /** The programs of the host that kbuild runs. pagetwin does not fetch these. */
 final class HostTools {
-    /** gcc also needs the C library's headers, and flex and bison need m4. */
+    /**
+     * A script that uses each tool. Being on PATH is not enough: gcc needs libc's headers, and flex and bison need m4.
+     */
     private static final String TRIAL = """
             printf '#include <stdio.h>\\nint main(void) { return 0; }\\n' >a.c; gcc -pipe a.c; ./a.out
             printf '%%%%\\n' | flex
@@ -23,11 +25,16 @@ final class HostTools {
 
     private HostTools() {}
 
-    /** A sandbox in which they have passed a trial. Throws {@link BadInput} if one does not work. */
+    /**
+     * Returns a sandbox in which the tools have passed a trial.
+     *
+     * @throws BadInput if a tool does not work
+     */
     static Sandbox addTo(Sandbox sandbox, Path scratch) {
-        Sandbox all = visibleIn(sandbox);
+        Sandbox withTools = visibleIn(sandbox);
         Directories.beside(scratch, directory -> {
-            Subprocess.Result result = new Subprocess(all.writing(directory).wrap(List.of("sh", "-ec", TRIAL)))
+            Subprocess.Result result = new Subprocess(
+                            withTools.writing(directory).wrap(List.of("sh", "-ec", TRIAL)))
                     .in(directory)
                     .run(directory, Duration.ofMinutes(5));
             if (!result.succeeded()) {
@@ -35,15 +42,18 @@ final class HostTools {
                         + " of them fails on this machine: " + result.errorLine());
             }
         });
-        return all;
+        return withTools;
     }
 
+    /** Returns a sandbox that can also run the tools installed outside the system's directories. */
     static Sandbox visibleIn(Sandbox sandbox) {
-        Sandbox all = sandbox;
+        Sandbox withTools = sandbox;
         for (String name : HostPackages.KBUILD) {
             Path program = Subprocess.onPath(name);
-            all = program == null ? all : all.running(program);
+            if (program != null) {
+                withTools = withTools.running(program);
+            }
         }
-        return all;
+        return withTools;
     }
 }

@@ -11,10 +11,10 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 
 /**
- * Describes and names the versions of a series.
+ * Turns the versions of a series into build jobs, and computes their cache keys.
  *
  * @param disk the user's tree as it is
- * @param builder names what else decides a kernel's files, such as the tools
+ * @param builder a digest of what else decides a kernel's files, such as the tools
  */
 record Jobs(Path tree, Snapshot disk, String release, Series series, ConfigRequest config, String builder) {
     /** Files that no build runs. Any header may be part of a host program, and so may a C file elsewhere. */
@@ -31,6 +31,7 @@ record Jobs(Path tree, Snapshot disk, String release, Series series, ConfigReque
     record Job(
             Snapshot sources, ConfigRequest config, Set<String> strict, List<String> added, String name, String key) {}
 
+    /** Returns the paths in which any version differs from the user's tree. */
     private Set<String> paths() {
         Set<String> paths = new TreeSet<>(series.base().files().keySet());
         series.patches().forEach(patch -> paths.addAll(patch.after().files().keySet()));
@@ -46,7 +47,10 @@ record Jobs(Path tree, Snapshot disk, String release, Series series, ConfigReque
         return path.endsWith(".c") || path.endsWith(".S");
     }
 
-    /** Names all that the build of any patch may run. Series that agree in it can share their objects. */
+    /**
+     * Returns a digest of all code that the series' build may execute: the base, and each changed file that is not
+     * merely compiled. Series with equal digests can trust each other's objects.
+     */
     String lineage(Job base) throws IOException {
         Set<String> parts = new TreeSet<>(Set.of(base.key()));
         for (Series.Patch patch : series.patches()) {
@@ -75,7 +79,11 @@ record Jobs(Path tree, Snapshot disk, String release, Series series, ConfigReque
         return changed;
     }
 
-    /** {@code lineage} is empty for the base. */
+    /**
+     * Returns the job that builds a version.
+     *
+     * @param lineage the series' {@link #lineage}; empty for the base
+     */
     Job of(Overlay version, String lineage) throws IOException {
         Set<String> strict = changed(version);
         strict.removeIf(path -> !path.endsWith(".c"));

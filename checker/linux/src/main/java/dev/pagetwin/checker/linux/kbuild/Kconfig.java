@@ -18,14 +18,13 @@ import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** Reads just enough Kconfig to switch an option on. The kernel's own tool decides whether that worked. */
 public final class Kconfig {
-    /** No config of arm64 is without them. */
+    /** The options that every arm64 config has. */
     static final Set<String> ALWAYS = Set.of("CONFIG_ARM64", "CONFIG_64BIT", "CONFIG_MMU", "CONFIG_SMP");
 
+    /** The options that would spoil a check if they were switched on unasked. */
     private static final Pattern DISTURBING = Pattern.compile("CONFIG_("
             // They slow the guest severalfold, or keep freed memory, which would count as leaked.
             + "KASAN|KCSAN|KFENCE|UBSAN|KCOV|GCOV_KERNEL|LOCKDEP|FUNCTION_TRACER|DEBUG_(KMEMLEAK|OBJECTS)"
@@ -35,11 +34,11 @@ public final class Kconfig {
             // Tests warn on purpose, and the rest needs tools that set-up does not fetch.
             + "|KUNIT|COMPILE_TEST|RUST|GCC_PLUGINS|DEBUG_INFO_BTF|MODULE_SIG)");
 
-    /** The guest never gains or loses memory, or starts a monitor, a module or a 32-bit program. */
+    /** The options whose code never runs: the guest has no hotplug, monitors, modules or 32-bit programs. */
     private static final Pattern UNUSED = Pattern.compile("CONFIG_(MEMORY_HOTPLUG"
             + "|KEXEC\\w*|CRASH_DUMP|EFI|XEN|DAMON|BPF_SYSCALL|PERF_EVENTS|FTRACE|MODULES|COMPAT|MEMCG_V1)");
 
-    /** Nor has it a network, or other devices and file systems than these. */
+    /** The directories of networking, and of the devices and file systems that the guest lacks. */
     private static final Pattern UNUSED_DIRECTORY = Pattern.compile(
             "(net|sound|samples|security/\\w+|drivers(?!/block/zram/|/base/)|fs/(?!proc/|ext4/|iomap/)\\w+)/.*");
 
@@ -62,11 +61,12 @@ public final class Kconfig {
         return path.startsWith("Kconfig", path.lastIndexOf('/') + 1);
     }
 
+    /** Reads only the Kconfig files among some paths, without following their {@code source} lines. */
     static Kconfig read(Path tree, Overlay overlay, Collection<String> paths) throws IOException {
         Kconfig kconfig = new Kconfig();
         for (String path : paths) {
             if (isKconfig(path) && !path.matches("arch/(?!arm64/).*/.*|scripts/kconfig/.*")) {
-                kconfig.parse(path, Snapshot.read(tree, overlay, path).text(), any -> "", new ArrayDeque<>());
+                kconfig.parse(path, Snapshot.read(tree, overlay, path).text(), unused -> "", new ArrayDeque<>());
             }
         }
         return kconfig;
@@ -79,10 +79,15 @@ public final class Kconfig {
         return kconfig;
     }
 
+    /**
+     * Reads one Kconfig file.
+     *
+     * @param blocks the dependencies of each enclosing {@code if}, menu and choice
+     */
     private void parse(String path, String text, UnaryOperator<String> tree, Deque<List<String>> blocks) {
-        List<String> needs = new ArrayList<>();
+        List<String> dependencies = new ArrayList<>();
         String name = "";
-        boolean choice = false;
+        boolean inChoice = false;
         for (String line : statements(text)) {
             String[] words = line.split(" ", 2);
             String rest = words.length > 1 ? words[1].strip() : "";
@@ -90,20 +95,20 @@ public final class Kconfig {
                 case "config", "menuconfig" -> {
                     name = "CONFIG_" + rest;
                     definedIn.putIfAbsent(name, path);
-                    needs = new ArrayList<>();
-                    blocks.forEach(needs::addAll);
-                    if (choice) {
+                    dependencies = new ArrayList<>();
+                    blocks.forEach(dependencies::addAll);
+                    if (inChoice) {
                         choices.add(name);
                     }
                 }
                 case "if", "menu", "choice" -> {
                     name = "";
-                    choice |= words[0].equals("choice");
-                    needs = new ArrayList<>(List.of(rest));
-                    blocks.push(needs);
+                    inChoice |= words[0].equals("choice");
+                    dependencies = new ArrayList<>(List.of(rest));
+                    blocks.push(dependencies);
                 }
                 case "endif", "endmenu", "endchoice" -> {
-                    choice &= !words[0].equals("endchoice");
+                    inChoice &= !words[0].equals("endchoice");
                     blocks.poll();
                 }
                 case "source" -> {
@@ -112,17 +117,17 @@ public final class Kconfig {
                         parse(file, tree.apply(file), tree, blocks);
                     }
                 }
-                case "comment" -> needs = new ArrayList<>();
-                case "depends" -> needs.add(rest.replaceFirst("on\\b", ""));
-                default -> attribute(name, words[0], rest, needs);
+                case "comment" -> dependencies = new ArrayList<>();
+                case "depends" -> dependencies.add(rest.replaceFirst("on\\b", ""));
+                default -> addAttribute(name, words[0], rest, dependencies);
             }
         }
     }
 
-    private void attribute(String name, String keyword, String rest, List<String> needs) {
-        int at = rest.indexOf(" if ", rest.startsWith("\"") ? rest.indexOf('"', 1) : 0);
-        String value = (at < 0 ? rest : rest.substring(0, at)).strip();
-        String condition = at < 0 ? "" : rest.substring(at + " if ".length());
+    private void addAttribute(String name, String keyword, String rest, List<String> dependencies) {
+        int conditionStart = rest.indexOf(" if ", rest.startsWith("\"") ? rest.indexOf('"', 1) : 0);
+        String value = (conditionStart < 0 ? rest : rest.substring(0, conditionStart)).strip();
+        String condition = conditionStart < 0 ? "" : rest.substring(conditionStart + " if ".length());
         if (keyword.endsWith("bool") || keyword.endsWith("tristate")) {
             switches.add(name);
         }
@@ -130,14 +135,14 @@ public final class Kconfig {
             properties("CONFIG_" + value)
                     .add(new Property(false, List.of(name.replace("CONFIG_", ""), condition), List.of()));
         } else if (keyword.startsWith("def")) {
-            properties(name).add(new Property(false, List.of(value, condition), needs));
+            properties(name).add(new Property(false, List.of(value, condition), dependencies));
         } else if (!value.isEmpty() && List.of("bool", "tristate", "prompt").contains(keyword)) {
-            properties(name).add(new Property(true, List.of(condition), needs));
+            properties(name).add(new Property(true, List.of(condition), dependencies));
         }
     }
 
     private List<Property> properties(String option) {
-        return properties.computeIfAbsent(option, any -> new ArrayList<>());
+        return properties.computeIfAbsent(option, unused -> new ArrayList<>());
     }
 
     /** The lines without comments and help texts. */
@@ -149,7 +154,11 @@ public final class Kconfig {
                 text.replace("\\\n", " ").replace("\t", " ".repeat(8)).split("\n")) {
             if (!line.isBlank()) {
                 int indent = line.length() - line.stripLeading().length();
-                helpIndent = helpStarts ? indent : indent < helpIndent ? 0 : helpIndent;
+                if (helpStarts) {
+                    helpIndent = indent;
+                } else if (indent < helpIndent) {
+                    helpIndent = 0;
+                }
                 helpStarts = helpIndent == 0 && line.strip().equals("help");
                 if (helpIndent == 0) {
                     statements.add(line.split("#", 2)[0].strip());
@@ -159,6 +168,7 @@ public final class Kconfig {
         return statements;
     }
 
+    /** Parses a Kconfig expression, in which options lack their prefix. */
     private static Formula formula(String expression) {
         return Formula.parse(
                 WORD.matcher(expression.replaceAll("(?<!!)= *y\\b", ""))
@@ -175,17 +185,18 @@ public final class Kconfig {
         return added;
     }
 
+    /** Returns whether an option is a bool or a tristate. */
     boolean isSwitch(String option) {
         return switches.contains(option);
     }
 
-    /** False if nothing in the guest would run the option's code. */
+    /** Returns whether anything in the guest could run an option's code. */
     public boolean isUsed(String option) {
         return !UNUSED.matcher(option).matches()
                 && !UNUSED_DIRECTORY.matcher(definedIn.getOrDefault(option, "")).matches();
     }
 
-    /** Whether it may be switched on unasked. A choice, such as the page size, is the user's. */
+    /** Returns whether an option may be switched on unasked. A choice, such as the page size, is the user's. */
     boolean isSafe(String option) {
         return !choices.contains(option) && !disturbs(option);
     }
@@ -201,7 +212,10 @@ public final class Kconfig {
     public Optional<Set<String>> switchesFor(Formula condition, Set<String> on, Predicate<String> allowed) {
         Map<String, Optional<Set<String>>> known = new HashMap<>();
         on.forEach(option -> known.put(option, Optional.of(Set.of())));
-        return condition.lacks(on::contains).flatMap(any -> condition.solve(one -> switchesFor(one, known, allowed)));
+        if (condition.lacks(on::contains).isEmpty()) {
+            return Optional.empty();
+        }
+        return condition.solve(literal -> switchesFor(literal, known, allowed));
     }
 
     private Optional<Set<String>> switchesFor(
@@ -210,27 +224,46 @@ public final class Kconfig {
         if (!literal.on() || !option.startsWith("CONFIG_")) {
             return ALWAYS.contains(option) ? Optional.empty() : Optional.of(Set.of());
         }
-        boolean prompt = properties(option).stream().anyMatch(Property::prompt);
-        // The entry also ends a cycle. COMPILE_TEST only lets the drivers of other machines in.
-        if (known.putIfAbsent(option, Optional.empty()) == null
-                && !option.equals("CONFIG_COMPILE_TEST")
-                && (!prompt || allowed.test(option))) {
-            // With allnoconfig, a prompt hides the defaults.
-            Optional<Set<String>> asked = any(option, true)
-                    .solve(one -> switchesFor(one, known, allowed))
-                    .map(others ->
-                            Stream.concat(others.stream(), Stream.of(option)).collect(Collectors.toSet()));
-            known.put(option, asked.or(() -> any(option, false).solve(one -> switchesFor(one, known, allowed))));
+        if (!known.containsKey(option)) {
+            // The provisional answer ends a cycle of dependencies.
+            known.put(option, Optional.empty());
+            known.put(option, switchesToEnable(option, known, allowed));
         }
         return known.getOrDefault(option, Optional.empty());
     }
 
-    private Formula any(String option, boolean prompt) {
-        return new Formula.Any(properties(option).stream()
-                .filter(one -> one.prompt == prompt)
-                .<Formula>map(one -> new Formula.All(Stream.concat(one.conditions.stream(), one.dependencies.stream())
-                        .map(Kconfig::formula)
-                        .toList()))
-                .toList());
+    /**
+     * Tries an option's prompts first, since they hide its defaults from allnoconfig, and then its defaults and
+     * selects.
+     */
+    private Optional<Set<String>> switchesToEnable(
+            String option, Map<String, Optional<Set<String>>> known, Predicate<String> allowed) {
+        boolean hasPrompt = properties(option).stream().anyMatch(Property::prompt);
+        // COMPILE_TEST only lets the drivers of other machines in.
+        if (option.equals("CONFIG_COMPILE_TEST") || hasPrompt && !allowed.test(option)) {
+            return Optional.empty();
+        }
+        Optional<Set<String>> forPrompt =
+                anyProperty(option, true).solve(literal -> switchesFor(literal, known, allowed));
+        if (forPrompt.isEmpty()) {
+            return anyProperty(option, false).solve(literal -> switchesFor(literal, known, allowed));
+        }
+        Set<String> options = new HashSet<>(forPrompt.get());
+        options.add(option);
+        return Optional.of(options);
+    }
+
+    /** Returns the condition that one of an option's prompts applies, or else one of its defaults and selects. */
+    private Formula anyProperty(String option, boolean prompt) {
+        List<Formula> alternatives = new ArrayList<>();
+        for (Property property : properties(option)) {
+            if (property.prompt() == prompt) {
+                List<String> expressions = new ArrayList<>(property.conditions());
+                expressions.addAll(property.dependencies());
+                alternatives.add(new Formula.All(
+                        expressions.stream().map(Kconfig::formula).toList()));
+            }
+        }
+        return new Formula.Any(alternatives);
     }
 }

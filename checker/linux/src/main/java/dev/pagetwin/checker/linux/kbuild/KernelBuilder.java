@@ -35,8 +35,10 @@ public final class KernelBuilder implements AutoCloseable {
     private @Nullable SeriesBuilds last;
 
     /**
+     * Prepares to build kernels from a tree.
+     *
      * @param config a fragment on top of the default config, or a full config
-     * @param debug what is switched on besides
+     * @throws BadInput if the config or the cache's limit is malformed
      */
     public KernelBuilder(
             Path tree,
@@ -86,20 +88,28 @@ public final class KernelBuilder implements AutoCloseable {
         return guarded(() -> builds(series).debugInfo(paths));
     }
 
-    /** The compiler warnings that the kernel after the last patch has, and the base has not. */
+    /**
+     * Returns the compiler warnings that the patched kernel has and the base has not.
+     *
+     * @throws BadInput if the cache cannot be written
+     * @throws Unsupported if the build was stopped, or failed because of the host
+     */
     public List<Warning> newWarnings(Series series, Build base, Build patched) {
         return guarded(() -> builds(series).tests().newWarnings(base, patched));
     }
 
     /**
-     * Runs the compiler's front end after each patch but the last: on the files that the patch changes and, if they
-     * are not all C or assembly, on those that later patches change. One file that includes a header stands for it.
+     * Runs the compiler's front end after each patch but the last: on the files that the patch changes and, if they are
+     * not all C or assembly, on those that later patches change. One file that includes a header stands for it.
+     *
+     * @throws BadInput if the cache cannot be written
+     * @throws Unsupported if the build was stopped, or failed because of the host
      */
     public List<MiddlePatch> middlePatches(Series series, Build base, Build patched) {
         return guarded(() -> builds(series).tests().middlePatches(base, patched));
     }
 
-    /** The tree is read once for each series. */
+    /** Returns the builds of a series, with the options that it needs. The tree is read once for each series. */
     private SeriesBuilds builds(Series series) throws IOException {
         SeriesBuilds builds = last;
         if (builds == null || !builds.series().equals(series)) {
@@ -146,7 +156,7 @@ public final class KernelBuilder implements AutoCloseable {
         }
     }
 
-    /** Brings the cache within its limit, at the cost of others than this builder's kernels and workspace. */
+    /** Evicts old entries until the cache is within its limit. This builder's kernels and workspace stay. */
     @Override
     public void close() {
         try (cache) {

@@ -17,17 +17,17 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * user locks one byte of it and an evictor all, since Java allows no overlapping locks within a process.
  */
 final class Leases {
-    private static final long USERS = 1 << 20;
+    private static final long BYTES_PER_ENTRY = 1 << 20;
 
-    /** Never closed: that would drop all locks that this process has on the file. */
+    /** The lock file of each cache. No channel is ever closed, since that would drop all locks of this process. */
     private static final Map<Path, FileChannel> CHANNELS = new HashMap<>();
 
     private Leases() {}
 
-    /** Waits while the entry is being evicted. */
+    /** Marks an entry as in use, after waiting for any eviction of it to end. */
     static FileLock share(Path root, Path entry) throws IOException {
         while (true) {
-            FileLock lock = tryLock(root, entry, ThreadLocalRandom.current().nextLong(USERS), 1);
+            FileLock lock = tryLock(root, entry, ThreadLocalRandom.current().nextLong(BYTES_PER_ENTRY), 1);
             if (lock != null) {
                 return lock;
             }
@@ -35,9 +35,9 @@ final class Leases {
         }
     }
 
-    /** Null if the entry is in use. */
+    /** Locks an entry for eviction, or returns null if it is in use. */
     static @Nullable FileLock tryExclusive(Path root, Path entry) throws IOException {
-        return tryLock(root, entry, 0, USERS);
+        return tryLock(root, entry, 0, BYTES_PER_ENTRY);
     }
 
     private static synchronized @Nullable FileLock tryLock(Path root, Path entry, long offset, long bytes)
@@ -50,7 +50,7 @@ final class Leases {
         }
         long range = Integer.toUnsignedLong(root.relativize(entry).toString().hashCode());
         try {
-            return channel.tryLock(range * USERS + offset, bytes, false);
+            return channel.tryLock(range * BYTES_PER_ENTRY + offset, bytes, false);
         } catch (OverlappingFileLockException e) {
             return null;
         }

@@ -23,7 +23,7 @@ final class NeededOptions {
     private final List<Formula> guards;
     private final Set<Formula> wanted = new LinkedHashSet<>();
 
-    /** The kernel's own tool. */
+    /** Runs the kernel's own Kconfig tool. */
     @FunctionalInterface
     interface Resolver {
         /** The values in the patched kernel's .config, if these options are asked for too. */
@@ -41,54 +41,57 @@ final class NeededOptions {
         };
         this.request = request;
         this.added = added.stream().filter(option -> !request.pins(option)).toList();
-        Set<String> on = on(ConfigRequest.parse(request.origin(), request.text(List.of())));
+        Set<String> enabled = enabledIn(ConfigRequest.parse(request.origin(), request.text(List.of())));
         for (String option : this.added) {
             wanted.add(new Formula.Literal(option, true));
         }
         guards = Guards.ofChanges(series, files);
         wanted.addAll(guards);
         // Most series need nothing, and that is known without Kconfig.
-        wanted.removeIf(guard -> guard.lacks(option -> on.contains(option) || Kconfig.ALWAYS.contains(option))
+        wanted.removeIf(guard -> guard.lacks(option -> enabled.contains(option) || Kconfig.ALWAYS.contains(option))
                 .map(Set::isEmpty)
                 .orElse(true));
     }
 
-    /** Whether there may be any. */
+    /** Returns whether the series may need any option. If not, Kconfig need not run. */
     boolean possible() {
         return !wanted.isEmpty();
     }
 
-    /** Equal for series that ask the same. */
+    /** Returns a cache key that is equal for series with the same conditions and config. */
     String key() {
         return Digest.of(guards.toString(), request.text(added));
     }
 
-    /** Sorted, and without those that the series defines. */
+    /** Returns the needed options, sorted, without those that the series itself defines. */
     List<String> choose(Resolver tool) throws IOException {
         Kconfig kconfig = Kconfig.of(files);
         Predicate<String> allowed = option ->
                 added.contains(option) || !refused(option) && kconfig.isUsed(option) && kconfig.isSafe(option);
         Set<String> chosen = new TreeSet<>(added);
-        Set<String> on = on(tool.resolve(chosen));
+        Set<String> enabled = enabledIn(tool.resolve(chosen));
         Set<Set<String>> tried = new HashSet<>();
         for (Formula guard : wanted) {
-            Set<String> more = kconfig.switchesFor(guard, on, allowed).orElse(Set.of());
+            Set<String> switches = kconfig.switchesFor(guard, enabled, allowed).orElse(Set.of());
             Set<String> attempt = new TreeSet<>(chosen);
-            if (attempt.addAll(more) && tried.add(attempt)) {
-                Set<String> result = on(tool.resolve(attempt));
+            if (attempt.addAll(switches) && tried.add(attempt)) {
+                Set<String> result = enabledIn(tool.resolve(attempt));
                 // The #else of an option may be more than a stub.
-                if (met(List.of(guard), result) > 0 && met(guards, result) >= met(guards, on) && harmless(on, result)) {
+                if (countSatisfied(List.of(guard), result) > 0
+                        && countSatisfied(guards, result) >= countSatisfied(guards, enabled)
+                        && harmless(enabled, result)) {
                     chosen = attempt;
-                    on = result;
+                    enabled = result;
                 }
             }
         }
         return chosen.stream().filter(option -> !added.contains(option)).toList();
     }
 
-    private static long met(List<Formula> guards, Set<String> on) {
+    private static long countSatisfied(List<Formula> guards, Set<String> enabled) {
         return guards.stream()
-                .filter(guard -> guard.lacks(on::contains).filter(Set::isEmpty).isPresent())
+                .filter(guard ->
+                        guard.lacks(enabled::contains).filter(Set::isEmpty).isPresent())
                 .count();
     }
 
@@ -96,18 +99,18 @@ final class NeededOptions {
         return "n".equals(request.user().get(option));
     }
 
-    /** An option may select others, or exclude them. */
+    /** Returns whether a new config keeps all requested options, and has selected no refused or disturbing one. */
     private boolean harmless(Set<String> before, Set<String> after) {
-        Set<String> asked = on(ConfigRequest.parse(request.origin(), request.text(added)));
+        Set<String> asked = enabledIn(ConfigRequest.parse(request.origin(), request.text(added)));
         return before.stream().filter(asked::contains).allMatch(after::contains)
                 && after.stream()
                         .filter(option -> !before.contains(option) && !added.contains(option))
                         .noneMatch(option -> refused(option) || Kconfig.disturbs(option));
     }
 
-    private static Set<String> on(Map<String, String> config) {
-        Set<String> on = new HashSet<String>(config.keySet());
-        on.removeIf(option -> config.getOrDefault(option, "n").matches("[nm]"));
-        return on;
+    private static Set<String> enabledIn(Map<String, String> config) {
+        Set<String> enabled = new HashSet<String>(config.keySet());
+        enabled.removeIf(option -> config.getOrDefault(option, "n").matches("[nm]"));
+        return enabled;
     }
 }

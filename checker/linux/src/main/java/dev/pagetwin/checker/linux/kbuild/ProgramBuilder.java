@@ -24,9 +24,8 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -41,7 +40,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param version the files in which that tree differs from the disk
  */
 public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version, Progress progress) {
-    /** All that {@code make headers} sees. So its result can serve any series that has the same. */
+    /** The paths that {@code make headers} can see. Its result serves every series that leaves them alone. */
     private static final String FOR_HEADERS =
             "Makefile scripts include/uapi include/asm-generic/Kbuild arch/arm64/Makefile"
                     + " arch/arm64/tools arch/arm64/include/uapi arch/arm64/include/asm/Kbuild arch/arm64/kernel/Makefile.syscalls";
@@ -78,40 +77,52 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
                 .end();
     }
 
-    /** Writes a guest's initramfs with such an archive to a directory. Linux unpacks one archive after the other. */
+    /**
+     * Writes a guest's initramfs, followed by the archive of {@link #build}, to a directory. Linux unpacks both.
+     *
+     * @throws IOException if the file cannot be written
+     */
     public static Path initramfs(VmConfig vm, byte[] archive, Path to) throws IOException {
         return Files.write(Files.copy(vm.initramfs(), to.resolve("initramfs")), archive, StandardOpenOption.APPEND);
     }
 
     private byte[] compile(UserProgram program, BuildCache builds, Path work) throws IOException {
-        Path own = program.tree();
-        Path tree = linux == null ? own : linux;
-        String file =
-                own == null ? Directories.name(program.file()) : program.file().toString();
+        Path selftestTree = program.tree();
+        Path tree = linux == null ? selftestTree : linux;
+        String file = selftestTree == null
+                ? Directories.name(program.file())
+                : program.file().toString();
         progress.at("compiling " + program.name(), 0, 0);
-        if (own != null) {
-            if (!Files.isDirectory(own)
-                    || !UserProgram.hasMain(file, read(own, file).text())) {
-                throw new BadInput(file + ": found no such program in " + own + ", expected a C file with main()");
+        if (selftestTree != null) {
+            if (!Files.isDirectory(selftestTree)
+                    || !UserProgram.hasMain(file, read(selftestTree, file).text())) {
+                throw new BadInput(
+                        file + ": found no such program in " + selftestTree + ", expected a C file with main()");
             }
-            copy(own, FOR_SELFTESTS, work);
+            copy(selftestTree, FOR_SELFTESTS, work);
         } else {
-            try (Stream<Path> beside = Files.list(Directories.parent(program.file()))) {
-                for (Path one : beside.filter(
-                                any -> any.endsWith(file) || any.toString().endsWith(".h"))
-                        .filter(Files::isReadable)
-                        .toList()) {
-                    Files.copy(one, work.resolve(Directories.name(one)));
-                }
-            }
+            copyWithHeaders(program.file(), work);
             if (tree != null) {
                 copy(tree, FOR_FILES, work);
             }
         }
         Path headers = tree == null ? work.resolve("none") : headers(tree, builds);
-        return Files.readAllBytes(step(work, headers, own == null ? "file" : "selftest", file));
+        return Files.readAllBytes(step(work, headers, selftestTree == null ? "file" : "selftest", file));
     }
 
+    /** Copies a user's C file and the headers beside it. */
+    private static void copyWithHeaders(Path source, Path work) throws IOException {
+        try (Stream<Path> siblings = Files.list(Directories.parent(source))) {
+            for (Path file : siblings.toList()) {
+                String name = Directories.name(file);
+                if ((name.equals(Directories.name(source)) || name.endsWith(".h")) && Files.isReadable(file)) {
+                    Files.copy(file, work.resolve(name));
+                }
+            }
+        }
+    }
+
+    /** Returns the cached result of {@code make headers} for a tree. */
     private Path headers(Path tree, BuildCache builds) throws IOException {
         StringBuilder key = new StringBuilder(script());
         for (String path : files(tree, FOR_HEADERS)) {
@@ -121,9 +132,9 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
         if (!Files.exists(headers)) {
             Directories.beside(Directories.parent(headers), work -> {
                 copy(tree, FOR_HEADERS, work);
+                Path installed = step(work, headers, "headers", "make headers");
                 // Another run may have been faster.
-                if (!step(work, headers, "headers", "make headers").toFile().renameTo(headers.toFile())
-                        && !Files.exists(headers)) {
+                if (!installed.toFile().renameTo(headers.toFile()) && !Files.exists(headers)) {
                     throw new IOException("the headers cannot be moved");
                 }
             });
@@ -135,7 +146,11 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
         return Resource.text(ProgramBuilder.class, "user-program.sh");
     }
 
-    /** Returns what it has made. That is no link, which could lead us out of the sandbox. */
+    /**
+     * Runs one step of user-program.sh, and returns its result. A link is refused, as it could lead out of the sandbox.
+     *
+     * @throws BadInput with the compiler's errors
+     */
     private Path step(Path work, Path headers, String step, String file) {
         Toolchain tools = setup.toolchain();
         Path libc = setup.libc();
@@ -152,11 +167,15 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
                 && (Files.isRegularFile(made) || Files.isDirectory(made))) {
             return made;
         }
-        List<String> lines = result.err().replace(work + "/src/", "").lines().toList();
+        throw compileError(
+                file, result.err().replace(work + "/src/", "").lines().toList());
+    }
+
+    private static BadInput compileError(String file, List<String> lines) {
         List<String> errors = lines.stream()
                 .filter(Pattern.compile("[Ee]rror: |undefined ref|cannot find").asPredicate())
                 .toList();
-        throw new BadInput(Stream.concat(
+        return new BadInput(Stream.concat(
                         Stream.of(file + ": does not compile"),
                         (errors.isEmpty() ? lines : errors).stream().limit(ERROR_LINES))
                 .toList());
@@ -170,19 +189,23 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
         return Snapshot.read(tree.toAbsolutePath().normalize(), overlay(tree), path);
     }
 
-    /** The sources at or below some paths. A link comes after what is below it, so nothing is written through one. */
+    /**
+     * Lists the sources at or below some paths. A link comes after what is below it, so nothing is written through one.
+     */
     private Set<String> files(Path tree, String paths) throws IOException {
-        Map<String, String> all = new TreeMap<>(Comparator.<String>reverseOrder());
+        Set<String> found = new TreeSet<>(Comparator.<String>reverseOrder());
         for (String root : paths.split(" ")) {
             Path top = tree.resolve(root);
-            (Files.isRegularFile(top) ? List.of(top) : Directories.files(top))
-                    .forEach(file -> all.put(tree.relativize(file).toString(), ""));
-            overlay(tree).files().keySet().stream()
-                    .filter(path -> Path.of(path).startsWith(root))
-                    .forEach(path -> all.put(path, ""));
+            List<Path> onDisk = Files.isRegularFile(top) ? List.of(top) : Directories.files(top);
+            onDisk.forEach(file -> found.add(tree.relativize(file).toString()));
+            for (String path : overlay(tree).files().keySet()) {
+                if (Path.of(path).startsWith(root)) {
+                    found.add(path);
+                }
+            }
         }
-        Set<String> sources = new LinkedHashSet<>(all.keySet());
-        sources.removeIf(path -> Snapshot.isProduct(path, all));
+        Set<String> sources = new LinkedHashSet<>(found);
+        sources.removeIf(path -> Snapshot.isProduct(path, found::contains));
         return sources;
     }
 
@@ -197,7 +220,7 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
         }
     }
 
-    /** Each is taken from beside the program, or else from the fetched libc. */
+    /** Adds the shared libraries that an object needs, from beside the program or else from the fetched libc. */
     private void addLibraries(Path program, Path object, Cpio archive, Set<String> added) throws IOException {
         Subprocess.Result headers =
                 setup.toolchain().run(Directories.parent(object), "readelf", "-Wdl", object.toString());

@@ -22,15 +22,14 @@ import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The versions of one series, in the workspace that they share.
- *
- * <p>Makefiles, scripts and host programs run during a build. So a series starts from a copy of the base's objects, and
- * its own are used again only by a series that would run the same ones.
+ * Builds the versions of one series in their release's workspace. Makefiles, scripts and host programs run during a
+ * build. So a series starts from a copy of the base's objects, and its own objects are reused only by a series that
+ * would run the same code.
  */
 final class SeriesBuilds {
     private static final Pattern RELEASE = Pattern.compile("(?m)^VERSION *= *(\\d{1,4})\\s+PATCHLEVEL *= *(\\d{1,4})$");
 
-    /** So many edited files can be compiled without an estimate of the time. */
+    /** The most edited files that are compiled without an estimate of the time. */
     private static final int FEW_FILES = 30;
 
     private final BuildCache cache;
@@ -110,7 +109,7 @@ final class SeriesBuilds {
         return version.equals(series.base()) ? base : jobs.of(version, lineage);
     }
 
-    /** The lock of its release's workspace also guards this directory. */
+    /** Returns the cache directory of a job's kernel. The workspace's lock also guards this directory. */
     private Path kernel(Job job) throws IOException {
         return cache.use(BuildCache.Kind.KERNELS, jobs.release() + "-" + job.key());
     }
@@ -127,23 +126,28 @@ final class SeriesBuilds {
         return baseObjects().get(State.BUILT).equals(base.key());
     }
 
-    /** Does the work under the workspace's lock, unless its result is cached by then. */
-    private void unless(BooleanSupplier cached, Directories.Work work) throws IOException {
-        while (!cached.getAsBoolean()
-                && !cache.tryLocked(workspace.directory(), locked -> {
-                    if (!cached.getAsBoolean()) {
-                        workspace.writerLock().awaitOrphans(progress);
-                        work.fill(locked);
-                    }
-                })) {
+    /**
+     * Does some work under the workspace's lock, unless its result is cached, possibly by the build that held the lock.
+     */
+    private void lockedUnless(BooleanSupplier cached, Directories.Work work) throws IOException {
+        Directories.Work ifStillNeeded = locked -> {
+            if (!cached.getAsBoolean()) {
+                workspace.writerLock().awaitOrphans(progress);
+                work.fill(locked);
+            }
+        };
+        while (!cached.getAsBoolean()) {
+            if (cache.tryLocked(workspace.directory(), ifStillNeeded)) {
+                return;
+            }
             progress.phase("waiting for another build");
             BuildProgress.pause();
         }
     }
 
-    /** Likewise, on a new copy of the base's objects. */
+    /** Does some work on a new copy of the base's objects, unless its result is cached. */
     void inScratch(BooleanSupplier cached, Directories.Work work) throws IOException {
-        unless(cached, locked -> {
+        lockedUnless(cached, locked -> {
             hostTools();
             workspace.useScratch(baseObjects());
             work.fill(locked);
@@ -170,7 +174,12 @@ final class SeriesBuilds {
         return StateFiles.read(answer).lines().toList();
     }
 
-    /** Only needed while the base is still to be built: the build of a series begins with its files anyway. */
+    /**
+     * Compiles the series' files before the long build of the base. Once the base is built this does nothing, since the
+     * build of a series begins with those files anyway.
+     *
+     * @throws BadInput if the files compile only without the series
+     */
     void compileChanged() throws IOException {
         Set<String> sources = jobs.changed(series.patched());
         sources.removeIf(path -> !Jobs.isSource(path));
@@ -178,7 +187,7 @@ final class SeriesBuilds {
             return;
         }
         Path kernel = kernel(job(series.patched()));
-        unless(() -> isIntact(kernel), locked -> {
+        lockedUnless(() -> isIntact(kernel), locked -> {
             if (!compilesInBase(Set.of())) {
                 return;
             }
@@ -212,11 +221,12 @@ final class SeriesBuilds {
         }
     }
 
+    /** Returns the kernel of a version, from the cache if possible. */
     Build build(Overlay version) throws IOException {
         Job job = job(version);
         Path kernel = kernel(job);
         AtomicInteger compiled = new AtomicInteger();
-        unless(() -> isIntact(kernel), locked -> {
+        lockedUnless(() -> isIntact(kernel), locked -> {
             useCurrentObjects(version);
             compiled.set(compile(job));
         });
@@ -228,7 +238,10 @@ final class SeriesBuilds {
                 compiled.get());
     }
 
-    /** The work is done on a copy of the objects, so that no later kernel depends on it. */
+    /**
+     * Recompiles some files with full debug information, on a copy of the objects so that no later kernel depends on
+     * it.
+     */
     DebugInfo debugInfo(List<Path> paths) throws IOException {
         Build kernel = build(series.patched());
         Job job = job(series.patched());
@@ -244,7 +257,7 @@ final class SeriesBuilds {
         }
         DebugInfo info =
                 new DebugInfo(kernel, cache.use(BuildCache.Kind.RESULTS, Digest.of(job.key(), "debug " + files)));
-        unless(() -> Files.exists(info.directory()), locked -> {
+        lockedUnless(() -> Files.exists(info.directory()), locked -> {
             useCurrentObjects(series.patched());
             if (!workspace.active().get(State.BUILT).equals(job.key())) {
                 compile(job);
@@ -260,13 +273,13 @@ final class SeriesBuilds {
 
     private void useCurrentObjects(Overlay version) throws IOException {
         if (!version.equals(series.base()) && brokenBase == null && !hasBaseObjects()) {
-            catchUp();
+            rebuildBase();
         }
         useObjects(version);
     }
 
-    /** The workspace has the objects of another base, or of one that does not build. */
-    private void catchUp() throws IOException {
+    /** Brings the base's objects up to date, as far as the base compiles. */
+    private void rebuildBase() throws IOException {
         try {
             useObjects(series.base());
             compile(base);
@@ -284,13 +297,14 @@ final class SeriesBuilds {
         }
     }
 
+    /** Returns the toolchain with a sandbox in which the host's tools also work. */
     private Toolchain hostTools() {
-        Toolchain all = hostTools;
-        if (all == null) {
-            all = new Toolchain(tools.prefix(), HostTools.addTo(tools.sandbox(), workspace.directory()));
-            hostTools = all;
+        Toolchain checked = hostTools;
+        if (checked == null) {
+            checked = new Toolchain(tools.prefix(), HostTools.addTo(tools.sandbox(), workspace.directory()));
+            hostTools = checked;
         }
-        return all;
+        return checked;
     }
 
     /** Puts a version's sources and config into the workspace, for the objects that are in use. */
@@ -312,6 +326,7 @@ final class SeriesBuilds {
         return new Configured(make, notes, edited, same);
     }
 
+    /** Builds a kernel from the active objects and caches it. Returns the number of files compiled. */
     private int compile(Job job) throws IOException {
         try {
             boolean complete = !workspace.active().get(State.BUILT).isEmpty();
@@ -326,7 +341,7 @@ final class SeriesBuilds {
             workspace.active().set(State.BUILT, job.key());
             // Another run may be booting it.
             if (!isIntact(kernel(job))) {
-                cache.publish(kernel(job), directory -> keep(job, version, directory));
+                cache.publish(kernel(job), directory -> storeKernel(job, version, directory));
             }
             return compiled;
         } catch (CompileError e) {
@@ -354,7 +369,7 @@ final class SeriesBuilds {
         return suspects;
     }
 
-    private void keep(Job job, Configured configured, Path directory) throws IOException {
+    private void storeKernel(Job job, Configured configured, Path directory) throws IOException {
         Files.copy(workspace.objects().resolve(Make.IMAGE), directory.resolve("Image"));
         Files.copy(workspace.objects().resolve("vmlinux"), directory.resolve("vmlinux"));
         Files.copy(workspace.config(), directory.resolve("config"));

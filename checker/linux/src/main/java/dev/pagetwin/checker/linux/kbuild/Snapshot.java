@@ -22,6 +22,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -58,7 +59,11 @@ final class Snapshot {
     private final @Nullable Snapshot disk;
     private @Nullable SortedMap<String, String> files;
 
-    /** {@code index} is a directory that remembers this tree's digests between runs. */
+    /**
+     * Lists a tree's files.
+     *
+     * @param index a directory that remembers this tree's digests between runs
+     */
     Snapshot(Path tree, Path index, BuildProgress progress) throws IOException {
         this.tree = tree;
         this.overlay = Overlay.NONE;
@@ -83,7 +88,7 @@ final class Snapshot {
         return UNUSED.matcher(path).matches();
     }
 
-    /** Another version, of the tree as it was at the same moment. */
+    /** Returns another version, on top of the same listing of the tree. */
     Snapshot with(Overlay other) {
         return new Snapshot(disk == null ? this : disk, other);
     }
@@ -107,7 +112,12 @@ final class Snapshot {
         return result.out();
     }
 
-    static boolean isProduct(String path, Map<String, String> all) {
+    /**
+     * Returns whether a build, an editor or a check has made a file.
+     *
+     * @param exists tells which other paths the tree has
+     */
+    static boolean isProduct(String path, Predicate<String> exists) {
         int start = path.lastIndexOf('/') + 1;
         String name = path.substring(start);
         return name.startsWith(".")
@@ -116,13 +126,13 @@ final class Snapshot {
                 || name.endsWith(".tab.h")
                 || name.endsWith(".tab.c")
                 || name.contains(".asn1.")
-                || TreeFiles.isOutput(path, all::containsKey)
+                || TreeFiles.isOutput(path, exists)
                 || PRODUCT_NAMES.contains(name)
                 || PRODUCT_SUFFIXES.contains(name.substring(name.lastIndexOf('.') + 1))
-                || all.containsKey(path.substring(0, start) + "." + name + ".cmd");
+                || exists.test(path.substring(0, start) + "." + name + ".cmd");
     }
 
-    /** Equal for equal sources, wherever they are. */
+    /** Returns a digest of all sources, which does not depend on where the tree is. */
     String digest() throws IOException {
         Path memo = index.resolve(Digest.of(listingDigest, overlay.toString()));
         String digest = StateFiles.read(memo);
@@ -138,64 +148,75 @@ final class Snapshot {
         if (files != null) {
             return files;
         }
-        SortedMap<String, String> all = disk == null ? filesOnDisk() : new TreeMap<>(disk.files());
+        SortedMap<String, String> digests = disk == null ? filesOnDisk() : new TreeMap<>(disk.files());
         overlay.files().forEach((path, entry) -> {
             if (entry.kind() == Overlay.Kind.DELETED || isUnused(path)) {
-                all.remove(path);
+                digests.remove(path);
             } else {
-                all.put(path, digest(entry));
+                digests.put(path, digest(entry));
             }
         });
-        files = all;
-        return all;
+        files = digests;
+        return digests;
     }
 
+    /** Returns the digest of each source in the user's tree. Only files with a new stamp are read. */
     private SortedMap<String, String> filesOnDisk() throws IOException {
+        Map<String, String> stampByPath = sourceStamps();
+        Map<String, String> knownByStamp = StateFiles.readMap(index.resolve("stamps"));
+        List<String> unknown = new ArrayList<>();
+        stampByPath.forEach((path, stamp) -> {
+            if (!knownByStamp.containsKey(stamp) && !Files.isSymbolicLink(tree.resolve(path))) {
+                unknown.add(path);
+            }
+        });
+        Map<String, String> freshByPath = digests(unknown);
+        Map<String, String> byStamp = new HashMap<>(2 * stampByPath.size());
+        SortedMap<String, String> byPath = new TreeMap<>();
+        for (Map.Entry<String, String> file : stampByPath.entrySet()) {
+            progress.checkStop();
+            String path = file.getKey();
+            String digest = freshByPath.containsKey(path) ? freshByPath.get(path) : knownByStamp.get(file.getValue());
+            if (digest == null) {
+                digest = digest(read(tree, Overlay.NONE, path));
+            }
+            byStamp.put(file.getValue(), digest);
+            byPath.put(path, digest);
+        }
+        if (!byStamp.equals(knownByStamp)) {
+            StateFiles.writeMap(index.resolve("stamps"), byStamp);
+        }
+        return byPath;
+    }
+
+    /** Returns the stamp of each file in the listing, without unused files and build products. */
+    private Map<String, String> sourceStamps() {
         String[] fields = listing.split("\0");
-        Map<String, String> stamps = new LinkedHashMap<>(fields.length);
+        Map<String, String> listed = new LinkedHashMap<>(fields.length);
         for (int i = 0; i + 1 < fields.length; i += 2) {
             if (!isUnused(fields[i + 1])) {
-                stamps.put(fields[i + 1], fields[i]);
+                listed.put(fields[i + 1], fields[i]);
             }
         }
-        Map<String, String> known = StateFiles.readMap(index.resolve("stamps"));
-        Map<String, String> fresh = digests(stamps.entrySet().stream()
-                .filter(file -> !known.containsKey(file.getValue()) && !isProduct(file.getKey(), stamps))
-                .map(file -> file.getKey())
-                .filter(path -> !Files.isSymbolicLink(tree.resolve(path)))
-                .toList());
-        Map<String, String> current = new HashMap<>(fields.length);
-        SortedMap<String, String> all = new TreeMap<>();
-        for (Map.Entry<String, String> file : stamps.entrySet()) {
-            if (!isProduct(file.getKey(), stamps)) {
-                progress.checkStop();
-                String digest =
-                        fresh.containsKey(file.getKey()) ? fresh.get(file.getKey()) : known.get(file.getValue());
-                if (digest == null) {
-                    digest = digest(read(tree, Overlay.NONE, file.getKey()));
-                }
-                current.put(file.getValue(), digest);
-                all.put(file.getKey(), digest);
-            }
-        }
-        if (!current.equals(known)) {
-            StateFiles.writeMap(index.resolve("stamps"), current);
-        }
-        return all;
+        Map<String, String> sources = new LinkedHashMap<>(listed);
+        sources.keySet().removeIf(path -> isProduct(path, listed::containsKey));
+        return sources;
     }
 
-    /** Of regular files, except any that cannot be read. sha256sum is several times as fast as the JVM's quick compiler. */
+    /** Hashes regular files, and leaves out the unreadable ones. sha256sum is several times as fast as a cold JVM. */
     private Map<String, String> digests(List<String> paths) {
         Map<String, String> digests = new HashMap<>();
         for (int from = 0; from < paths.size(); from += FILES_PER_COMMAND) {
             progress.checkStop();
             List<String> command = new ArrayList<>(List.of("sha256sum", "--zero", "--"));
             command.addAll(paths.subList(from, Math.min(paths.size(), from + FILES_PER_COMMAND)));
-            for (String line : new Subprocess(command)
+            String output = new Subprocess(command)
                     .in(tree)
                     .run(index, Duration.ofMinutes(30))
-                    .out()
-                    .split("\0")) {
+                    .out();
+            // If sha256sum was killed, its last line may name only the start of a path.
+            String wholeLines = output.substring(0, output.lastIndexOf('\0') + 1);
+            for (String line : wholeLines.split("\0")) {
                 String[] fields = line.split("  ", 2);
                 if (fields.length == 2) {
                     digests.put(fields[1], kind(tree.resolve(fields[1])).name().charAt(0) + Digest.ofSha256(fields[0]));
@@ -209,7 +230,11 @@ final class Snapshot {
         return regularFile.toFile().canExecute() ? Overlay.Kind.EXECUTABLE : Overlay.Kind.FILE;
     }
 
-    /** The file as it was when the snapshot was taken. */
+    /**
+     * Returns a file as it was when the snapshot was taken.
+     *
+     * @throws BadInput if it has changed since
+     */
     Overlay.Entry read(String path) throws IOException {
         Overlay.Entry entry = read(tree, overlay, path);
         if (!digest(entry).equals(files().get(path))) {
@@ -218,6 +243,11 @@ final class Snapshot {
         return entry;
     }
 
+    /**
+     * Returns a file of the overlay, or else of the tree as it is now.
+     *
+     * @throws BadInput for a symbolic link that leaves the tree
+     */
     static Overlay.Entry read(Path tree, Overlay overlay, String path) throws IOException {
         Overlay.Entry entry = overlay.files().get(path);
         if (entry != null) {

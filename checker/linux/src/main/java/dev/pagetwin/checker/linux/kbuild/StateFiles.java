@@ -24,6 +24,7 @@ final class StateFiles {
         Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
     }
 
+    /** Reads keys and values that each end in a NUL. Of two entries with one key, the later counts. */
     static Map<String, String> readMap(Path file) throws IOException {
         String[] fields = read(file).split("\0");
         Map<String, String> map = new HashMap<>(fields.length);

@@ -28,6 +28,7 @@ public record UserProgram(
     private static final int HEADER_BYTES = 4096;
     private static final int MACHINE_OFFSET = 18;
     private static final char AARCH64 = 183;
+    private static final int MAX_COMMAND_BYTES = Protocol.COMMAND_SIZE / 2;
 
     /**
      * Reads a file name, which arguments may follow after spaces. Empty if it names no program.
@@ -36,13 +37,7 @@ public record UserProgram(
      * @throws BadInput for a missing C file, a binary for another machine, or too many arguments
      */
     public static Optional<UserProgram> parse(String text, @Nullable Path linux) {
-        List<String> words = Files.exists(Path.of(text))
-                ? List.of(text)
-                : List.of(text.strip().split(" +"));
-        if (text.getBytes(StandardCharsets.UTF_8).length > Protocol.COMMAND_SIZE / 2) {
-            throw new BadInput(words.get(0) + ": found a longer command, expected at most " + Protocol.COMMAND_SIZE / 2
-                    + " bytes");
-        }
+        List<String> words = commandWords(text);
         Path file = Path.of(words.get(0)).normalize();
         List<String> arguments = words.subList(1, words.size());
         boolean inLinux = linux != null && file.startsWith(SELFTESTS);
@@ -73,7 +68,19 @@ public record UserProgram(
         return Optional.of(new UserProgram(file, arguments, null));
     }
 
-    /** Empty unless it is a regular file that can be read: a pipe must keep its bytes. */
+    /** Splits a command at spaces, unless it is the name of a file as it stands. */
+    private static List<String> commandWords(String text) {
+        List<String> words = Files.exists(Path.of(text))
+                ? List.of(text)
+                : List.of(text.strip().split(" +"));
+        if (text.getBytes(StandardCharsets.UTF_8).length > MAX_COMMAND_BYTES) {
+            throw new BadInput(
+                    words.get(0) + ": found a longer command, expected at most " + MAX_COMMAND_BYTES + " bytes");
+        }
+        return words;
+    }
+
+    /** Returns the start of a readable regular file, or else an empty string. A pipe must keep its bytes. */
     private static String header(Path file) {
         try (InputStream in = Files.isRegularFile(file) ? Files.newInputStream(file) : InputStream.nullInputStream()) {
             return new String(in.readNBytes(HEADER_BYTES), StandardCharsets.ISO_8859_1);
@@ -90,7 +97,7 @@ public record UserProgram(
                         .find();
     }
 
-    /** For reports, with the arguments. */
+    /** Returns the program's name and arguments, for reports. */
     public String name() {
         return (file.toString().replace(SELFTESTS, "selftests/") + " " + String.join(" ", arguments)).strip();
     }

@@ -30,7 +30,7 @@ public record Warning(String object, String text, String code) {
                 .toList();
     }
 
-    /** As it is kept in the cache. */
+    /** Returns the form in which the cache keeps this warning. */
     String line() {
         return String.join("\t", object, text, code);
     }
@@ -43,13 +43,17 @@ public record Warning(String object, String text, String code) {
                 .toList();
     }
 
-    /** Each old warning accounts for one with its file and message, at any line: if possible, one with its code. */
+    /**
+     * Returns the new warnings. Each old warning cancels one with the same file and message, preferably one that also
+     * quotes the same code.
+     */
     static List<Warning> added(List<Warning> before, List<Warning> after) {
         List<Warning> added = new ArrayList<>(after);
         List<Warning> unmatched = new ArrayList<>();
         Set<String> seen = new HashSet<>();
         for (Warning old : before) {
-            if (seen.add(old.text) && !removeFirst(added, one -> one.resembles(old) && one.code.equals(old.code))) {
+            if (seen.add(old.text)
+                    && !removeFirst(added, warning -> warning.resembles(old) && warning.code.equals(old.code))) {
                 unmatched.add(old);
             }
         }
@@ -58,9 +62,16 @@ public record Warning(String object, String text, String code) {
     }
 
     private static boolean removeFirst(List<Warning> warnings, Predicate<Warning> test) {
-        return warnings.stream().filter(test).findFirst().map(warnings::remove).isPresent();
+        for (int i = 0; i < warnings.size(); i++) {
+            if (test.test(warnings.get(i))) {
+                warnings.remove(i);
+                return true;
+            }
+        }
+        return false;
     }
 
+    /** Returns whether two warnings differ at most in their line and column. */
     private boolean resembles(Warning other) {
         return text.replaceFirst(":[\\d:]+ ", "").equals(other.text.replaceFirst(":[\\d:]+ ", ""));
     }

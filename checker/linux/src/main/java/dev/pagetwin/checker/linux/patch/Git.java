@@ -26,6 +26,11 @@ record Git(Path directory, Path scratch) {
             """;
     private static final int NOT_FOUND = 127;
 
+    /**
+     * Runs a git command with {@code input} on its standard input.
+     *
+     * @throws SetupException if git is not installed
+     */
     Subprocess.Result run(String input, String... arguments) throws IOException {
         Files.writeString(scratch.resolve("stdin"), input, ISO_8859_1);
         List<String> command = new ArrayList<>(List.of("sh", "-c", SCRIPT, "git"));
@@ -44,7 +49,11 @@ record Git(Path directory, Path scratch) {
                 result.code(), Files.readString(scratch.resolve("stdout"), ISO_8859_1), result.err());
     }
 
-    /** The output of a command that can only fail because of the input called {@code where}. */
+    /**
+     * Returns the output of a git command.
+     *
+     * @throws BadInput if git fails; the message blames the input called {@code where}
+     */
     String output(String where, String input, String... arguments) throws IOException {
         Subprocess.Result result = run(input, arguments);
         if (!result.succeeded()) {
@@ -66,6 +75,7 @@ record Git(Path directory, Path scratch) {
         return errors.isEmpty() ? List.of(result.errorLine()) : errors;
     }
 
+    /** Decodes a text that has one character for each byte. */
     static String utf8(String bytes) {
         return new String(bytes.getBytes(ISO_8859_1), UTF_8);
     }

@@ -20,10 +20,11 @@ import java.util.stream.IntStream;
  * another: a collection of patches mixes the tags of many series.
  */
 final class MailThread {
-    /** Above any number in a subject. */
+    /** The first slot for patches without a number, which is above any number in a subject. */
     private static final int UNNUMBERED = 10_000;
 
     private final List<PatchMail> mails;
+    /** The latest version of each patch so far, by its slot in the series. */
     private final SortedMap<Integer, PatchMail> chosen = new TreeMap<>();
 
     private MailThread(List<PatchMail> mails) {
@@ -58,7 +59,7 @@ final class MailThread {
         return List.copyOf(series.values());
     }
 
-    /** The diff in a cover letter is an interdiff, unless the letter comes without its patches. */
+    /** Returns whether a mail is the cover letter of other mails. Its diff is then an interdiff, and no patch. */
     private static boolean introduces(PatchMail mail, List<PatchMail> mails) {
         return mail.subject().isCoverLetter()
                 && mails.stream()
@@ -66,7 +67,7 @@ final class MailThread {
                         .anyMatch(other -> other.number() > 0 && other.inSeriesOf(mail.subject()));
     }
 
-    /** The positions of the mails that are linked by their ids. */
+    /** Groups the positions of the mails into threads, by their message IDs and references. */
     private static List<List<Integer>> threads(List<PatchMail> mails) {
         record Linked(Set<String> ids, List<Integer> positions) {}
         List<Linked> threads = new ArrayList<>();
@@ -90,6 +91,7 @@ final class MailThread {
                 .toList();
     }
 
+    /** Goes through this thread's patches by date, and returns those that no later one replaces. */
     private List<PatchMail> latest(List<PatchMail> candidates) {
         List<PatchMail> withDiff = mails.stream().filter(candidates::contains).toList();
         // A diff in a reply is a reviewer's suggestion, unless it is all there is.
@@ -113,15 +115,19 @@ final class MailThread {
         return List.copyOf(chosen.values());
     }
 
-    /** A whole revision replaces all before it. Some of its patches alone replace those with their numbers. */
+    /**
+     * Adds the patches of a revision. A whole revision replaces all before it, and a partial one only the same numbers.
+     */
     private void takeNumbered(SubjectLine first, List<PatchMail> revision) {
-        boolean whole = IntStream.rangeClosed(1, first.total())
-                        .allMatch(number -> revision.stream()
-                                .anyMatch(mail -> mail.subject().number() == number))
-                || mails.stream()
-                        .map(PatchMail::subject)
-                        .anyMatch(other -> other.isCoverLetter() && other.inSeriesOf(first));
-        if (whole || place(mail -> mail.subject().total() == first.total()).isEmpty()) {
+        boolean hasEveryNumber = IntStream.rangeClosed(1, first.total())
+                .allMatch(number ->
+                        revision.stream().anyMatch(mail -> mail.subject().number() == number));
+        boolean hasCoverLetter = mails.stream()
+                .map(PatchMail::subject)
+                .anyMatch(other -> other.isCoverLetter() && other.inSeriesOf(first));
+        if (hasEveryNumber
+                || hasCoverLetter
+                || slotOf(mail -> mail.subject().total() == first.total()).isEmpty()) {
             chosen.clear();
         }
         revision.forEach(mail -> chosen.put(mail.subject().number(), mail));
@@ -135,24 +141,27 @@ final class MailThread {
         SubjectLine subject = patch.subject();
         Predicate<PatchMail> outdated =
                 mail -> subject.revision().follows(mail.subject().revision());
-        Optional<Integer> place = place(mail -> mail.subject().title().equalsIgnoreCase(subject.title()))
-                .or(() -> chosen.values().stream()
-                        .filter(outdated.and(mail -> patch.distanceFrom(mail) > 0))
-                        .min(Comparator.comparingInt(patch::distanceFrom))
-                        .flatMap(answered -> place(answered::equals)));
-        if (place.isEmpty()) {
+        Optional<Integer> slot = slotOf(mail -> mail.subject().title().equalsIgnoreCase(subject.title()));
+        if (slot.isEmpty()) {
+            Optional<PatchMail> nearestAncestor = chosen.values().stream()
+                    .filter(mail -> outdated.test(mail) && patch.distanceFrom(mail) > 0)
+                    .min(Comparator.comparingInt(patch::distanceFrom));
+            slot = nearestAncestor.flatMap(ancestor -> slotOf(ancestor::equals));
+        }
+        if (slot.isEmpty()) {
             chosen.values().removeIf(outdated);
         }
-        chosen.put(place.orElse(UNNUMBERED + mails.indexOf(patch)), patch);
+        chosen.put(slot.orElse(UNNUMBERED + mails.indexOf(patch)), patch);
     }
 
-    private Optional<Integer> place(Predicate<PatchMail> test) {
+    private Optional<Integer> slotOf(Predicate<PatchMail> test) {
         return chosen.entrySet().stream()
                 .filter(entry -> test.test(entry.getValue()))
                 .map(Map.Entry::getKey)
                 .findFirst();
     }
 
+    /** Returns the numbers, such as 2/5, that the chosen patches lack. */
     private List<String> missing() {
         int total = chosen.values().stream()
                 .mapToInt(mail -> mail.subject().total())

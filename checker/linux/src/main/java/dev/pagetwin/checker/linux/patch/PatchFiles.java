@@ -28,43 +28,59 @@ record PatchFiles(Git git, Notes notes) {
     private static final String GZIP_MAGIC = "\u001f\u008b";
     private static final int MAX_UNPACKED_MEGABYTES = 128;
 
-    /** The mails in parts, each of which may hold threads. A quilt series has fixed the order, so each file is a part. */
+    /**
+     * Reads a file, a maildir, a quilt series or a directory of patches.
+     *
+     * @return groups of mails, within which threads are resolved. A quilt series fixes the order, so each of its files
+     *     is a group.
+     */
     List<List<PatchMail>> read(Path path) throws IOException {
-        if (!Files.isDirectory(path)) {
-            return path.endsWith(QUILT_SERIES) && mails(path).stream().noneMatch(PatchMail::hasDiff)
-                    ? read(Directories.parent(path.toAbsolutePath()))
-                    : List.of(mails(path));
+        if (Files.isDirectory(path)) {
+            boolean maildir = MAILDIR.stream().map(path::resolve).allMatch(Files::isDirectory);
+            return maildir ? List.of(readMaildir(path)) : readDirectory(path);
         }
-        if (MAILDIR.stream().map(path::resolve).allMatch(Files::isDirectory)) {
-            List<PatchMail> mails = new ArrayList<>();
-            for (String part : MAILDIR) {
-                read(path.resolve(part)).forEach(mails::addAll);
-            }
-            return List.of(mails);
+        List<PatchMail> mails = mails(path);
+        if (path.endsWith(QUILT_SERIES) && mails.stream().noneMatch(PatchMail::hasDiff)) {
+            return read(Directories.parent(path));
         }
-        Path quilt = path.resolve(QUILT_SERIES);
-        boolean listed = Files.isRegularFile(quilt);
-        List<Path> entries = entries(path);
-        List<Path> files = listed
-                ? listedIn(quilt)
-                : entries.stream()
-                        .filter(file -> Files.isRegularFile(file)
-                                && !HIDDEN_OR_BACKUP
-                                        .matcher(Directories.name(file))
-                                        .matches())
-                        .toList();
-        entries.stream()
-                .filter(entry -> !entry.equals(quilt) && files.stream().noneMatch(file -> file.startsWith(entry)))
-                .forEach(entry -> notes.add(
-                        Notes.Kind.LEFT_OUT, Directories.name(entry) + (Files.isDirectory(entry) ? "/" : "")));
-        List<List<PatchMail>> parts = new ArrayList<>();
-        for (Path file : files) {
-            parts.add(mails(file));
-        }
-        return listed ? parts : List.of(parts.stream().flatMap(List::stream).toList());
+        return List.of(mails);
     }
 
-    /** By name, with numbers by value: 2-b.patch comes before 10-a.patch. */
+    private List<PatchMail> readMaildir(Path maildir) throws IOException {
+        List<PatchMail> mails = new ArrayList<>();
+        for (String subdirectory : MAILDIR) {
+            read(maildir.resolve(subdirectory)).forEach(mails::addAll);
+        }
+        return mails;
+    }
+
+    private List<List<PatchMail>> readDirectory(Path directory) throws IOException {
+        Path quilt = directory.resolve(QUILT_SERIES);
+        boolean hasQuiltSeries = Files.isRegularFile(quilt);
+        List<Path> entries = entries(directory);
+        List<Path> files = hasQuiltSeries
+                ? listedIn(quilt)
+                : entries.stream().filter(PatchFiles::mayBePatch).toList();
+        for (Path entry : entries) {
+            if (!entry.equals(quilt) && files.stream().noneMatch(file -> file.startsWith(entry))) {
+                notes.add(Notes.Kind.LEFT_OUT, Directories.name(entry) + (Files.isDirectory(entry) ? "/" : ""));
+            }
+        }
+        List<List<PatchMail>> groups = new ArrayList<>();
+        for (Path file : files) {
+            groups.add(mails(file));
+        }
+        return hasQuiltSeries
+                ? groups
+                : List.of(groups.stream().flatMap(List::stream).toList());
+    }
+
+    private static boolean mayBePatch(Path file) {
+        return Files.isRegularFile(file)
+                && !HIDDEN_OR_BACKUP.matcher(Directories.name(file)).matches();
+    }
+
+    /** Lists a directory by name, with numbers by value: 2-b.patch comes before 10-a.patch. */
     private static List<Path> entries(Path directory) throws IOException {
         Comparator<Path> byPaddedName = Comparator.comparing(file -> DIGITS.matcher(Directories.name(file))
                 .replaceAll(digits -> "0".repeat(LONGEST_NAME - digits.group().length()) + digits.group()));

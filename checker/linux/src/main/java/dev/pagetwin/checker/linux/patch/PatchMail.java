@@ -104,7 +104,7 @@ record PatchMail(
         return first(Pattern.compile("(?imd)(?<=^" + name + ":).*"), unfolded).strip();
     }
 
-    /** Mails without a readable date keep the order of the input. */
+    /** Parses a Date header. Unreadable dates are all equal, so such mails keep the order of the input. */
     private static Instant date(String header) {
         String date = first(DATE, header);
         try {

@@ -5,10 +5,12 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /** Reads commits and uncommitted changes from a git checkout. */
 final class Repository {
@@ -30,6 +32,7 @@ final class Repository {
         }
     }
 
+    /** Adds the staged and unstaged changes and the new source files as one patch, if there are any. */
     void uncommitted(Versions versions) throws IOException {
         if (!git.run("", "rev-parse", "--verify", "HEAD").succeeded()) {
             return;
@@ -53,34 +56,47 @@ final class Repository {
         }
     }
 
-    /** A merge counts as one patch. */
+    /**
+     * Adds each commit of the range as a patch. A merge counts as one.
+     *
+     * @throws BadInput if the range is empty or unknown
+     */
     void range(Versions versions) throws IOException {
-        List<String> commits = Git.utf8(git.output(
-                        name,
-                        "",
-                        "log",
-                        "--reverse",
-                        "--first-parent",
-                        "--no-show-signature",
-                        "--encoding=UTF-8",
-                        "--format=%H %s",
-                        "--end-of-options",
-                        name.replace("...", ".."),
-                        "--"))
-                .lines()
-                .toList();
+        List<Commit> commits = commits();
         if (commits.isEmpty()) {
             throw new BadInput(name + ": found no commits, expected a range such as HEAD~3..HEAD");
         }
-        String start = commits.get(0).split(" ")[0] + "^";
+        String start = commits.get(0).id() + "^";
         Map<String, Overlay.Entry> base = differing(start);
         // A file that the range adds may be on disk, untracked.
-        base.putAll(differing(start, commits.get(commits.size() - 1).split(" ")[0]));
+        base.putAll(differing(start, commits.get(commits.size() - 1).id()));
         versions.base(base);
-        for (String commit : commits) {
-            String[] fields = commit.split(" ", 2);
-            versions.patch(fields[1], differing(fields[0], fields[0] + "^"));
+        for (Commit commit : commits) {
+            versions.patch(commit.subject(), differing(commit.id(), commit.id() + "^"));
         }
+    }
+
+    private record Commit(String id, String subject) {}
+
+    /** Returns the commits of the range, the oldest first. */
+    private List<Commit> commits() throws IOException {
+        String log = git.output(
+                name,
+                "",
+                "log",
+                "--reverse",
+                "--first-parent",
+                "--no-show-signature",
+                "--encoding=UTF-8",
+                "--format=%H %s",
+                "--end-of-options",
+                name.replace("...", ".."),
+                "--");
+        return Git.utf8(log)
+                .lines()
+                .map(line -> line.split(" ", 2))
+                .map(fields -> new Commit(fields[0], fields[1]))
+                .toList();
     }
 
     /** The files of the first commit that differ from the second, or from the disk if there is no second. */
@@ -88,26 +104,36 @@ final class Repository {
         String command =
                 "diff --raw -z --no-abbrev --no-renames --ignore-submodules " + String.join(" ", commits) + " --";
         List<String> fields = Git.fields(git.output(name, "", command.split(" ")));
-        StringBuilder ids = new StringBuilder();
+        List<Blob> changed = new ArrayList<>();
         for (int i = 0; i < fields.size(); i += 2) {
-            ids.append(fields.get(i).split(" ")[2]).append('\n');
+            // Each path follows its old and new mode, and its old and new blob ID.
+            String[] modesAndIds = fields.get(i).split(" ");
+            changed.add(new Blob(fields.get(i + 1), kind(modesAndIds[0]), modesAndIds[2]));
         }
-        String blobs = git.output(name, ids.toString(), "cat-file", "--batch=%(objectsize)");
+        return contents(changed);
+    }
+
+    private record Blob(String path, Overlay.Kind kind, String id) {}
+
+    /** Reads blobs with one git command, which prints a line with the size before each. */
+    private Map<String, Overlay.Entry> contents(List<Blob> wanted) throws IOException {
+        String ids = wanted.stream().map(blob -> blob.id() + "\n").collect(Collectors.joining());
+        String blobs = git.output(name, ids, "cat-file", "--batch=%(objectsize)");
         Map<String, Overlay.Entry> files = new HashMap<>();
-        int at = 0;
-        for (int i = 0; i < fields.size(); i += 2) {
-            String size = blobs.substring(at, blobs.indexOf('\n', at));
-            at += size.length() + 1;
-            Overlay.Kind kind = kind(fields.get(i).split(" ")[0]);
+        int offset = 0;
+        for (Blob blob : wanted) {
+            String size = blobs.substring(offset, blobs.indexOf('\n', offset));
+            offset += size.length() + 1;
+
             String text = "";
-            if (kind != Overlay.Kind.DELETED) {
+            if (blob.kind() != Overlay.Kind.DELETED) {
                 if (size.endsWith("missing")) {
-                    throw new BadInput(name + ": the repository lacks the contents of " + fields.get(i + 1));
+                    throw new BadInput(name + ": the repository lacks the contents of " + blob.path());
                 }
-                text = blobs.substring(at, at + Integer.parseInt(size));
-                at += text.length() + 1;
+                text = blobs.substring(offset, offset + Integer.parseInt(size));
+                offset += text.length() + 1;
             }
-            files.put(fields.get(i + 1), new Overlay.Entry(kind, text));
+            files.put(blob.path(), new Overlay.Entry(blob.kind(), text));
         }
         return files;
     }

@@ -32,6 +32,8 @@ final class ScratchTree {
     private static final Pattern NOISE = Pattern.compile("Hunk #\\d+ succeeded .*|\\d+ out of \\d+ hunks? .*|[|(-].*"
             + "|can't find file .*|Perhaps you .*|The text leading .*|");
 
+    private static final String SYMLINK_MODE = "120000";
+
     private final Path tree;
     private final Path scratch;
     private final Path copy;
@@ -62,21 +64,7 @@ final class ScratchTree {
      * @throws BadInput with one line for each hunk that fails
      */
     Map<String, Overlay.Entry> apply(Diff diff) throws IOException {
-        Set<Path> paths = new HashSet<>();
-        for (String path : diff.paths()) {
-            if (!staysInside(path)) {
-                throw outside(path);
-            }
-            paths.add(Path.of(path).normalize());
-        }
-        boolean makesLinks = diff.text().contains(" 120000");
-        for (Path path : paths) {
-            for (Path above = path.getParent(); above != null; above = above.getParent()) {
-                if (Files.isSymbolicLink(copy.resolve(above)) || (makesLinks && paths.contains(above))) {
-                    throw outside(path.toString());
-                }
-            }
-        }
+        Set<Path> paths = checkedPaths(diff);
         for (Path path : paths) {
             fetch(path);
         }
@@ -88,10 +76,31 @@ final class ScratchTree {
         return collect(paths);
     }
 
+    /** Returns the paths of a diff, after checking that none leaves the tree by its name or through a link. */
+    private Set<Path> checkedPaths(Diff diff) {
+        Set<Path> paths = new HashSet<>();
+        for (String path : diff.paths()) {
+            if (!staysInside(path)) {
+                throw outside(path);
+            }
+            paths.add(Path.of(path).normalize());
+        }
+        boolean makesLinks = diff.text().contains(" " + SYMLINK_MODE);
+        for (Path path : paths) {
+            for (Path above = path.getParent(); above != null; above = above.getParent()) {
+                if (Files.isSymbolicLink(copy.resolve(above)) || (makesLinks && paths.contains(above))) {
+                    throw outside(path.toString());
+                }
+            }
+        }
+        return paths;
+    }
+
     private static BadInput outside(String path) {
         return new BadInput("found the path " + path + ", expected a source file inside the tree");
     }
 
+    /** Copies a file from the user's tree, unless an earlier patch has named it. */
     private void fetch(Path path) throws IOException {
         if (fetched.add(path) && Versions.read(tree.resolve(path)).kind() != Overlay.Kind.DELETED) {
             Files.createDirectories(Directories.parent(copy.resolve(path)));
@@ -99,7 +108,10 @@ final class ScratchTree {
         }
     }
 
-    /** The walk follows no link, and shows a file whose name the tool has read in another way than we did. */
+    /**
+     * Reads the patched files, following no link. A file that no diff has named is refused: the tool has then read a
+     * name differently than we did.
+     */
     private Map<String, Overlay.Entry> collect(Set<Path> paths) throws IOException {
         Set<Path> present;
         try (Stream<Path> files = Files.walk(copy)) {
@@ -119,12 +131,13 @@ final class ScratchTree {
         return files;
     }
 
-    /** GNU patch cannot apply binary diffs. */
+    /** Applies a binary diff, which GNU patch cannot, and returns the errors. */
     private List<String> gitApply(Diff diff) throws IOException {
         Subprocess.Result result = new Git(copy, scratch).run(diff.text(), "apply", "--whitespace=nowarn", "--reject");
         return result.succeeded() ? List.of() : Git.errors(result);
     }
 
+    /** Applies a text diff, and returns the errors. */
     private List<String> gnuPatch(Diff diff) throws IOException {
         if (diff.paths().isEmpty()) {
             return List.of("found no file header with a directory in it, expected a diff for patch -p1");
@@ -147,10 +160,13 @@ final class ScratchTree {
                 .in(copy)
                 .run(scratch, Duration.ofMinutes(10));
         List<String> failures = interpret(result.out() + result.err());
-        return result.succeeded() ? List.of() : failures.isEmpty() ? List.of(result.errorLine()) : failures;
+        if (result.succeeded()) {
+            return List.of();
+        }
+        return failures.isEmpty() ? List.of(result.errorLine()) : failures;
     }
 
-    /** Notes the fuzz, and returns the complaints. */
+    /** Reads GNU patch's output: notes the hunks that needed fuzz, and returns the errors. */
     private List<String> interpret(String output) {
         List<String> failures = new ArrayList<>();
         String file = "";

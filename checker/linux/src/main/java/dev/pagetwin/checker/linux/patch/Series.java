@@ -22,9 +22,14 @@ public record Series(
     public record Patch(String subject, Overlay after) {}
 
     /** A changed file, with its whole text before and after; that of a file that does not exist is empty. */
-    public record FileChange(String path, String before, String after, List<Hunk> hunks) {}
+    public record FileChange(String path, String before, String after, List<Hunk> hunks) {
+        private FileChange reversed() {
+            return new FileChange(
+                    path, after, before, hunks.stream().map(Hunk::reversed).toList());
+        }
+    }
 
-    /** As {@code diff -U0} counts: lines from 1, and an empty side starts at the line before it. */
+    /** A changed range, as {@code diff -U0} counts: lines from 1, and an empty side starts at the line before it. */
     public record Hunk(int oldStart, int oldCount, int newStart, int newCount) {
         /** The first deleted line, or the line after an insertion. */
         public int oldFirst() {
@@ -43,6 +48,10 @@ public record Series(
         public int newLast() {
             return newFirst() + newCount - 1;
         }
+
+        private Hunk reversed() {
+            return new Hunk(newStart, newCount, oldStart, oldCount);
+        }
     }
 
     /**
@@ -58,26 +67,19 @@ public record Series(
                 .isPresent();
     }
 
+    /** Counts a line in a file after the first {@code applied} patches. */
     private long occurrences(String line, FileChange file, int applied) {
         Overlay.Entry entry =
                 (applied == 0 ? base : patches.get(applied - 1).after()).files().get(file.path());
         // An overlay leaves out what equals the user's tree, which is at one end of the series.
-        String text =
-                entry != null ? entry.text() : base.files().containsKey(file.path()) ? file.after() : file.before();
+        String onDisk = base.files().containsKey(file.path()) ? file.after() : file.before();
+        String text = entry == null ? onDisk : entry.text();
         return text.lines().filter(line::equals).count();
     }
 
     /** One patch that takes the whole series back. */
     public Series reversed() {
-        List<FileChange> back = changes.stream()
-                .map(file -> new FileChange(
-                        file.path,
-                        file.after,
-                        file.before,
-                        file.hunks.stream()
-                                .map(hunk -> new Hunk(hunk.newStart, hunk.newCount, hunk.oldStart, hunk.oldCount))
-                                .toList()))
-                .toList();
+        List<FileChange> back = changes.stream().map(FileChange::reversed).toList();
         return new Series(description, patched(), List.of(new Patch(description, base)), back);
     }
 

@@ -27,11 +27,11 @@ public final class SeriesReader {
     }
 
     /**
-     * Never writes to the tree or its repository.
+     * Reads a series, without writing to the tree or its repository.
      *
      * @param spec a diff or an mbox (gzipped or not), a pipe, a directory of patches, {@code -} for stdin, or a git
      *     range; null for the uncommitted changes, which gives no patches if the tree is clean or not a checkout
-     * @throws BadInput if there is no patch, or with every hunk that fails in the first patch that does not apply
+     * @throws BadInput if there is no patch or a damaged one, or with every hunk that fails in the first patch that does not apply
      */
     public static Series read(Path tree, @Nullable String spec, InputStream stdin) {
         try {
@@ -47,7 +47,7 @@ public final class SeriesReader {
     }
 
     private Series read(@Nullable String spec, InputStream stdin) throws IOException {
-        String name = spec == null ? "uncommitted changes" : spec.equals("-") ? "stdin" : spec;
+        String name = describe(spec);
         if (spec == null) {
             if (isCheckout()) {
                 new Repository(new Git(tree, git.scratch()), name).uncommitted(versions);
@@ -67,6 +67,13 @@ public final class SeriesReader {
         return versions.series(name, notes.lines(), git);
     }
 
+    private static String describe(@Nullable String spec) {
+        if (spec == null) {
+            return "uncommitted changes";
+        }
+        return spec.equals("-") ? "stdin" : spec;
+    }
+
     private void apply(String name, List<List<PatchMail>> parts) throws IOException {
         List<PatchMail> series = parts.stream()
                 .flatMap(mails -> MailThread.choose(mails, notes).stream())
@@ -81,6 +88,10 @@ public final class SeriesReader {
                 compareBase(mail.baseCommit());
             }
         }
+        applyInOrder(name, series);
+    }
+
+    private void applyInOrder(String name, List<PatchMail> series) throws IOException {
         ScratchTree copy = new ScratchTree(tree, git.scratch(), notes);
         for (int i = 0; i < series.size(); i++) {
             String title = series.get(i).subject().title();
@@ -100,6 +111,7 @@ public final class SeriesReader {
         }
     }
 
+    /** Adds a note unless the tree's HEAD has the same files as a mail's base-commit. */
     private void compareBase(String commit) throws IOException {
         String name = commit.substring(0, Math.min(commit.length(), SHORT_ID));
         if (!isCheckout()) {

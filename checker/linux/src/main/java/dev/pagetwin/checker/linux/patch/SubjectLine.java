@@ -17,7 +17,7 @@ record SubjectLine(String text, String title, Revision revision, int number, int
 
     /** The tags that tell one revision of a series from another. */
     record Revision(boolean rfc, int version, boolean resend) {
-        /** Versions start again when an RFC becomes a patch. */
+        /** Returns whether this revision supersedes another. Versions start again when an RFC becomes a patch. */
         boolean follows(Revision earlier) {
             return version > earlier.version || (earlier.rfc && !rfc);
         }

@@ -52,6 +52,7 @@ final class Versions {
         patches.add(new Series.Patch(subject, update(files)));
     }
 
+    /** Applies new file contents to the current version, and returns how that differs from the user's tree. */
     private Overlay update(Map<String, Overlay.Entry> files) throws IOException {
         for (var file : files.entrySet()) {
             if (file.getValue().equals(read(tree.resolve(file.getKey())))) {
@@ -100,14 +101,20 @@ final class Versions {
                 .toList();
     }
 
+    /** Parses a well-formed hunk header. */
     static Series.Hunk hunk(String header) {
-        int[] numbers = Stream.of(header.split(" "))
-                .skip(1)
-                .limit(2)
-                .flatMap(
-                        side -> Stream.of((side.substring(1) + ",1").split(",")).limit(2))
-                .mapToInt(Integer::parseInt)
-                .toArray();
-        return new Series.Hunk(numbers[0], numbers[1], numbers[2], numbers[3]);
+        String[] words = header.split(" ");
+        return new Series.Hunk(startOf(words[1]), countOf(words[1]), startOf(words[2]), countOf(words[2]));
+    }
+
+    /** Returns the first line of a range such as {@code -12,3}. */
+    private static int startOf(String range) {
+        return Integer.parseInt(range.substring(1).split(",")[0]);
+    }
+
+    /** Returns the length of a range, which diff leaves out if it is 1. */
+    private static int countOf(String range) {
+        int comma = range.indexOf(',');
+        return comma < 0 ? 1 : Integer.parseInt(range.substring(comma + 1));
     }
 }

@@ -29,20 +29,20 @@ final class Apt {
     private final Suite suite;
     private final String architecture;
     private final Mirror mirror;
-    private final Consumer<String> doing;
+    private final Consumer<String> progress;
     private boolean updated;
 
-    /** Reports progress to {@code doing}, because downloads can take minutes. */
-    Apt(Path directory, Suite suite, String architecture, Mirror mirror, Consumer<String> doing) {
+    /** Keeps apt's state in {@code directory}, and reports each download to {@code progress}. */
+    Apt(Path directory, Suite suite, String architecture, Mirror mirror, Consumer<String> progress) {
         this.directory = directory;
         this.suite = suite;
         this.architecture = architecture;
         this.mirror = mirror;
-        this.doing = doing;
+        this.progress = progress;
     }
 
     /** A package version available from apt. */
-    record Wanted(String name, String version) {}
+    record PackageVersion(String name, String version) {}
 
     /** One download: a line about it, and the count and total size of its packages. */
     record Fetched(String line, int packages, long bytes) {}
@@ -73,7 +73,7 @@ final class Apt {
         if (updated) {
             return;
         }
-        doing.accept("fetching what " + suite.word() + " has");
+        progress.accept("fetching what " + suite.word() + " has");
         configure();
         Subprocess.Result result = apt("apt-get -q update --error-on=any", List.of(), directory);
         if (!result.succeeded()) {
@@ -90,7 +90,7 @@ final class Apt {
 
     private void configure() {
         try {
-            for (String one : List.of(
+            for (String subdirectory : List.of(
                     "etc/apt.conf.d",
                     "etc/preferences.d",
                     "etc/sources.list.d",
@@ -98,7 +98,7 @@ final class Apt {
                     "state/lists/partial",
                     "cache/archives/partial",
                     "log")) {
-                Files.createDirectories(directory.resolve(one));
+                Files.createDirectories(directory.resolve(subdirectory));
             }
             Files.write(directory.resolve("status"), new byte[0]);
             Files.write(
@@ -110,12 +110,15 @@ final class Apt {
         }
     }
 
-    /** What is fetched once for all suites. */
+    /** The directory for keys and templates, which are fetched once for all suites. */
     private Path shared() {
         return directory.resolveSibling("shared");
     }
 
-    /** Bookworm's keys sign all that we fetch. Ubuntu 22.04 lacks them, but can verify bullseye, which has them. */
+    /**
+     * Returns a keyring with bookworm's keys, which sign all that we fetch. Ubuntu 22.04 lacks them, but can verify
+     * bullseye, whose keyring package has them.
+     */
     private Path keyring() throws IOException {
         Path host = mirror.keys(shared());
         if (suite == Suite.BULLSEYE
@@ -124,7 +127,7 @@ final class Apt {
         }
         Path newer = shared().resolve("newer-keys");
         if (!Files.exists(newer)) {
-            new Apt(directory.resolveSibling("keys"), Suite.BULLSEYE, architecture, mirror, doing)
+            new Apt(directory.resolveSibling("keys"), Suite.BULLSEYE, architecture, mirror, progress)
                     .install(
                             List.of(Mirror.KEYRING_PACKAGE),
                             newer,
@@ -175,31 +178,35 @@ final class Apt {
     }
 
     /** The matches of a pattern whose groups are a name and a version. */
-    private static List<Wanted> packagesIn(String output, String pattern) {
+    private static List<PackageVersion> packagesIn(String output, String pattern) {
         return Pattern.compile(pattern, Pattern.MULTILINE)
                 .matcher(output)
                 .results()
-                .map(match -> new Wanted(String.valueOf(match.group(1)), String.valueOf(match.group(2))))
+                .map(match -> new PackageVersion(String.valueOf(match.group(1)), String.valueOf(match.group(2))))
                 .toList();
     }
 
     /** These packages and their transitive dependencies. */
-    List<Wanted> closure(List<String> names) {
+    List<PackageVersion> closure(List<String> names) {
         update();
         Subprocess.Result plan = apt("apt-get -q -s --no-install-recommends install", names, directory);
         return packagesIn(plan.orThrow(suite.word() + ": "), "^Inst (\\S+) .*?\\((\\S+) ");
     }
 
     /** Every version of the packages whose names match. A suite may keep several of a source tree. */
-    List<Wanted> named(Pattern names) {
-        Stream<String> all = query("apt-cache pkgnames linux-", List.of()).lines();
+    List<PackageVersion> named(Pattern names) {
+        Stream<String> kernelPackages =
+                query("apt-cache pkgnames linux-", List.of()).lines();
         return packagesIn(
-                query("apt-cache show", all.filter(names.asMatchPredicate()).toList()), SHOWN);
+                query(
+                        "apt-cache show",
+                        kernelPackages.filter(names.asMatchPredicate()).toList()),
+                SHOWN);
     }
 
     /** A package and its dependencies, filtered by name; empty if the package is unknown. */
-    List<Wanted> following(String name, Pattern names) {
-        List<Wanted> found = new ArrayList<>();
+    List<PackageVersion> following(String name, Pattern names) {
+        List<PackageVersion> found = new ArrayList<>();
         List<String> seen = new ArrayList<>(List.of(name));
         for (int i = 0; i < seen.size(); i++) {
             String newest = query("apt-cache show --no-all-versions", List.of(seen.get(i)));
@@ -208,15 +215,15 @@ final class Apt {
                     .filter(line -> line.startsWith("Depends: "))
                     .flatMap(line -> Stream.of(line.split("[:,] ")))
                     .map(dependency -> dependency.split(" ")[0])
-                    .filter(one -> one.startsWith("linux-") && !seen.contains(one))
+                    .filter(dependency -> dependency.startsWith("linux-") && !seen.contains(dependency))
                     .forEach(seen::add);
         }
-        found.removeIf(one -> !names.matcher(one.name()).matches());
+        found.removeIf(offered -> !names.matcher(offered.name()).matches());
         return found;
     }
 
     /** The archive that has this exact version, such as {@code trixie-security}. */
-    private String archive(Wanted wanted) {
+    private String archive(PackageVersion wanted) {
         for (String line : query("apt-cache madison", List.of(wanted.name())).split("\n")) {
             String[] columns = line.split("\\|");
             if (columns.length == 3 && columns[1].strip().equals(wanted.version())) {
@@ -245,18 +252,24 @@ final class Apt {
 
     /** Downloads packages with their dependencies, and replaces a directory with what the installer keeps of them. */
     Fetched install(List<String> names, Path target, Installer installer) {
-        List<Wanted> wanted = new ArrayList<>(closure(names));
-        wanted.sort(Comparator.comparing(one -> !one.name().equals(names.get(0))));
+        List<PackageVersion> wanted = new ArrayList<>(closure(names));
+        wanted.sort(Comparator.comparing(offered -> !offered.name().equals(names.get(0))));
         return installExactly(wanted, target, installer);
     }
 
-    /** The same for these versions alone. Messages name the first. */
-    Fetched installExactly(List<Wanted> wanted, Path target, Installer installer) {
-        Wanted main = wanted.get(0);
-        List<String> versions =
-                wanted.stream().map(one -> one.name() + "=" + one.version()).toList();
+    /**
+     * Downloads these versions without their dependencies, and replaces a directory with what the installer keeps of
+     * them. Messages name the first package.
+     *
+     * @throws SetupException if a package cannot be fetched or unpacked
+     */
+    Fetched installExactly(List<PackageVersion> wanted, Path target, Installer installer) {
+        PackageVersion main = wanted.get(0);
+        List<String> versions = wanted.stream()
+                .map(offered -> offered.name() + "=" + offered.version())
+                .toList();
         long bytes = size(versions);
-        doing.accept("fetching " + main.name() + ", " + Directories.megabytes(bytes));
+        progress.accept("fetching " + main.name() + ", " + Directories.megabytes(bytes));
         Directories.beside(directory, work -> {
             unpack(download(versions, work), work.resolve("root"), directory);
             Directories.whole(target, to -> installer.install(work.resolve("root"), to));
@@ -278,10 +291,10 @@ final class Apt {
 
     /** Unpacks packages into one directory without installing them. */
     static void unpack(List<Path> packages, Path to, Path scratch) {
-        for (Path one : packages) {
-            new Subprocess("dpkg-deb", "-x", one.toString(), to.toString())
+        for (Path archive : packages) {
+            new Subprocess("dpkg-deb", "-x", archive.toString(), to.toString())
                     .run(scratch, Duration.ofMinutes(5))
-                    .orThrow(Directories.name(one) + ": cannot be unpacked, ");
+                    .orThrow(Directories.name(archive) + ": cannot be unpacked, ");
         }
     }
 }

@@ -19,7 +19,10 @@ final class Bubblewrap {
 
     private Bubblewrap() {}
 
-    /** What to do if no bubblewrap works. A profile is bound to a path, so a fetched one has none. */
+    /**
+     * Returns advice for a host on which no bubblewrap works. An AppArmor profile is bound to a path, so a fetched
+     * bubblewrap has none.
+     */
     static String advice(Path restriction) {
         String profile = "AppArmor restricts user namespaces: as root, run apt-get install bubblewrap, and on Ubuntu"
                 + " 24.04 also apt-get install apparmor-profiles && cp"
@@ -54,7 +57,7 @@ final class Bubblewrap {
         return sandbox;
     }
 
-    /** Deletes a fetched one that does not work, since it would hide the one that the user installs next. */
+    /** Deletes a fetched bubblewrap that does not work, since it would hide the one that the user installs next. */
     static void discard(Path directory) {
         try {
             Directories.delete(directory);

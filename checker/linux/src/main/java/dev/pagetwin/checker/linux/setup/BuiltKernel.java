@@ -10,6 +10,7 @@ import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -26,6 +27,12 @@ public record BuiltKernel(KernelCache cache) {
     private static final int GZIP = 0x8b1f;
     private static final int ELF = 0x464c457f;
     private static final int PE_AT = 60;
+    private static final int PE_SECTION_COUNT_AT = 6;
+    private static final int PE_OPTIONAL_SIZE_AT = 20;
+    private static final int PE_HEADER_BYTES = 24;
+    private static final int SECTION_SIZE_AT = 16;
+    private static final int SECTION_OFFSET_AT = 20;
+    private static final int SECTION_BYTES = 40;
     private static final Pattern BANNER = Pattern.compile("Linux version (\\S+) \\(");
     private static final String BUILT = "arch/arm64/boot/Image";
 
@@ -36,31 +43,37 @@ public record BuiltKernel(KernelCache cache) {
     }
 
     /**
-     * Locates the kernel, or throws {@link SetupException}.
+     * Locates the kernel.
      *
      * @param paths a build tree, an image (optionally gzipped) or the Debian packages of one kernel
      * @param modules a separate directory or package of modules, or null
+     * @throws SetupException if a part is missing or damaged, or the config lacks a required option
      */
     public KernelImage at(List<Path> paths, @Nullable Path modules) {
         if (paths.size() > 1 && !paths.stream().allMatch(KernelPackages::isPackage)) {
             throw new SetupException(
                     "--kernel: found " + paths.size() + " kernels, expected one, or the .deb files of one");
         }
-        List<Path> all =
-                Stream.concat(paths.stream(), Stream.ofNullable(modules)).toList();
-        for (Path path : all) {
+        List<Path> inputs = new ArrayList<>(paths);
+        if (modules != null) {
+            inputs.add(modules);
+        }
+        for (Path path : inputs) {
             if (!Files.exists(path)) {
                 throw new SetupException(path + ": found nothing, expected "
                         + (paths.contains(path) ? "a built tree, an Image" : "a directory of modules")
                         + " or a Debian package");
             }
         }
-        boolean packed = modules != null && KernelPackages.isPackage(modules);
+        boolean modulesArePackage = modules != null && KernelPackages.isPackage(modules);
         if (KernelPackages.isPackage(paths.get(0))) {
-            KernelPackages packages = new KernelPackages(cache, packed ? all : paths);
-            return image(packages.image(), modules == null || packed ? packages.modules() : modules, packages.config());
+            KernelPackages packages = new KernelPackages(cache, modulesArePackage ? inputs : paths);
+            return image(
+                    packages.image(),
+                    modules == null || modulesArePackage ? packages.modules() : modules,
+                    packages.config());
         }
-        return at(paths.get(0), modules != null && packed ? KernelPackages.unpack(cache, modules) : modules);
+        return at(paths.get(0), modules != null && modulesArePackage ? KernelPackages.unpack(cache, modules) : modules);
     }
 
     private KernelImage at(Path path, @Nullable Path modules) {
@@ -83,20 +96,20 @@ public record BuiltKernel(KernelCache cache) {
             throw new SetupException(file + ": found no version in it, expected 'Linux version' and a number");
         }
         String release = String.valueOf(banner.group(1));
-        Path taken = cache.ownKernelsDirectory().resolve("modules-" + release);
-        Directories.whole(taken, to -> {
+        Path copiedModules = cache.ownKernelsDirectory().resolve("modules-" + release);
+        Directories.whole(copiedModules, to -> {
             if (modules != null) {
                 new Modules(modules, release, cache.xz(), cache.scratch()).take(to);
             }
         });
         if (config != null && Files.isRegularFile(config)) {
-            for (String line : KernelConfig.missing(Directories.text(config))) {
-                if (KernelConfig.prevents(line)) {
-                    throw new SetupException(file + ": " + line);
+            for (KernelConfig.MissingOptions missing : KernelConfig.missing(Directories.text(config))) {
+                if (missing.required()) {
+                    throw new SetupException(file + ": " + missing.line());
                 }
             }
         }
-        return new KernelImage(release, release, file, taken);
+        return new KernelImage(release, release, file, copiedModules);
     }
 
     /** Reads and decompresses an image, and checks that it is complete and for arm64. */
@@ -113,9 +126,9 @@ public record BuiltKernel(KernelCache cache) {
                 throw new SetupException(
                         file + ": found no kernel image for arm64, expected one that is uncompressed or gzip" + hint);
             }
-            long all = length(bytes);
-            if (bytes.length < all) {
-                throw new SetupException(file + ": found " + bytes.length + " bytes, expected " + all);
+            long expected = length(bytes);
+            if (bytes.length < expected) {
+                throw new SetupException(file + ": found " + bytes.length + " bytes, expected " + expected);
             }
             return bytes;
         } catch (IOException e) {
@@ -126,11 +139,14 @@ public record BuiltKernel(KernelCache cache) {
     /** The image size in bytes according to its PE/COFF headers; 0 if it has none. */
     private static long length(byte[] image) {
         int header = (int) word(image, PE_AT, Integer.BYTES);
-        int sections = (int) word(image, header + 6, Short.BYTES);
-        int first = header + 24 + (int) word(image, header + 20, Short.BYTES);
+        int sections = (int) word(image, header + PE_SECTION_COUNT_AT, Short.BYTES);
+        int first = header + PE_HEADER_BYTES + (int) word(image, header + PE_OPTIONAL_SIZE_AT, Short.BYTES);
         long end = 0;
-        for (int at = first; header > 0 && at < first + sections * 40; at += 40) {
-            end = Math.max(end, word(image, at + 16, Integer.BYTES) + word(image, at + 20, Integer.BYTES));
+        for (int at = first; header > 0 && at < first + sections * SECTION_BYTES; at += SECTION_BYTES) {
+            end = Math.max(
+                    end,
+                    word(image, at + SECTION_SIZE_AT, Integer.BYTES)
+                            + word(image, at + SECTION_OFFSET_AT, Integer.BYTES));
         }
         return end;
     }

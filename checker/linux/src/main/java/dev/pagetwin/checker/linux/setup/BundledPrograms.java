@@ -21,12 +21,12 @@ record BundledPrograms(Path root) {
 
     /** The bundled dynamic loader. */
     Path loader() {
-        try (Stream<Path> all = Files.find(
+        try (Stream<Path> files = Files.find(
                 root.resolve("usr/lib"),
                 2,
                 (file, attributes) -> Directories.name(file).matches("ld-linux-[a-z0-9-]+\\.so\\.\\d")
                         && attributes.isRegularFile())) {
-            return all.sorted()
+            return files.sorted()
                     .findFirst()
                     .orElseThrow(() -> new SetupException(root + ": found no dynamic loader, expected libc6's"));
         } catch (IOException e) {
@@ -82,13 +82,13 @@ record BundledPrograms(Path root) {
 
     /** Copies a directory recursively, following symlinks and skipping dangling ones. */
     static void copyAll(Path from, Path to) throws IOException {
-        try (Stream<Path> all = Files.walk(from, FileVisitOption.FOLLOW_LINKS)) {
-            for (Path one : all.toList()) {
-                Path target = to.resolve(from.relativize(one).toString());
-                if (Files.isDirectory(one)) {
+        try (Stream<Path> files = Files.walk(from, FileVisitOption.FOLLOW_LINKS)) {
+            for (Path source : files.toList()) {
+                Path target = to.resolve(from.relativize(source).toString());
+                if (Files.isDirectory(source)) {
                     Files.createDirectories(target);
-                } else if (Files.isRegularFile(one)) {
-                    Files.copy(one, target, StandardCopyOption.COPY_ATTRIBUTES);
+                } else if (Files.isRegularFile(source)) {
+                    Files.copy(source, target, StandardCopyOption.COPY_ATTRIBUTES);
                 }
             }
         }

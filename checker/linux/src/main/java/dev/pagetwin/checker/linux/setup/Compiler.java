@@ -17,11 +17,14 @@ import java.util.StringJoiner;
 /** Fetches and tries a C compiler for arm64, and compiles pagetwin's own C programs. */
 final class Compiler {
     private static final Duration LIMIT = Duration.ofMinutes(5);
-    /** For an executable without a C library. */
+    /** gcc's options for an executable without a C library. */
     static final List<String> OPTIONS =
             List.of("-O2", "-static", "-nostdlib", "-ffreestanding", "-fno-stack-protector", "-mgeneral-regs-only");
 
-    /** Each tool as kbuild, the executor's build and coverage use it. The arguments: prefix, flags, options. */
+    /**
+     * A script that uses each tool as kbuild, the executor's build and coverage do. Its arguments are the tools'
+     * prefix, the kernel's flags and the executor's options.
+     */
     private static final String TRIAL = """
             echo 'void _start(void) { asm(".arch armv8.5-a+memtag; ldg x0, [x0]"); }' >trial.c
             echo nop >other.S
@@ -96,7 +99,12 @@ final class Compiler {
         return new Toolchain(prefix, sandbox);
     }
 
-    /** {@code sources} has the text of each file, by its name. */
+    /**
+     * Compiles and links a program in a temporary directory, so that no path gets into it.
+     *
+     * @param sources the text of each file, by name
+     * @throws SetupException with the compiler's first error
+     */
     static void compile(String compiler, List<String> options, Map<String, String> sources, Path output, Path scratch) {
         Directories.beside(scratch, directory -> {
             List<String> command = new ArrayList<>(List.of(compiler, "-o", "output"));
@@ -121,13 +129,14 @@ final class Compiler {
     static Apt.Fetched fetch(Apt apt, Path directory) {
         return apt.install(List.of("gcc-aarch64-linux-gnu"), directory, (root, to) -> {
             Files.move(root.resolve("usr"), to.resolve("usr"));
-            keep(to);
+            pruneAndWrap(to);
         });
     }
 
-    private static void keep(Path root) throws IOException {
-        for (String one : UNNEEDED) {
-            Directories.delete(root.resolve(one));
+    /** Deletes what compiling C does not need from the unpacked packages, and writes a launcher for each tool. */
+    private static void pruneAndWrap(Path root) throws IOException {
+        for (String directory : UNNEEDED) {
+            Directories.delete(root.resolve(directory));
         }
         for (Path file : Directories.files(root)) {
             if (Directories.name(file).matches("lto1|.*-lto-dump.*|.*\\.pyc?|lib(asan|hwasan|lsan|tsan|ubsan)[._].*")) {

@@ -11,7 +11,7 @@ public final class HostPackages {
     public static final List<String> KBUILD =
             List.of("make", "gcc", "flex", "bison", "bc", "perl", "bash", "awk", "find", "setsid", "flock");
 
-    /** Any other package is named after its program. */
+    /** The packages of programs on all distributions. An unlisted program's package has the program's name. */
     private static final Map<String, String> EVERYWHERE = Map.of(
             "bwrap", "bubblewrap", "awk", "gawk", "find", "findutils", "setsid", "util-linux", "flock", "util-linux");
 
@@ -21,7 +21,7 @@ public final class HostPackages {
 
     private HostPackages() {}
 
-    /** Those of the programs that are not on PATH. */
+    /** Returns the programs that are not on PATH. */
     public static List<String> missing(List<String> programs) {
         return programs.stream().filter(name -> Subprocess.onPath(name) == null).toList();
     }

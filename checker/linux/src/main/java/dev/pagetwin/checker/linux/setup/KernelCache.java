@@ -20,7 +20,11 @@ public record KernelCache(Path root) {
         return new KernelCache(root.toAbsolutePath().normalize());
     }
 
-    /** The cache at its default location. */
+    /**
+     * Returns the cache at its default location.
+     *
+     * @throws SetupException if the environment names no home directory
+     */
     public static KernelCache standard() {
         return at(CacheRoot.standard());
     }
@@ -39,7 +43,11 @@ public record KernelCache(Path root) {
         return Directories.megabytes(Directories.size(directoryOf(stock.name())));
     }
 
-    /** A stock kernel that is set up. */
+    /**
+     * Returns a stock kernel that is set up.
+     *
+     * @throws SetupException if the cache does not have it
+     */
     public KernelImage kernel(String name) {
         Path directory = directoryOf(name);
         String release = Directories.text(directory.resolve("release")).strip();
@@ -64,7 +72,7 @@ public record KernelCache(Path root) {
         return root.resolve("private");
     }
 
-    /** Only for the holder of the lock, who deletes it afterwards. It may not exist yet. */
+    /** The temporary directory of whoever holds the {@link SetupLock}. It may not exist yet. */
     Path scratch() {
         return root.resolve("setup");
     }
@@ -109,7 +117,7 @@ public record KernelCache(Path root) {
         return root.resolve("kernels").resolve(kernel);
     }
 
-    /** 6.1 before 6.12 before 6.12-16k before 7.2. */
+    /** Compares kernel names: 6.1 comes before 6.12, 6.12-16k and 7.2. */
     static int byVersion(String a, String b) {
         String[] left = a.split("[.-]");
         String[] right = b.split("[.-]");

@@ -11,7 +11,23 @@ import java.util.stream.Collectors;
 /** The kernel config options that tests need, and the effect of each missing one. */
 public final class KernelConfig {
     private static final String FILE = "kernel.config";
-    private static final String NEEDED = "required";
+    private static final String REQUIRED_HEADING = "required";
+
+    /**
+     * The options of one group that a config lacks.
+     *
+     * @param effect the group's heading, such as {@code SKIP KSM}
+     */
+    public record MissingOptions(String effect, List<String> options) {
+        /** Whether nothing can be tested without these options. */
+        public boolean required() {
+            return effect.startsWith(REQUIRED_HEADING);
+        }
+
+        public String line() {
+            return effect + ": no " + String.join(", ", options);
+        }
+    }
 
     private KernelConfig() {}
 
@@ -23,36 +39,31 @@ public final class KernelConfig {
     /** The options without which nothing can be tested. */
     public static List<String> required() {
         return enough().lines()
-                .dropWhile(line -> !line.equals("# " + NEEDED))
+                .dropWhile(line -> !line.equals("# " + REQUIRED_HEADING))
                 .skip(1)
                 .takeWhile(line -> !line.isEmpty())
                 .map(line -> line.replaceFirst("=.*", ""))
                 .toList();
     }
 
-    /** One line per feature that the config makes untestable, naming the missing options. */
-    public static List<String> missing(String config) {
-        Set<String> set = config.lines()
+    /** Returns the options that the text of a config lacks, grouped by the feature that needs them. */
+    public static List<MissingOptions> missing(String config) {
+        Set<String> enabled = config.lines()
                 .filter(line -> line.matches("CONFIG_\\w+=[ym]"))
                 .map(line -> line.replaceFirst("=.*", ""))
                 .collect(Collectors.toSet());
         Map<String, List<String>> lacking = new LinkedHashMap<>();
-        String cost = "";
+        String heading = "";
         for (String line : enough().lines().toList()) {
             String option = line.replaceFirst("=.*", "");
             if (!line.startsWith("CONFIG_")) {
-                cost = line.replaceFirst("^# ", "");
-            } else if (!cost.isEmpty() && !set.contains(option)) {
-                lacking.computeIfAbsent(cost, one -> new ArrayList<>()).add(option);
+                heading = line.replaceFirst("^# ", "");
+            } else if (!heading.isEmpty() && !enabled.contains(option)) {
+                lacking.computeIfAbsent(heading, unused -> new ArrayList<>()).add(option);
             }
         }
         return lacking.entrySet().stream()
-                .map(one -> one.getKey() + ": no " + String.join(", ", one.getValue()))
+                .map(group -> new MissingOptions(group.getKey(), group.getValue()))
                 .toList();
-    }
-
-    /** Whether a line from {@link #missing} prevents all testing. */
-    public static boolean prevents(String line) {
-        return line.startsWith(NEEDED);
     }
 }

@@ -7,9 +7,11 @@ import dev.pagetwin.checker.common.host.SetupException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -41,7 +43,9 @@ final class KernelPackages {
         return Directories.name(file).endsWith(".deb") && !Files.isDirectory(file);
     }
 
-    /** Cached by content, since another run may be booting from the directory. */
+    /**
+     * Unpacks a package, and returns its directory. That is named by content, since another run may be booting from it.
+     */
     static Path unpack(KernelCache cache, Path archive) {
         Path root = cache.ownKernelsDirectory().resolve(Digest.of(Directories.bytes(archive)));
         if (!Checksums.intact(root)) {
@@ -66,14 +70,15 @@ final class KernelPackages {
                 .orElseThrow(() -> new SetupException(release + ": found no modules in its packages, expected some"));
         new Modules(modules, release, cache.xz(), cache.scratch())
                 .take(Files.createDirectories(to.resolve("lib/modules/" + release)));
-        for (Path config : files(root, CONFIG).limit(1).toList()) {
-            Files.copy(config, to.resolve("config"));
+        Optional<Path> config = files(root, CONFIG).findFirst();
+        if (config.isPresent()) {
+            Files.copy(config.get(), to.resolve("config"));
         }
         Files.writeString(to.resolve("release"), release + "\n");
     }
 
     Path image() {
-        Path root = holder(IMAGE, "binary", "binary-unsigned");
+        Path root = packageWith(IMAGE, "binary", "binary-unsigned");
         if (root == null) {
             throw missing("kernel image", "binary");
         }
@@ -83,8 +88,9 @@ final class KernelPackages {
     /** The directory below which the modules are. Null if the kernel is one package, and has none. */
     @Nullable
     Path modules() {
-        Path root = holder(MODULE, "modules");
-        if (root == null && roots.values().stream().noneMatch(one -> has(one, IMAGE) && has(one, CONFIG))) {
+        Path root = packageWith(MODULE, "modules");
+        if (root == null
+                && roots.values().stream().noneMatch(unpacked -> has(unpacked, IMAGE) && has(unpacked, CONFIG))) {
             throw missing("modules", "modules");
         }
         return root;
@@ -92,12 +98,15 @@ final class KernelPackages {
 
     @Nullable
     Path config() {
-        Path root = holder(CONFIG, "base");
+        Path root = packageWith(CONFIG, "base");
         return root == null ? null : files(root, CONFIG).findFirst().orElseThrow();
     }
 
-    /** The unpacked package that has such a file. If none has, it may be a sibling of one of these kinds. */
-    private @Nullable Path holder(Predicate<String> name, String... kinds) {
+    /**
+     * Returns the unpacked package that has a file with such a name, or null. After the named packages, the siblings of
+     * these kinds are tried.
+     */
+    private @Nullable Path packageWith(Predicate<String> name, String... kinds) {
         List<Path> holders = roots.entrySet().stream()
                 .filter(entry -> has(entry.getValue(), name))
                 .<Path>map(Map.Entry::getKey)
@@ -106,12 +115,15 @@ final class KernelPackages {
             throw new SetupException(holders.get(1) + ": found the same part of a kernel as in " + holders.get(0)
                     + ", expected one image and its modules");
         }
-        return Stream.concat(
-                        holders.stream(), Stream.of(kinds).map(this::sibling).filter(Files::isRegularFile))
-                .map(archive -> roots.computeIfAbsent(archive, any -> unpack(cache, archive)))
-                .filter(root -> has(root, name))
-                .findFirst()
-                .orElse(null);
+        List<Path> candidates = new ArrayList<>(holders);
+        Stream.of(kinds).map(this::sibling).filter(Files::isRegularFile).forEach(candidates::add);
+        for (Path archive : candidates) {
+            Path root = roots.computeIfAbsent(archive, unused -> unpack(cache, archive));
+            if (has(root, name)) {
+                return root;
+            }
+        }
+        return null;
     }
 
     private Path sibling(String kind) {

@@ -18,7 +18,7 @@ record KernelVersion(String version, String pages) {
     static final String EXPECTED = "expected newest or a number such as 6.12, 6.12.43 or 6.12-16k";
     private static final Pattern ASKED = Pattern.compile("(\\d+\\.\\d+(?:\\.\\d+)?|newest)(-16k|)");
 
-    private static final Comparator<Apt.Wanted> BY_VERSION =
+    private static final Comparator<Apt.PackageVersion> BY_VERSION =
             (a, b) -> KernelCache.byVersion(numbers(a.version()), numbers(b.version()));
 
     static KernelVersion of(String asked) {
@@ -47,34 +47,34 @@ record KernelVersion(String version, String pages) {
         return pages.isEmpty() ? "-cloud-arm64" : "-arm64-16k";
     }
 
-    /** The suites that may have it, the likeliest first. */
+    /** The suites that may have this version, the likeliest first. */
     List<Suite> suites() {
-        if (is("6.1")) {
+        if (isInSeries("6.1")) {
             return List.of(Suite.BOOKWORM);
         }
-        return is("6.12")
+        return isInSeries("6.12")
                 ? List.of(Suite.TRIXIE, Suite.BOOKWORM_BACKPORTS)
                 : List.of(Suite.TRIXIE_BACKPORTS, Suite.SID);
     }
 
-    private boolean is(String series) {
+    private boolean isInSeries(String series) {
         return (version + ".").startsWith(series + ".");
     }
 
     /** A package and the apt source that offers it. */
-    record Offer(Apt apt, Apt.Wanted offered) {}
+    record Offer(Apt apt, Apt.PackageVersion offered) {}
 
     /** The newest package of this version with such a name. Throws {@link SetupException} if no suite has one. */
     Offer offer(Function<Suite, Apt> apts, Pattern names) {
         Offer best = null;
         for (Suite suite : suites()) {
             Apt apt = apts.apply(suite);
-            Apt.Wanted one = apt.named(names).stream()
+            Apt.PackageVersion candidate = apt.named(names).stream()
                     .filter(this::covers)
                     .max(BY_VERSION)
                     .orElse(null);
-            if (one != null && (best == null || BY_VERSION.compare(best.offered(), one) < 0)) {
-                best = new Offer(apt, one);
+            if (candidate != null && (best == null || BY_VERSION.compare(best.offered(), candidate) < 0)) {
+                best = new Offer(apt, candidate);
             }
             if (best != null && !newest()) {
                 break;
@@ -87,8 +87,8 @@ record KernelVersion(String version, String pages) {
         return best;
     }
 
-    private boolean covers(Apt.Wanted one) {
-        return newest() || (numbers(one.version()) + ".").startsWith(version + ".");
+    private boolean covers(Apt.PackageVersion candidate) {
+        return newest() || (numbers(candidate.version()) + ".").startsWith(version + ".");
     }
 
     /** The upstream part of a Debian version. */

@@ -25,7 +25,7 @@ public record Mirror(@Nullable String url, Path keyring, boolean expired) {
 
     static final String KEYRING_PACKAGE = "debian-archive-keyring";
 
-    /** Below {@code /usr/share}. Ubuntu's tools for editing apt's sources know Debian's default mirror from it. */
+    /** A file below {@code /usr/share} in which Ubuntu names Debian's default mirror. */
     private static final String TEMPLATE = "python-apt/templates/Debian.info";
 
     private static final String CODENAME = "bullseye|bookworm|trixie|forky|duke|sid";
@@ -39,7 +39,12 @@ public record Mirror(@Nullable String url, Path keyring, boolean expired) {
         }
     }
 
-    /** Call it only to fetch: a host without Debian sources can still use what it has. */
+    /**
+     * Returns the archives to fetch from. Call this only to fetch: a host without Debian sources can still use its
+     * cache.
+     *
+     * @throws SetupException if no mirror is known
+     */
     Sites sites(Path scratch) {
         if (url != null) {
             return Sites.at(url);
@@ -52,7 +57,10 @@ public record Mirror(@Nullable String url, Path keyring, boolean expired) {
         return sitesIn(targets).orElseGet(() -> defaultSites(scratch));
     }
 
-    /** Vendors reuse Debian's suite names, so the most telling line wins. */
+    /**
+     * Finds Debian's archives among apt's index targets. Vendors reuse Debian's suite names, so the most telling line
+     * wins.
+     */
     static Optional<Sites> sitesIn(String targets) {
         // Beside the updates of another distribution, a Debian suite without updates is a vendor's.
         String others = site(targets, "\\S+-updates main .*").isPresent() ? "" : targets;

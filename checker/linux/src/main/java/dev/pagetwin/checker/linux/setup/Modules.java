@@ -18,8 +18,8 @@ import java.util.regex.Pattern;
 /** Collects the modules below {@code root} that a guest needs for swap and files: block devices, compressors and ext4. */
 record Modules(Path root, String release, Path xz, Path scratch) {
     private static final Pattern NEEDED = Pattern.compile("zram|loop|brd|lz4|lzo|lzo_rle|zsmalloc|ext4|crc32c_generic");
-    /** Uses modules.order if present, to avoid walking a whole build tree. */
-    private static List<Path> all(Path root) {
+    /** Lists the files that may be modules. In a build tree modules.order names them, which saves a walk. */
+    private static List<Path> candidates(Path root) {
         Path order = root.resolve("modules.order");
         if (!Files.isRegularFile(order) || !Files.isRegularFile(root.resolve("Module.symvers"))) {
             return Directories.files(root);
@@ -33,9 +33,10 @@ record Modules(Path root, String release, Path xz, Path scratch) {
 
     /** Copies and decompresses the required modules and their dependencies. */
     void take(Path to) throws IOException {
-        required(all(root), file -> checked(file, copy(file, to)));
+        required(candidates(root), file -> checked(file, copy(file, to)));
     }
 
+    /** Returns the copy of a module, after checking that it was built for this release. */
     private Path checked(Path file, Path copy) {
         String magic = field(Directories.bytes(copy), "vermagic");
         if (!magic.isEmpty() && !magic.startsWith(release + " ")) {
@@ -64,6 +65,7 @@ record Modules(Path root, String release, Path xz, Path scratch) {
                 pending.keySet().stream().filter(NEEDED.asMatchPredicate()).toList(), pending, unpacker);
     }
 
+    /** Unpacks the named modules and lists each after its dependencies. Visited modules leave {@code pending}. */
     private static List<Path> inOrder(List<String> names, Map<String, Path> pending, Unpacker unpacker)
             throws IOException {
         List<Path> order = new ArrayList<>();

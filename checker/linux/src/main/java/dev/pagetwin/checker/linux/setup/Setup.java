@@ -25,22 +25,26 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Fetches and builds what a guest needs, unless it is cached. Every method may throw {@link SetupException}. */
+/** Fetches and builds what a guest needs, unless it is cached. */
 public final class Setup {
     /** The memory of a NUMA node that suffices for a distribution's kernel. */
     public static final int DEFAULT_MEGABYTES = 192;
 
     private static final int PMD_MEGABYTES = 384;
+
+    /** The offset of the flags in the header of an arm64 Image. Bits 1 and 2 give the page size. */
     private static final int IMAGE_FLAGS = 24;
+
+    private static final int PAGE_SIZE_MASK = 3 << 1;
+    private static final int PAGE_SIZE_16K = 2 << 1;
 
     private final Stop stop;
     private final KernelCache cache;
     private final Mirror mirror;
-    private final Consumer<String> say;
-    private final Consumer<String> doing;
+    private final Consumer<String> log;
+    private final Consumer<String> progress;
     private final Map<String, Apt> apts = new HashMap<>();
     private final List<Apt.Fetched> fetched = new ArrayList<>();
 
@@ -54,16 +58,16 @@ public final class Setup {
     private GuestProgram.@Nullable Binary executor;
 
     /**
-     * @param say receives one line per item fetched or built
-     * @param doing receives progress messages
+     * @param log receives one line per item fetched or built
+     * @param progress receives progress messages
      * @param stop ends the wait for another run that is filling the cache
      */
-    public Setup(KernelCache cache, Mirror mirror, Consumer<String> say, Consumer<String> doing, Stop stop) {
+    public Setup(KernelCache cache, Mirror mirror, Consumer<String> log, Consumer<String> progress, Stop stop) {
         this.stop = stop;
         this.cache = cache;
         this.mirror = mirror;
-        this.say = say;
-        this.doing = doing;
+        this.log = log;
+        this.progress = progress;
     }
 
     public KernelCache cache() {
@@ -83,10 +87,11 @@ public final class Setup {
     }
 
     /**
-     * Fills the cache, or throws {@link SetupException}.
+     * Fills the cache.
      *
      * @param kernels versions such as {@code 6.12} or {@code newest}
      * @param qemu a QEMU executable to use instead of Debian's, or null
+     * @throws SetupException if a tool or a kernel cannot be had
      */
     public void run(List<String> kernels, @Nullable Path qemu) {
         List<KernelVersion> flavours =
@@ -104,20 +109,24 @@ public final class Setup {
             for (KernelVersion flavour : flavours) {
                 KernelImage image = kernel(flavour);
                 configure(image, DEFAULT_MEGABYTES);
-                say.accept("kernel " + image.name() + ": " + image.release() + " is ready");
+                log.accept("kernel " + image.name() + ": " + image.release() + " is ready");
             }
-            say.accept("QEMU: version " + Qemu.version(program, cache.scratch()) + ", " + program);
-            say.accept("compiler: " + compiler().prefix() + "gcc");
-            say.accept("sandbox: " + (sandbox().confines() ? sandbox().bubblewrap() : "none"));
+            log.accept("QEMU: version " + Qemu.version(program, cache.scratch()) + ", " + program);
+            log.accept("compiler: " + compiler().prefix() + "gcc");
+            log.accept("sandbox: " + (sandbox().confines() ? sandbox().bubblewrap() : "none"));
             return program;
         });
-        total();
+        reportTotal();
     }
 
     /** A kernel that is ready to boot. */
     public record Prepared(KernelImage image, VmConfig vm) {}
 
-    /** Prepares a stock version, or paths as {@link BuiltKernel#at} takes them. */
+    /**
+     * Prepares a stock version, or paths as {@link BuiltKernel#at} takes them.
+     *
+     * @throws SetupException if the kernel or a tool cannot be had
+     */
     public Prepared prepare(List<String> kernel, @Nullable Path modules) {
         return locked(() -> {
             require(missing(GuestProgram.executor(cache).anyBuild().isEmpty()));
@@ -134,12 +143,21 @@ public final class Setup {
         });
     }
 
-    /** The guest for an image, with this much memory in each NUMA node. Its module directory need not exist. */
+    /**
+     * Returns the guest for an image, with this much memory in each NUMA node. The image's module directory need not
+     * exist.
+     *
+     * @throws SetupException if QEMU, the plugin or the executor cannot be had
+     */
     public VmConfig vm(KernelImage image, int megabytes) {
         return locked(() -> configure(image, megabytes));
     }
 
-    /** A guest of another machine, with local copies of its files, and this machine's QEMU and plugin. */
+    /**
+     * Returns another machine's guest with local copies of its files, and this machine's QEMU and plugin.
+     *
+     * @throws SetupException if QEMU or the plugin cannot be had
+     */
     public VmConfig adopt(VmConfig vm, Path image, Path initramfs) {
         if (!vm.host().sandbox().confines()) {
             withoutSandbox();
@@ -147,17 +165,29 @@ public final class Setup {
         return locked(() -> vm.on(host(), image, initramfs));
     }
 
-    /** The tools that build a kernel. */
+    /**
+     * Returns the tools that build a kernel.
+     *
+     * @throws SetupException if no cross compiler or no sandbox works
+     */
     public Toolchain toolchain() {
         return locked(this::compiler);
     }
 
-    /** Starts the archive of a user's program, with {@link Protocol#COMMAND_DISK}. */
+    /**
+     * Starts the archive of a user's program, with {@link Protocol#COMMAND_DISK}.
+     *
+     * @throws SetupException if mke2fs fails
+     */
     public Cpio programArchive() {
         return locked(new GuestFiles(cache)::workDisk);
     }
 
-    /** A sysroot with Debian's arm64 libc and the libraries of mm's selftests. Without apt it may not exist. */
+    /**
+     * Returns a sysroot with Debian's arm64 libc and the libraries of mm's selftests. Without apt it may not exist.
+     *
+     * @throws SetupException if the download fails
+     */
     public Path libc() {
         return locked(() -> {
             Path directory = cache.root().resolve("libc");
@@ -173,9 +203,10 @@ public final class Setup {
     }
 
     /**
-     * Unpacks Debian's sources of a version as a new directory, and returns the version of their package. They are GPL-2.0.
+     * Unpacks Debian's kernel sources, which are GPL-2.0, as a new directory. Returns the version of their package.
      *
      * @param directories the parts of the tree to keep; all if there are none
+     * @throws SetupException if the version cannot be found, fetched or unpacked
      */
     public String sources(String version, Path tree, List<String> directories) {
         return locked(() -> {
@@ -183,7 +214,7 @@ public final class Setup {
                     .offer(suite -> apt(suite, "arm64"), Pattern.compile("linux-source-\\d.*"));
             String name = offer.offered().name();
             offer.apt().installExactly(List.of(offer.offered()), tree, (root, to) -> {
-                doing.accept("unpacking " + name);
+                progress.accept("unpacking " + name);
                 String archive = root + "/usr/src/" + name + ".tar.xz";
                 List<String> tar =
                         new ArrayList<>(List.of("tar", "--strip-components=1", "-I" + cache.xz(), "-xf", archive));
@@ -197,7 +228,11 @@ public final class Setup {
         });
     }
 
-    /** Names, in one {@link SetupException}, all that the user must install to build and boot a kernel. */
+    /**
+     * Checks that this host can build and boot a kernel.
+     *
+     * @throws SetupException with all that the user must install
+     */
     public void checkHost() {
         require(locked(this::missingForBuilds));
     }
@@ -268,11 +303,15 @@ public final class Setup {
         });
     }
 
-    /** With 16K pages a PMD maps 32 MB, and a program may hold twenty. The header of an arm64 Image has the page size. */
+    /**
+     * Returns the extra megabytes that an image needs. With 16K pages a PMD maps 32 MB, and a program may hold twenty.
+     */
     private static int roomForPmds(Path image) {
         try (InputStream in = Files.newInputStream(image)) {
             byte[] header = in.readNBytes(IMAGE_FLAGS + 1);
-            return header.length > IMAGE_FLAGS && (header[IMAGE_FLAGS] >> 1 & 3) == 2 ? PMD_MEGABYTES : 0;
+            boolean has16kPages =
+                    header.length > IMAGE_FLAGS && (header[IMAGE_FLAGS] & PAGE_SIZE_MASK) == PAGE_SIZE_16K;
+            return has16kPages ? PMD_MEGABYTES : 0;
         } catch (IOException e) {
             throw Directories.failed(image, e);
         }
@@ -280,20 +319,20 @@ public final class Setup {
 
     private <T> T locked(Supplier<T> work) {
         try {
-            return new SetupLock(cache, doing, stop).run(work);
+            return new SetupLock(cache, progress, stop).run(work);
         } finally {
             apts.clear();
         }
     }
 
-    private void total() {
+    private void reportTotal() {
         long bytes = fetched.stream().mapToLong(Apt.Fetched::bytes).sum();
-        String got = fetched.isEmpty()
+        String downloads = fetched.isEmpty()
                 ? "nothing fetched, everything is cached"
                 : "fetched "
                         + fetched.stream().mapToInt(Apt.Fetched::packages).sum() + " packages, "
                         + Directories.megabytes(bytes);
-        say.accept(got + "; " + cache.root() + " has " + Directories.megabytes(Directories.size(cache.root())));
+        log.accept(downloads + "; " + cache.root() + " has " + Directories.megabytes(Directories.size(cache.root())));
     }
 
     private Apt apt(Suite suite, String architecture) {
@@ -301,18 +340,23 @@ public final class Setup {
         return apts.computeIfAbsent(
                 suite.word() + "-" + architecture,
                 name -> new Apt(
-                        cache.aptDirectory().resolve(aptSession).resolve(name), suite, architecture, mirror, doing));
+                        cache.aptDirectory().resolve(aptSession).resolve(name), suite, architecture, mirror, progress));
     }
 
-    private Apt hosts() {
+    private Apt hostApt() {
         Apt.check();
         return apt(Suite.TRIXIE, Apt.host(cache.scratch()));
     }
 
     static List<Path> onPath(List<String> names) {
-        return names.stream()
-                .flatMap(name -> Stream.ofNullable(Subprocess.onPath(name)))
-                .toList();
+        List<Path> programs = new ArrayList<>();
+        for (String name : names) {
+            Path program = Subprocess.onPath(name);
+            if (program != null) {
+                programs.add(program);
+            }
+        }
+        return programs;
     }
 
     /**
@@ -321,7 +365,12 @@ public final class Setup {
      */
     private <T> T choose(
             String name, Path cached, List<Path> onPath, Function<Path, T> trial, Supplier<Apt.Fetched> fetch) {
-        List<Path> candidates = Files.exists(cached) ? List.of(cached) : usesPath ? onPath : List.of();
+        List<Path> candidates = new ArrayList<>();
+        if (Files.exists(cached)) {
+            candidates.add(cached);
+        } else if (usesPath) {
+            candidates.addAll(onPath);
+        }
         for (Path program : candidates) {
             try {
                 return trial.apply(program);
@@ -329,7 +378,7 @@ public final class Setup {
                 if (trialsMustFail()) {
                     throw e;
                 }
-                say.accept(name + ": passing over " + e.getMessage());
+                log.accept(name + ": passing over " + e.getMessage());
             }
         }
         if (usesPath && !Apt.available()) {
@@ -359,7 +408,7 @@ public final class Setup {
                     directory.resolve(Bubblewrap.PROGRAM),
                     onPath(List.of(Bubblewrap.PROGRAM)),
                     program -> Bubblewrap.trial(program, cache.scratch()),
-                    () -> Bubblewrap.fetch(hosts(), directory));
+                    () -> Bubblewrap.fetch(hostApt(), directory));
             return sandbox;
         } catch (SetupException e) {
             if (!trialsMustFail()) {
@@ -388,7 +437,7 @@ public final class Setup {
                     cache.qemuDirectory().resolve(Qemu.PROGRAM),
                     onPath(List.of(Qemu.PROGRAM)),
                     program -> tryQemu(program, plugin),
-                    () -> Qemu.fetch(hosts(), cache.qemuDirectory()));
+                    () -> Qemu.fetch(hostApt(), cache.qemuDirectory()));
         }
         return host;
     }
@@ -411,7 +460,7 @@ public final class Setup {
                     Compiler.in(directory),
                     Compiler.onPath(),
                     gcc -> Compiler.trial(gcc, sandboxFor(gcc, directory), cache.scratch()),
-                    () -> Compiler.fetch(hosts(), directory));
+                    () -> Compiler.fetch(hostApt(), directory));
         }
         return toolchain;
     }
@@ -424,13 +473,17 @@ public final class Setup {
                 if (Checksums.intact(directory)) {
                     return image;
                 }
-                say.accept("kernel " + image.name() + ": the cached copy is damaged or outdated");
+                log.accept("kernel " + image.name() + ": the cached copy is damaged or outdated");
             }
         }
+        return fetchKernel(wanted, asked);
+    }
+
+    private KernelImage fetchKernel(KernelVersion wanted, String asked) {
         KernelVersion.Offer offer = wanted.offer(suite -> apt(suite, "arm64"), wanted.images());
-        Apt.Wanted image = offer.offered();
+        Apt.PackageVersion image = offer.offered();
         String name = wanted.name(image.version());
-        List<Apt.Wanted> parts = offer.apt().following(image.name(), wanted.parts());
+        List<Apt.PackageVersion> parts = offer.apt().following(image.name(), wanted.parts());
         reportFetched("kernel " + name, offer.apt().installExactly(parts, cache.directoryOf(name), (root, to) -> {
             KernelPackages.keep(cache, root, image.name().substring("linux-image-".length()), to);
             Checksums.record(to);
@@ -440,8 +493,8 @@ public final class Setup {
         return cache.kernel(name);
     }
 
-    private void reportFetched(String what, Apt.Fetched one) {
-        fetched.add(one);
-        say.accept(what + ": " + one.line());
+    private void reportFetched(String what, Apt.Fetched download) {
+        fetched.add(download);
+        log.accept(what + ": " + download.line());
     }
 }

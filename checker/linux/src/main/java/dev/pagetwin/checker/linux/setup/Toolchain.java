@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.linux.setup;
 
 import dev.pagetwin.checker.common.host.Sandbox;
+import dev.pagetwin.checker.common.host.SetupException;
 import dev.pagetwin.checker.common.host.Subprocess;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -18,7 +19,11 @@ public record Toolchain(String prefix, Sandbox sandbox) {
 
     private static final Duration LIMIT = Duration.ofMinutes(10);
 
-    /** Runs a tool such as {@code nm} in a directory, which is all that it can read of the user's files. */
+    /**
+     * Runs a tool such as {@code nm} in a directory, which is all that it can read of the user's files.
+     *
+     * @throws SetupException if the tool cannot be started, or times out
+     */
     public Subprocess.Result run(Path directory, String tool, String... arguments) {
         return new Subprocess(command(directory, tool, arguments)).in(directory).run(temporaryDirectory(), LIMIT);
     }

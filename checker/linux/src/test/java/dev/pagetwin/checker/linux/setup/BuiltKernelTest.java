@@ -167,6 +167,7 @@ class BuiltKernelTest {
         Path tree = tree(KernelConfig.enough().replace("CONFIG_KSM=y", "# CONFIG_KSM is not set"));
         assertThat(at(tree).image()).exists();
         assertThat(KernelConfig.missing(Files.readString(tree.resolve(".config"))))
+                .map(KernelConfig.MissingOptions::line)
                 .containsExactly("SKIP KSM: no CONFIG_KSM");
         tree(KernelConfig.enough().replace("CONFIG_SWAP=y", ""));
         refusedAs(tree, tree.resolve("arch/arm64/boot/Image") + ": required: no CONFIG_SWAP");

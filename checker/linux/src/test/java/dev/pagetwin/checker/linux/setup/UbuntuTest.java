@@ -84,7 +84,7 @@ class UbuntuTest {
         assertThat(result.code()).as(result.err()).isZero();
     }
 
-    private List<Apt.Wanted> findTool(String run) {
+    private List<Apt.PackageVersion> findTool(String run) {
         Mirror mirror = new Mirror(null, Path.of(temp + "/host" + Mirror.KEYRING), false);
         return new Apt(temp.resolve(run).resolve("trixie"), Suite.TRIXIE, "arm64", mirror, doing -> {})
                 .closure(List.of("tool"));
@@ -92,7 +92,7 @@ class UbuntuTest {
 
     @Test
     void findsDebiansMirrorAndKeys() {
-        assertThat(findTool("apt")).containsExactly(new Apt.Wanted("tool", "1"));
+        assertThat(findTool("apt")).containsExactly(new Apt.PackageVersion("tool", "1"));
     }
 
     @Test
