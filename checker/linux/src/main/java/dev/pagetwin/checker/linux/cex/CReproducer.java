@@ -7,6 +7,7 @@ import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.translate.StepReplay;
 import dev.pagetwin.checker.linux.translate.Translator;
 import dev.pagetwin.checker.linux.translate.Untranslatable;
+import dev.pagetwin.checker.linux.triage.Finding;
 import dev.pagetwin.checker.linux.vm.CSources;
 import dev.pagetwin.checker.linux.vm.Disk;
 import dev.pagetwin.checker.linux.vm.QemuVersion;
@@ -36,11 +37,11 @@ import java.util.stream.Stream;
  * Writes a program as one C file that runs without pagetwin: the executor's own code, and tables in place of the host.
  */
 public final class CReproducer {
-    /** The first comment of each such file has this sentence. */
+    /** A sentence in the first comment of every such reproducer, by which one is recognised. */
     public static final String ONLY_AS_INIT = "It runs only as init of an arm64 virtual machine.";
 
     private static final String LICENSE = "// SPDX-License-Identifier: Apache-2.0\n";
-    /** The only other report that is sure to taint the kernel. */
+    /** The start of the only console report, besides warnings and oopses, that is sure to taint the kernel. */
     private static final String BAD_PAGE = "BUG: Bad page";
 
     private static final String PAGE_TABLES = "user space cannot see page tables: use pagetwin replay";
@@ -49,7 +50,13 @@ public final class CReproducer {
     private static final Set<String> READ_PROPERTIES = Set.of(
             "NoLostData", "NoLostTags", "ProgramReadsItsData", "ProgramReadsItsTags", "OnlyLazyFreeIsDiscardable");
 
-    /** @param blindSpot why the failure may be there although no check fails, or empty */
+    /**
+     * The contents of a reproducer's tables.
+     *
+     * @param counters the rows of the leak counters to watch
+     * @param blindSpot why the failure may be there although no check fails, or empty
+     * @param dies whether the failure is the death of a process
+     */
     private record Test(
             String name,
             int pageSize,
@@ -71,35 +78,55 @@ public final class CReproducer {
                 value == null ? List.of() : List.of(ReproducerCheck.recorded(program, failure.call(), value));
         String counter = failure.source() == Failure.Source.LEAK ? row(failure.subject(), cex.pageSize()) : "";
         boolean dies = failure.kind() == Failure.Kind.PROCESS_DIED;
-        String blindSpot = switch (failure.source()) {
-            case OBSERVATION, BASE -> value != null || dies ? "" : "the counterexample records no value to check";
-            case PAGE_TABLES -> PAGE_TABLES;
-            case INVARIANTS -> "a process cannot see the kernel's counts, flags and PTEs: use pagetwin replay";
-            case MONITOR -> "a process cannot see what a TLB may hold: use pagetwin replay";
-            case LEAK -> counter.isEmpty() ? "no counter is known for this leak: use pagetwin replay" : "";
-            case CRASH ->
-                failure.kind() != Failure.Kind.REPORT || failure.subject().startsWith(BAD_PAGE)
-                        ? ""
-                        : "this report may not taint the kernel: look for it on the console";
-        };
+        String blindSpot = blindSpot(cex.finding(), !counter.isEmpty());
         List<String> notes = new ArrayList<>(List.of("Linux " + cex.kernel() + ": " + failure.text()));
         if (value != null && (program.uses(Arg.RACE) || program.uses(Arg.FAIL_NTH))) {
             notes.add(
                     "The check holds for what earlier calls observed in the recorded run. If a race or a failed allocation"
                             + " changes that, the value may be legal: pagetwin replay judges the whole run.");
         }
-        if (value != null && program.calls().stream().anyMatch(call -> call.type() == CallType.HIBERNATE)) {
-            blindSpot = "a resume keeps all tags unless the plugin clears them: use pagetwin replay";
-        }
-        if (!cex.finding().earlier().isEmpty()) {
-            blindSpot = "the failure needs earlier programs, which only pagetwin replay runs";
-        }
+
         if (failure.sensitive()) {
             notes.add(KernelCexText.SENSITIVE);
         }
         return source(
                 new Test(failure.title(), cex.pageSize(), program, checks, counter, blindSpot, dies, cex.settings()),
                 notes);
+    }
+
+    /** Returns why the reproducer may miss a recorded failure, or an empty string if it can see it. */
+    private static String blindSpot(Finding finding, boolean hasLeakCounter) {
+        Failure failure = finding.failure();
+        boolean hasValue = failure.mismatch() != null;
+        if (!finding.earlier().isEmpty()) {
+            return "the failure needs earlier programs, which only pagetwin replay runs";
+        }
+        if (hasValue && finding.program().calls().stream().anyMatch(call -> call.type() == CallType.HIBERNATE)) {
+            return "a resume keeps all tags unless the plugin clears them: use pagetwin replay";
+        }
+        boolean dies = failure.kind() == Failure.Kind.PROCESS_DIED;
+        return switch (failure.source()) {
+            case OBSERVATION, BASE -> hasValue || dies ? "" : "the counterexample records no value to check";
+            case PAGE_TABLES -> PAGE_TABLES;
+            case INVARIANTS -> "a process cannot see the kernel's counts, flags and PTEs: use pagetwin replay";
+            case MONITOR -> "a process cannot see what a TLB may hold: use pagetwin replay";
+            case LEAK -> !hasLeakCounter ? "no counter is known for this leak: use pagetwin replay" : "";
+            case CRASH ->
+                failure.kind() != Failure.Kind.REPORT || failure.subject().startsWith(BAD_PAGE)
+                        ? ""
+                        : "this report may not taint the kernel: look for it on the console";
+        };
+    }
+
+    /** Returns why the reproducer may miss a breach of these properties, or an empty string if its reads show it. */
+    private static String blindSpot(List<String> broken) {
+        if (broken.stream().anyMatch(READ_PROPERTIES::contains)) {
+            return "";
+        }
+        if (broken.stream().anyMatch(property -> property.startsWith("Contpte"))) {
+            return PAGE_TABLES;
+        }
+        return "the failure is in kernel state that user space may not see";
     }
 
     /**
@@ -109,7 +136,7 @@ public final class CReproducer {
      */
     public static String of(Counterexample cex) throws Untranslatable {
         if (cex.divergence().leaksInformation()
-                || cex.divergence().differences().stream().anyMatch(CReproducer::foreign)
+                || cex.divergence().differences().stream().anyMatch(CReproducer::showsForeignValue)
                 || cex.ops().stream().anyMatch(Ptrace.Peek.class::isInstance)) {
             throw new Untranslatable("it could expose another owner's data or tags");
         }
@@ -122,11 +149,7 @@ public final class CReproducer {
                         .map(name -> row(name, kernel.pageSize()))
                         .collect(Collectors.joining())
                 : "";
-        String blindSpot = leaks || broken.stream().anyMatch(READ_PROPERTIES::contains)
-                ? ""
-                : broken.stream().anyMatch(property -> property.startsWith("Contpte"))
-                        ? PAGE_TABLES
-                        : "the failure is in kernel state that user space may not see";
+        String blindSpot = leaks ? "" : blindSpot(broken);
         List<String> notes = new ArrayList<>(List.of(
                 cex.id() + " " + cex.divergence().summary(),
                 "The calls ask the kernel for the model's steps, and then read all data and tags. The kernel may decline"
@@ -146,7 +169,7 @@ public final class CReproducer {
     }
 
     /** Whether data or tags are neither those that were stored nor 0. */
-    private static boolean foreign(Difference difference) {
+    private static boolean showsForeignValue(Difference difference) {
         // Long tags may be reduced to their first differing granule; see Difference.brief.
         String spec = difference.spec().replaceFirst(" in granule .*", "");
         String impl = difference.impl().replaceFirst(" \\(.* granules .*", "");
@@ -159,14 +182,11 @@ public final class CReproducer {
 
     private static String source(Test test, List<String> notes) {
         StringBuilder text = new StringBuilder(LICENSE + comment(test, notes));
-        CSources.EXECUTOR
-                .body(CSources.PROTOCOL_HEADER)
-                .lines()
-                .forEach(line -> text.append(
-                                line.length() > KernelCexText.WIDTH && !line.startsWith("#")
-                                        ? String.join("\n\t", wrap(line))
-                                        : line)
-                        .append('\n'));
+        for (String line :
+                CSources.EXECUTOR.body(CSources.PROTOCOL_HEADER).lines().toList()) {
+            boolean wraps = line.length() > KernelCexText.WIDTH && !line.startsWith("#");
+            text.append(wraps ? String.join("\n\t", wrap(line)) : line).append('\n');
+        }
         text.append(file("reproducer.h")).append(tables(test));
         for (String header : CSources.EXECUTOR.withIncludes("program.h")) {
             if (!header.equals(CSources.PROTOCOL_HEADER)) {
@@ -216,6 +236,7 @@ public final class CReproducer {
                 .collect(Collectors.joining("\n", "/*\n", "\n */\n\n"));
     }
 
+    /** Returns the shell commands that build and boot the reproducer. */
     private static List<String> commands(Program program) {
         List<String> qemu =
                 new ArrayList<>(new VmConfig(VmHost.PLAIN, Path.of("Image"), Path.of("init.cpio"), NODE_MEGABYTES)
@@ -227,17 +248,24 @@ public final class CReproducer {
         qemu.replaceAll(word -> word.replace(VmConfig.CONSOLE, "console=ttyAMA0"));
         qemu.replaceAll(word -> word.contains(" ") ? '"' + word.strip() + '"' : word);
         Disk disk = program.setup().is(Arg.FILE, "large-blocks") ? Disk.LARGE_BLOCKS : Disk.ORDINARY;
-        boolean needed = program.uses(Arg.FILE) || program.toString().matches("(?s).*(swap=file|\\ndirect\\.).*");
+        boolean needsDisk =
+                usesDisk(program.setup()) || program.calls().stream().anyMatch(CReproducer::usesDisk);
         return Stream.of(
                         "aarch64-linux-gnu-gcc -O2 -static -nostdlib -ffreestanding -fno-stack-protector -mgeneral-regs-only -o init reproducer.c",
-                        needed ? "mke2fs -qF " + disk.arguments() : "",
-                        "ls init" + (needed ? " " + disk.image() : "") + " | cpio -o -H newc >init.cpio",
+                        needsDisk ? "mke2fs -qF " + disk.arguments() : "",
+                        "ls init" + (needsDisk ? " " + disk.image() : "") + " | cpio -o -H newc >init.cpio",
                         String.join(" ", qemu))
                 .map(command -> String.join(" \\\n  ", wrap(command)))
                 .toList();
     }
 
-    /** Never breaks a word, since it may be part of a command. */
+    private static boolean usesDisk(Call call) {
+        return call.has(Arg.FILE)
+                || call.is(Arg.SWAP, "file")
+                || call.type().text().startsWith("direct.");
+    }
+
+    /** Wraps a text without breaking a word, which may be part of a command. */
     private static List<String> wrap(String text) {
         return text.replaceAll("(.{1,69}|\\S+)(?: +|$)", "$1\n").lines().toList();
     }
@@ -281,32 +309,19 @@ public final class CReproducer {
                 \t%s
                 };
                 """.formatted(
-                name.substring(0, Math.min(name.length(), NAME_LENGTH)),
-                test.pageSize(),
-                test.dies() ? 1 : 0,
-                test.blindSpot(),
-                test.settings().stream()
-                        .map(setting -> "\t{ \"" + setting.path() + "\", \"" + setting.value() + "\\n\" },\n")
-                        .collect(Collectors.joining()),
-                rows(test.program()),
-                test.program().calls().stream()
-                        .filter(call -> !call.has(Arg.ERROR) && !call.type().refusal())
-                        .map(Call::type)
-                        .filter(type ->
-                                !type.mayReturnError() && !test.program().uses(Arg.UNCHECKED))
-                        .distinct()
-                        .map(type -> "\t[CALL_" + type + "] = 1,\n")
-                        .collect(Collectors.joining()),
-                test.checks().stream().map(ReproducerCheck::row).collect(Collectors.joining()),
-                test.counters(),
-                String.join(
-                        "\n\t",
-                        wrap(Errno.common().stream()
-                                .map(error -> '"' + error + '"')
-                                .collect(Collectors.joining(", ")))));
+                        name.substring(0, Math.min(name.length(), NAME_LENGTH)),
+                        test.pageSize(),
+                        test.dies() ? 1 : 0,
+                        test.blindSpot(),
+                        settingRows(test),
+                        programRows(test.program()),
+                        mustSucceedRows(test),
+                        test.checks().stream().map(ReproducerCheck::row).collect(Collectors.joining()),
+                        test.counters(),
+                        String.join("\n\t", wrap(errnoNames())));
     }
 
-    private static String rows(Program program) {
+    private static String programRows(Program program) {
         StringBuilder text = new StringBuilder();
         for (int i = 0; i <= program.calls().size(); i++) {
             Call call = i == 0 ? program.setup() : program.calls().get(i - 1);
@@ -323,5 +338,25 @@ public final class CReproducer {
         return arg.words().isEmpty() || arg.words().contains("yes")
                 ? Integer.toString(value)
                 : "ARG_" + arg + "_" + arg.text(value).replaceAll("\\W", "_").toUpperCase(Locale.ROOT);
+    }
+
+    private static String settingRows(Test test) {
+        return test.settings().stream()
+                .map(setting -> "\t{ \"" + setting.path() + "\", \"" + setting.value() + "\\n\" },\n")
+                .collect(Collectors.joining());
+    }
+
+    private static String mustSucceedRows(Test test) {
+        return test.program().calls().stream()
+                .filter(call -> !call.has(Arg.ERROR) && !call.type().refusal())
+                .map(Call::type)
+                .filter(type -> !type.mayReturnError() && !test.program().uses(Arg.UNCHECKED))
+                .distinct()
+                .map(type -> "\t[CALL_" + type + "] = 1,\n")
+                .collect(Collectors.joining());
+    }
+
+    private static String errnoNames() {
+        return Errno.common().stream().map(error -> '"' + error + '"').collect(Collectors.joining(", "));
     }
 }

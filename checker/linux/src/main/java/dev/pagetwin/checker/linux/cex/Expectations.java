@@ -41,13 +41,7 @@ final class Expectations {
             List<Observation.Fault> faults = IntStream.range(0, call.type().access() ? call.len() : 0)
                     .mapToObj(page -> fault(memory, call, page))
                     .toList();
-            for (Run<Observation.Fault> pages : runs(0, faults.size(), faults::get)) {
-                ReproducerCheck.Rule rule = pages.value() == Observation.Fault.NONE
-                        ? ReproducerCheck.Rule.ONE_OF
-                        : ReproducerCheck.Rule.NONE_OF;
-                ReproducerCheck.Span granule = ReproducerCheck.Span.of(call.get(Arg.GRANULE));
-                checks.add(new ReproducerCheck(index, ReproducerCheck.Seen.FAULT, pages.span, granule, rule, NO_FAULT));
-            }
+            checks.addAll(faultChecks(index, call, faults));
             if (CallTable.row(call.type()).has(CallRow.Flag.READS_DATA)) {
                 checks.addAll(reads(memory, index, call, Content.Field.DATA));
             }
@@ -55,7 +49,22 @@ final class Expectations {
                 checks.addAll(reads(memory, index, call, Content.Field.TAG));
             }
             // A read would rule out the contents that it did not return, and those are not known yet.
-            oracle = isRead(call) ? oracle : after(oracle, call, faults);
+            if (!isRead(call)) {
+                oracle = after(oracle, call, faults);
+            }
+        }
+        return checks;
+    }
+
+    /** Returns the checks that each page of a call faults, or does not, as predicted. */
+    private static List<ReproducerCheck> faultChecks(int index, Call call, List<Observation.Fault> faults) {
+        List<ReproducerCheck> checks = new ArrayList<>();
+        for (Run<Observation.Fault> pages : runs(0, faults.size(), faults::get)) {
+            ReproducerCheck.Rule rule = pages.value() == Observation.Fault.NONE
+                    ? ReproducerCheck.Rule.ONE_OF
+                    : ReproducerCheck.Rule.NONE_OF;
+            ReproducerCheck.Span granule = ReproducerCheck.Span.of(call.get(Arg.GRANULE));
+            checks.add(new ReproducerCheck(index, ReproducerCheck.Seen.FAULT, pages.span, granule, rule, NO_FAULT));
         }
         return checks;
     }
@@ -84,6 +93,7 @@ final class Expectations {
         }
     }
 
+    /** Returns the checks of the data or tags that a call reads. */
     private static List<ReproducerCheck> reads(Memory memory, int index, Call call, Content.Field field) {
         ReproducerCheck.Seen seen = field == Content.Field.TAG ? ReproducerCheck.Seen.TAG : ReproducerCheck.Seen.DATA;
         int count = call.type().takes(Arg.GRANULE) ? 1 : Content.GRANULES;
@@ -106,9 +116,11 @@ final class Expectations {
         return checks;
     }
 
+    /** Splits a range of indices into the longest runs with equal values. */
     private static <T extends Object> List<Run<T>> runs(int from, int count, IntFunction<T> valueAt) {
         List<Run<T>> runs = new ArrayList<>();
-        for (int at = from; at < from + count; ) {
+        int at = from;
+        while (at < from + count) {
             int first = at++;
             T value = valueAt.apply(first);
             while (at < from + count && value.equals(valueAt.apply(at))) {

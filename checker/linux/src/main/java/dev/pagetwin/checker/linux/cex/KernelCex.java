@@ -46,14 +46,20 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
         return text.startsWith("cex syscalls");
     }
 
-    /** The arguments of {@code --set} in the replay command. May throw {@code BadInput}. */
+    /**
+     * Returns the arguments of {@code --set} in the replay command.
+     *
+     * @throws BadInput if one of them is malformed
+     */
     public List<Setting> settings() {
         return Setting.parse(ReplayLine.values(replay, "--set"));
     }
 
     /** For each program the setup, and the calls with their numbers. */
     public static List<String> listing(Finding finding) {
-        return finding.programs().stream().flatMap(one -> listing(one).stream()).toList();
+        return finding.programs().stream()
+                .flatMap(program -> listing(program).stream())
+                .toList();
     }
 
     /** The setup, and a numbered line for each call. */
@@ -97,7 +103,11 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
         return parse(name, text.lines().toList(), line -> line);
     }
 
-    /** {@code position} maps the number of a line to its number in the file, which differs in a mail. */
+    /**
+     * Parses the lines of a counterexample.
+     *
+     * @param position maps the number of a line to its number in the file, which differs in a mail
+     */
     static KernelCex parse(String name, List<String> lines, IntUnaryOperator position) {
         Reader reader = new Reader(lines);
         try {
@@ -119,6 +129,7 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
         }
     }
 
+    /** A cursor in the lines. Its methods throw {@link IllegalArgumentException}, with {@code line} at the error. */
     private static final class Reader {
         private final List<String> lines;
         private int line;
@@ -131,6 +142,7 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
             return line < lines.size() ? lines.get(line) : "the end of the file";
         }
 
+        /** Reads a line that must start with a key, and returns the rest. */
         String field(String key) {
             String text = peek();
             line++;
@@ -157,7 +169,11 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
             return Integer.parseInt(text);
         }
 
-        /** Up to the next setup. {@code before} is the program that runs before it, or null. */
+        /**
+         * Reads a setup and its calls.
+         *
+         * @param before the program that runs before this one, or null
+         */
         Program program(@Nullable Program before) {
             String first = peek();
             int at = ++line;
@@ -173,7 +189,14 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
                 calls.add(Call.parse(lines.get(line++).replaceFirst("^\\s*\\d+", "")));
             }
             Program program = new Program(setup, calls);
-            Memory memory = Memory.initial(setup);
+            requireDefined(program, at);
+            return program;
+        }
+
+        /** Refuses the first call that the specification does not define. */
+        private void requireDefined(Program program, int setupLine) {
+            int at = setupLine;
+            Memory memory = Memory.initial(program.setup());
             for (Step step : program.steps()) {
                 memory = step.predict(memory);
                 if (memory == null) {
@@ -183,7 +206,6 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
                 }
                 at += step.calls().size();
             }
-            return program;
         }
 
         Failure failure(Program program) {

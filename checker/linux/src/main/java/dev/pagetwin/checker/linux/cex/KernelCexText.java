@@ -35,7 +35,9 @@ public final class KernelCexText {
 
     private KernelCexText() {}
 
-    /** Only the replay command can exceed 78 columns: it has to survive copying. */
+    /**
+     * Formats a counterexample in 78 columns. Only the replay command may be longer, since it has to survive copying.
+     */
     public static List<String> lines(KernelCex cex) {
         Program program = cex.finding().program();
         Failure failure = cex.finding().failure();

@@ -13,8 +13,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Finds a kernel counterexample in a file or a mail: encoded, quoted, rewrapped or with inline replies. */
 public final class KernelMail {
-    private static final Pattern FIRST = Pattern.compile("([^\\p{L}\\p{N}]{0,40})cex syscalls \\d+\\s*");
-    private static final Pattern START = Pattern.compile(
+    /** The first line of a counterexample. The group is the prefix with which the mail quotes it. */
+    private static final Pattern QUOTED_MAGIC = Pattern.compile("([^\\p{L}\\p{N}]{0,40})cex syscalls \\d+\\s*");
+    /** A line of the format. Any other quoted text is the rest of a line that a mailer has wrapped. */
+    private static final Pattern START_OF_LINE = Pattern.compile(
             "---|\\|.*|(kernel|pagesize|replay|oracle|failure|call|message|amount|value)  .*| *setup\\b.*| *\\d+  .*");
 
     private KernelMail() {}
@@ -33,12 +35,12 @@ public final class KernelMail {
             return KernelCex.parse(name, plain);
         }
         for (String text : decode(name, bytes)) {
-            List<String> rows =
+            List<String> mailLines =
                     text.replace('\u00a0', ' ').replace("\ufeff", "").lines().toList();
-            for (int i = 0; i < rows.size(); i++) {
-                Matcher first = FIRST.matcher(rows.get(i));
+            for (int i = 0; i < mailLines.size(); i++) {
+                Matcher first = QUOTED_MAGIC.matcher(mailLines.get(i));
                 if (first.matches()) {
-                    return unquote(name, rows, i, String.valueOf(first.group(1)));
+                    return unquote(name, mailLines, i, String.valueOf(first.group(1)));
                 }
             }
         }
@@ -53,18 +55,22 @@ public final class KernelMail {
         }
     }
 
-    private static KernelCex unquote(String name, List<String> rows, int first, String quote) {
+    /**
+     * Parses the lines with this quote prefix from {@code first} on, up to a blank line, signature or code fence after
+     * the failure's message.
+     */
+    private static KernelCex unquote(String name, List<String> mailLines, int first, String quote) {
         List<String> lines = new ArrayList<>();
         List<Integer> numbers = new ArrayList<>();
         boolean complete = false;
-        for (int i = first; i < rows.size(); i++) {
-            String line = rows.get(i).startsWith(quote)
-                    ? rows.get(i).substring(quote.length()).stripTrailing()
+        for (int i = first; i < mailLines.size(); i++) {
+            String line = mailLines.get(i).startsWith(quote)
+                    ? mailLines.get(i).substring(quote.length()).stripTrailing()
                     : "";
             if (complete && line.matches("-*|`+")) {
                 break;
             }
-            if (lines.isEmpty() || START.matcher(line).matches()) {
+            if (lines.isEmpty() || START_OF_LINE.matcher(line).matches()) {
                 lines.add(line);
                 numbers.add(i + 1);
                 complete |= line.startsWith("message");
@@ -72,7 +78,7 @@ public final class KernelMail {
                 lines.add(lines.remove(lines.size() - 1) + " " + line.strip());
             }
         }
-        numbers.add(rows.size() + 1);
+        numbers.add(mailLines.size() + 1);
         return KernelCex.parse(name, lines, line -> numbers.get(Math.min(line, numbers.size()) - 1));
     }
 }

@@ -25,11 +25,12 @@ final class ReplayLine {
             "--config", "FILE");
     private static final Pattern WORD = Pattern.compile("(?:'[^']*+'|\\\\.|\\S)++");
     private static final Pattern BARE = Pattern.compile("[\\w./=+-]+");
-    /** Neither an option nor an argument file, and with nothing that could end the quotes or follow a command. */
+    /** A safe value: no option or argument file, and nothing that could end the quotes or start another command. */
     private static final Pattern PLAIN = Pattern.compile("-|(?![-@])[\\p{L}\\p{N}_./=+,:@~^! -]+");
 
     private ReplayLine() {}
 
+    /** Returns a recorded replay command in a form that is safe to paste. */
     static String rebuild(String recorded) {
         Deque<String> words = new ArrayDeque<>();
         if (recorded.startsWith(COMMAND + " ")) {
@@ -63,6 +64,7 @@ final class ReplayLine {
                 .toList();
     }
 
+    /** Returns a word quoted for the shell, or the placeholder if the word is not safe. */
     private static String quoted(String word, String placeholder) {
         String value = word.matches("'.*'") ? word.substring(1, word.length() - 1) : word;
         if (!PLAIN.matcher(value).matches()) {

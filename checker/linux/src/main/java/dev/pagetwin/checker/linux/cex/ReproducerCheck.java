@@ -11,10 +11,10 @@ import java.util.stream.LongStream;
 
 /** A {@code struct check} of reproducer.h: what a call has to observe in some granules of some of its pages. */
 record ReproducerCheck(int call, Seen field, Span pages, Span granules, Rule rule, List<Long> values) {
-    /** Both ends are inclusive. */
+    /** A range of pages or granules, with both ends included. */
     record Span(int first, int last) {
-        static Span of(int one) {
-            return new Span(one, one);
+        static Span of(int index) {
+            return new Span(index, index);
         }
     }
 
@@ -39,7 +39,7 @@ record ReproducerCheck(int call, Seen field, Span pages, Span granules, Rule rul
         Call call = program.calls().get(index - 1);
         boolean complete = (field == Seen.DATA || field == Seen.TAG) && !program.uses(Arg.RACE);
         // userfaultfd returns a number of pages: if one page was too many, so are more.
-        long most = value.kind() == Violation.Kind.WRONG_RESULT && value.found() > 0
+        long lastFailing = value.kind() == Violation.Kind.WRONG_RESULT && value.found() > 0
                 ? Math.max(value.found(), call.len())
                 : value.found();
         return new ReproducerCheck(
@@ -50,7 +50,9 @@ record ReproducerCheck(int call, Seen field, Span pages, Span granules, Rule rul
                 complete ? Rule.ONE_OF : Rule.NONE_OF,
                 complete
                         ? value.allowed()
-                        : LongStream.rangeClosed(value.found(), most).boxed().toList());
+                        : LongStream.rangeClosed(value.found(), lastFailing)
+                                .boxed()
+                                .toList());
     }
 
     static Seen field(Violation.Mismatch value) {
@@ -70,6 +72,7 @@ record ReproducerCheck(int call, Seen field, Span pages, Span granules, Rule rul
                 : Long.toString(value);
     }
 
+    /** Returns this check as a C initialiser. */
     String row() {
         String bounds = pages.first + ", " + pages.last + ", " + granules.first + ", " + granules.last;
         String names =

@@ -37,7 +37,13 @@ final class MainFunction {
         this.program = cex.finding().program();
     }
 
-    /** @param seen what the calls observed in the failing run. One that succeeded there must succeed, or else: SKIP */
+    /**
+     * Returns the lines of the function's body.
+     *
+     * @param seen what the calls observed in the failing run; the program reports SKIP if a call that succeeded there
+     *     fails
+     * @throws NoShortForm if an ordinary program cannot make the calls
+     */
     List<String> statements(List<Observation> seen) throws NoShortForm {
         Failure failure = cex.finding().failure();
         Mismatch wrong = failure.mismatch();
@@ -50,31 +56,52 @@ final class MainFunction {
             add("catch_faults();");
         }
         boolean forks = calls.stream().anyMatch(call -> call.type() == CallType.FORK || call.type() == CallType.EXIT);
-        lines.addAll(forks ? List.of("supervise();", "") : List.of(""));
+        if (forks) {
+            lines.add("supervise();");
+        }
+        lines.add("");
         for (int i = 0; i < calls.size(); i++) {
             Call call = calls.get(i);
-            if (forks
-                    && (i == 0
-                            || calls.get(i - 1).mm() != call.mm()
-                            || calls.get(i - 1).type() == CallType.FORK)) {
-                lines.addAll(i == 0 ? List.of() : List.of("}"));
-                lines.add("if (turn('" + Arg.MM.text(call.mm()) + "')) {");
-                indent = "\t";
+            if (forks) {
+                switchProcess(calls, i);
             }
             if (wrong != null && i == calls.size() - 1) {
                 check(call, wrong);
             } else {
-                make(call, seen.get(i).result() >= 0 && !faulted(seen.get(i)));
+                addCall(call, seen.get(i).result() >= 0 && !faulted(seen.get(i)));
             }
         }
         if (wrong == null) {
-            // After a last call that is a fork, the child is in this block too.
-            lines.addAll(forks ? List.of("\twhile (!running)", "\t\tpause();") : List.of());
-            make(Call.of(CallType.MUNMAP).with(Arg.LEN, program.setup().get(Arg.PAGES)), true);
-            add("return report(!warned());");
+            checkForWarning(forks);
         }
-        lines.addAll(forks ? List.of("}", "return pause();") : List.of());
+        if (forks) {
+            lines.addAll(List.of("}", "return pause();"));
+        }
         return lines;
+    }
+
+    /** Opens the block of the process that makes a call, unless the previous call's block serves. */
+    private void switchProcess(List<Call> calls, int index) {
+        Call call = calls.get(index);
+        if (index > 0) {
+            Call previous = calls.get(index - 1);
+            if (previous.mm() == call.mm() && previous.type() != CallType.FORK) {
+                return;
+            }
+            lines.add("}");
+        }
+        lines.add("if (turn('" + Arg.MM.text(call.mm()) + "')) {");
+        indent = "\t";
+    }
+
+    /** Ends the program by unmapping its pages, and fails it if the kernel has warned. */
+    private void checkForWarning(boolean forks) throws NoShortForm {
+        if (forks) {
+            // After a last call that is a fork, the child is in this block too.
+            lines.addAll(List.of("\twhile (!running)", "\t\tpause();"));
+        }
+        addCall(Call.of(CallType.MUNMAP).with(Arg.LEN, program.setup().get(Arg.PAGES)), true);
+        add("return report(!warned());");
     }
 
     private static boolean faulted(Observation seen) {
@@ -96,18 +123,24 @@ final class MainFunction {
         return "CHECK(setting(\"" + path + "\", \"" + value + "\"));";
     }
 
+    /** Adds the sysfs writes that change the enabled THP sizes to those of a call. */
     private void setThp(Call wanted) {
-        int pmd = Integer.numberOfTrailingZeros(cex.pageSize() / Long.BYTES);
-        for (int order = 1; order <= pmd; order++) {
+        int pmdOrder = Integer.numberOfTrailingZeros(cex.pageSize() / Long.BYTES);
+        for (int order = 1; order <= pmdOrder; order++) {
             boolean on = enables(wanted, order);
-            String directory = "/sys/kernel/mm/transparent_hugepage/"
-                    + (order == pmd ? "" : "hugepages-" + (cex.pageSize() / 1024 << order) + "kB/");
-            // Anonymous memory has no folios of order 1.
-            if (on != enables(thp, order) && order > 1) {
-                add(set(directory + "enabled", on ? "always" : order == pmd ? "madvise" : "never"));
+            if (on == enables(thp, order)) {
+                continue;
             }
-            if (on != enables(thp, order) && program.uses(Arg.MAP)) {
-                add(set(directory + "shmem_enabled", on ? "always" : order == pmd ? "advise" : "never"));
+            String directory = "/sys/kernel/mm/transparent_hugepage/"
+                    + (order == pmdOrder ? "" : "hugepages-" + (cex.pageSize() / 1024 << order) + "kB/");
+            // Anonymous memory has no folios of order 1.
+            if (order > 1) {
+                String off = order == pmdOrder ? "madvise" : "never";
+                add(set(directory + "enabled", on ? "always" : off));
+            }
+            if (program.uses(Arg.MAP)) {
+                String off = order == pmdOrder ? "advise" : "never";
+                add(set(directory + "shmem_enabled", on ? "always" : off));
             }
         }
         thp = wanted;
@@ -117,7 +150,7 @@ final class MainFunction {
         return order == call.get(Arg.ORDER) || call.has(Arg.SMALLER) && order < call.get(Arg.ORDER);
     }
 
-    private void make(Call call, boolean succeeds) throws NoShortForm {
+    private void addCall(Call call, boolean succeeds) throws NoShortForm {
         String code = expression(call);
         if (call.type() == CallType.THP) {
             setThp(call);
@@ -138,7 +171,10 @@ final class MainFunction {
         }
     }
 
-    /** The allowed values are complete only for data, tags and VmLck. Otherwise the value that was found fails. */
+    /**
+     * Adds the failing call and its check. The allowed values are complete only for data, tags and VmLck; otherwise
+     * only the recorded value fails.
+     */
     private void check(Call call, Mismatch wrong) throws NoShortForm {
         long expected = wrong.allowed().get(0);
         if (wrong.kind() == Kind.WRONG_VMLCK) {
@@ -155,7 +191,7 @@ final class MainFunction {
 
     private void checkAccess(Call call, Mismatch wrong) throws NoShortForm {
         if (wrong.page() > 0) {
-            make(call.with(Arg.LEN, wrong.page()), true);
+            addCall(call.with(Arg.LEN, wrong.page()), true);
         }
         Call last = call.with(Arg.VA, call.va() + wrong.page()).with(Arg.LEN, 1);
         Fault[] faults = Fault.values();
@@ -165,7 +201,7 @@ final class MainFunction {
             expect(expression(read.with(Arg.GRANULE, wrong.granule())), tags ? "tag" : "data", wrong.allowed());
         } else if (INSTRUCTIONS.contains(call.type())) {
             add("caught = 0;");
-            make(last, true);
+            addCall(last, true);
             conclude(
                     "caught",
                     "signal",
@@ -181,7 +217,11 @@ final class MainFunction {
     }
 
     private static String signal(Fault fault) {
-        return fault == Fault.NONE ? "0" : fault == Fault.SIGBUS ? "SIGBUS" : "SIGSEGV";
+        return switch (fault) {
+            case NONE -> "0";
+            case SIGBUS -> "SIGBUS";
+            default -> "SIGSEGV";
+        };
     }
 
     private void expect(String code, String what, List<Long> allowed) {
@@ -189,6 +229,10 @@ final class MainFunction {
         conclude(code, what, values, "value == " + values.replace(" or ", " || value == "));
     }
 
+    /**
+     * Adds the last statements: evaluate {@code code} as {@code value}, print it, and report whether {@code passes}
+     * holds.
+     */
     private void conclude(String code, String what, String expected, String passes) {
         add("long value = " + code + ";");
         lines.add("");
@@ -213,14 +257,10 @@ final class MainFunction {
         long unit = (long) cex.pageSize() << program.setup().get(Arg.HUGETLB);
         String page = call.has(Arg.LEN) ? "PAGE({va:;{va} + }i)" : "PAGE({va})";
         String granule = call.has(Arg.GRANULES) ? "g" : "{granule}";
-        boolean tags = call.type().takes(Arg.TAG);
-        String value = tags ? "{tag}" : "{data}";
-        String added = (call.has(Arg.VARY) && call.has(Arg.LEN) ? " + i" : "")
-                + (call.is(Arg.VARY, "by-granule") ? " + " + granule + " + " + granule + " / " + Content.TAGS : "");
+
         values.put("range", "PAGE({va}), {len} * SIZE");
         values.put("at", call.has(Arg.GRANULE) || call.has(Arg.GRANULES) ? page + " + GRANULE(" + granule + ")" : page);
-        values.put(
-                "value", added.isEmpty() ? value : "(" + value + added + ") % " + (tags ? Content.TAGS : Content.TORN));
+        values.put("value", storedValue(call, granule));
         values.put("moves", call.get(Arg.TO) == call.va() ? 0 : 1);
         values.put("name", cex.finding().failure().title().replaceAll("[^\\w :.-]", "_"));
         values.put("page-size", cex.pageSize());
@@ -232,5 +272,22 @@ final class MainFunction {
                 "pool-size", (2 * Arg.MM.words().size() + 1) * program.setup().get(Arg.PAGES));
         values.put("copied", Content.COPIED);
         return values;
+    }
+
+    /** Returns the expression for the data or tag that a call stores, which may vary by page and by granule. */
+    private static String storedValue(Call call, String granule) {
+        boolean tags = call.type().takes(Arg.TAG);
+        List<String> terms = new ArrayList<>(List.of(tags ? "{tag}" : "{data}"));
+        if (call.has(Arg.VARY) && call.has(Arg.LEN)) {
+            terms.add("i");
+        }
+        if (call.is(Arg.VARY, "by-granule")) {
+            terms.add(granule);
+            terms.add(granule + " / " + Content.TAGS);
+        }
+        if (terms.size() == 1) {
+            return terms.get(0);
+        }
+        return "(" + String.join(" + ", terms) + ") % " + (tags ? Content.TAGS : Content.TORN);
     }
 }

@@ -3,6 +3,7 @@ package dev.pagetwin.checker.linux.repro;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.host.SetupException;
 import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.linux.cex.CReproducer;
@@ -12,6 +13,7 @@ import dev.pagetwin.checker.linux.kbuild.UserProgram;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.vm.GuestException;
 import dev.pagetwin.checker.linux.vm.Trace;
+import dev.pagetwin.checker.linux.vm.Vm;
 import dev.pagetwin.checker.linux.vm.VmConfig;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
@@ -24,10 +26,14 @@ import java.util.List;
 
 /** Chooses the C reproducer of a failure that a series causes. Nothing that goes wrong here changes a verdict. */
 public record Reproducers(ProgramBuilder builder, VmConfig patched, VmConfig base, Stop stop) {
-    /** Of about four million instructions each. */
+    /** The most time slices that a reproducer gets, of about four million instructions each. */
     private static final int MAX_SLICES = 100;
 
-    /** @param note how a short program was confirmed, or why this is the long one */
+    /**
+     * A C program for the report.
+     *
+     * @param note how a short program was confirmed, or why this is the long one
+     */
     public record Reproducer(String source, String note) {}
 
     /**
@@ -43,8 +49,8 @@ public record Reproducers(ProgramBuilder builder, VmConfig patched, VmConfig bas
             String device = runner.vm().read("/proc/swaps").text().replaceFirst("(?s)[^/]*(\\S*).*", "$1");
             List<String> arguments = program.argumentsWith(device);
             byte[] archive = compile("reproducer.c", program.source(), arguments);
-            require("fails", run(patched, archive, setup), "with the patch");
-            require("passes", run(base, archive, setup), "on the base");
+            require(Verdict.FAIL, run(patched, archive, setup), "with the patch");
+            require(Verdict.PASS, run(base, archive, setup), "on the base");
             return new Reproducer(
                     program.source(),
                     "It has " + program.source().lines().count()
@@ -53,33 +59,43 @@ public record Reproducers(ProgramBuilder builder, VmConfig patched, VmConfig bas
                                     ? ""
                                     : "\nIts arguments in the guest: " + String.join(" ", arguments)));
         } catch (NoShortForm e) {
-            return longOne(cex, "There is no short one: ", e);
+            return longReproducer(cex, "There is no short one: ", e);
         } catch (BadInput | Unsupported | SetupException | GuestException | Runner.Crash e) {
-            return longOne(cex, "A short one could not be tried: ", e);
+            return longReproducer(cex, "A short one could not be tried: ", e);
         }
     }
 
-    private static Reproducer longOne(KernelCex cex, String why, Exception e) {
+    private static Reproducer longReproducer(KernelCex cex, String why, Exception e) {
         return new Reproducer(CReproducer.of(cex), "It runs as init of a VM. " + why + e.getMessage() + ".");
     }
 
-    /** Throws unless the program's KTAP result is the wanted one. */
-    static void require(String wanted, String output, String where) throws NoShortForm {
-        String line = output.lines()
-                .filter(any -> any.matches("(not )?ok 1 .*"))
+    /**
+     * Checks the KTAP result that a reproducer has printed in the guest.
+     *
+     * @throws NoShortForm unless the result is the wanted one
+     */
+    static void require(Verdict wanted, String output, String where) throws NoShortForm {
+        String result = output.lines()
+                .filter(line -> line.matches("(not )?ok 1 .*"))
                 .findFirst()
                 .orElse("");
-        String found = line.isEmpty()
-                ? "gives no result"
-                : line.startsWith("not")
-                        ? "fails"
-                        : line.contains("# SKIP") ? line.replaceFirst(".*# SKIP (.*)", "is skipped ($1)") : "passes";
-        if (!found.equals(wanted)) {
-            throw new NoShortForm("an ordinary program " + found + " " + where);
+        if (result.isEmpty()) {
+            throw unconfirmed("gives no result", where);
+        }
+        Verdict found = result.startsWith("not") ? Verdict.FAIL : Verdict.PASS;
+        if (found == Verdict.PASS && result.contains("# SKIP")) {
+            throw unconfirmed(result.replaceFirst(".*# SKIP (.*)", "is skipped ($1)"), where);
+        }
+        if (found != wanted) {
+            throw unconfirmed(found == Verdict.FAIL ? "fails" : "passes", where);
         }
     }
 
-    /** The reproducer has to make every other setting itself. */
+    private static NoShortForm unconfirmed(String outcome, String where) {
+        return new NoShortForm("an ordinary program " + outcome + " " + where);
+    }
+
+    /** Returns a program that only selects the swap device. The reproducer has to make every other setting itself. */
     private static Program selectSwap(Call setup) {
         return new Program(Call.of(CallType.SETUP).with(Arg.SWAP, setup.get(Arg.SWAP)), List.of());
     }
@@ -93,7 +109,10 @@ public record Reproducers(ProgramBuilder builder, VmConfig patched, VmConfig bas
         return archive.toByteArray();
     }
 
-    /** Returns the output. No monitor watches, since one could end the run before the program has seen the failure. */
+    /**
+     * Runs a compiled reproducer and returns its output. No monitor watches, since one could end the run before the
+     * program has seen the failure.
+     */
     String run(VmConfig kernel, byte[] archive, Call setup) {
         builder.progress().at("confirming the C reproducer", 0, 0);
         StringBuilder output = new StringBuilder();
@@ -101,19 +120,24 @@ public record Reproducers(ProgramBuilder builder, VmConfig patched, VmConfig bas
             Path initramfs = ProgramBuilder.initramfs(kernel, archive, work);
             try (Runner runner = new Runner(kernel.enlarged(initramfs, 0))) {
                 runner.run(selectSwap(setup));
-                Trace slice = runner.vm().execute(0);
-                output.append(slice.text());
-                for (int i = 0;
-                        i < MAX_SLICES
-                                && slice.completion(0) == null
-                                && slice.end() == Trace.End.DONE
-                                && !stop.requested();
-                        i++) {
-                    slice = runner.vm().proceed();
-                    output.append(slice.text());
-                }
+                output.append(execute(runner.vm()));
             }
         });
         return output.toString();
+    }
+
+    /** Runs the guest's program until it ends or has used up its slices, and returns its output. */
+    private String execute(Vm vm) {
+        Trace slice = vm.execute(0);
+        StringBuilder output = new StringBuilder(slice.text());
+        for (int i = 0; i < MAX_SLICES && isRunning(slice) && !stop.requested(); i++) {
+            slice = vm.proceed();
+            output.append(slice.text());
+        }
+        return output.toString();
+    }
+
+    private static boolean isRunning(Trace slice) {
+        return slice.completion(0) == null && slice.end() == Trace.End.DONE;
     }
 }

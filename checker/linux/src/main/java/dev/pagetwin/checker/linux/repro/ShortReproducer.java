@@ -14,13 +14,12 @@ import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
  * A counterexample as an ordinary C program. It prints KTAP, and exits as a selftest does: 0, 1, or 4 for SKIP.
  *
- * @param arguments those that let it change what it needs to; {@link #DEVICE} stands for the swap device
+ * @param arguments the command line that lets it configure the system; {@link #DEVICE} stands for the swap device
  */
 record ShortReproducer(String source, List<String> arguments) {
     private static final String DEVICE = "SWAP_DEVICE";
@@ -28,13 +27,17 @@ record ShortReproducer(String source, List<String> arguments) {
     /** Leaves room for three tabs in 100 columns. */
     private static final int WIDTH = 78;
 
-    /** @param runner has the kernel that fails, and shows which calls succeed there */
+    /**
+     * Translates a counterexample.
+     *
+     * @param runner has the kernel that fails, and shows which calls succeed there
+     * @throws NoShortForm if an ordinary program cannot cause or see the failure
+     */
     static ShortReproducer of(KernelCex found, Runner runner) throws NoShortForm {
         if (!found.finding().earlier().isEmpty()) {
             throw new NoShortForm("it needs earlier programs");
         }
         KernelCex cex = visible(found, runner);
-        Failure failure = cex.finding().failure();
         Call setup = cex.finding().program().setup();
         MainFunction main = new MainFunction(cex);
         List<String> statements =
@@ -48,31 +51,49 @@ record ShortReproducer(String source, List<String> arguments) {
         if (CTemplates.uses(helpers, "device")) {
             arguments.add(DEVICE);
         }
-        Stream<String> about = Stream.of(
-                "Fails on Linux " + cex.kernel() + " (arm64) with the patch, and passes without it: " + failure.title()
-                        + "."
-                        + (CTemplates.uses(helpers, "sysinfo")
-                                ? " Swap device: " + Arg.SWAP.text(setup.get(Arg.SWAP)) + "."
-                                : ""),
-                "cc -o repro FILE.c && ./repro " + String.join(" ", arguments));
-        String source = comment(Stream.concat(about, marked(helpers, "-- ")))
-                + "#define _GNU_SOURCE\n"
-                + marked(helpers, "#include ")
-                        .distinct()
-                        .sorted()
-                        .map(file -> "#include " + file + "\n")
-                        .collect(Collectors.joining())
-                + "\n" + helpers.replaceAll("(?m)^(#include|->|--) .*\n", "")
-                + "\nint main(" + (arguments.isEmpty() ? "void" : "int argc, char **argv") + ")\n{\n"
-                + Stream.concat(marked(helpers, "-> "), statements.stream())
-                        .map(line -> wrap("\t" + line).stripTrailing() + "\n")
-                        .collect(Collectors.joining())
-                + "}\n";
-        return new ShortReproducer(
-                source.replaceAll("\n{3,}", "\n\n").replaceAll("(#define .*\n)\n(?=#define)", "$1"), arguments);
+        String source = heading(cex, helpers, arguments)
+                + includes(helpers)
+                + helpers.replaceAll("(?m)^(#include|->|--) .*\n", "")
+                + mainFunction(helpers, statements, !arguments.isEmpty());
+        return new ShortReproducer(withoutExtraBlankLines(source), arguments);
     }
 
-    /** A monitor often reports a bug before its damage is read. So each process reads all pages at the end. */
+    /** Returns the first comment: the failure, how to run the program, and the remarks of its helpers. */
+    private static String heading(KernelCex cex, String helpers, List<String> arguments) {
+        String summary = "Fails on Linux " + cex.kernel() + " (arm64) with the patch, and passes without it: "
+                + cex.finding().failure().title() + ".";
+        if (CTemplates.uses(helpers, "sysinfo")) {
+            summary += " Swap device: "
+                    + Arg.SWAP.text(cex.finding().program().setup().get(Arg.SWAP)) + ".";
+        }
+        String usage = "cc -o repro FILE.c && ./repro " + String.join(" ", arguments);
+        return comment(Stream.concat(Stream.of(summary, usage), marked(helpers, "-- ")));
+    }
+
+    private static String includes(String helpers) {
+        return marked(helpers, "#include ")
+                .distinct()
+                .sorted()
+                .map(file -> "#include " + file + "\n")
+                .collect(Collectors.joining("", "#define _GNU_SOURCE\n", "\n"));
+    }
+
+    /** Returns {@code main()}, which starts with the statements that the helpers ask for. */
+    private static String mainFunction(String helpers, List<String> statements, boolean takesArguments) {
+        String body = Stream.concat(marked(helpers, "-> "), statements.stream())
+                .map(line -> wrap("\t" + line).stripTrailing() + "\n")
+                .collect(Collectors.joining());
+        return "\nint main(" + (takesArguments ? "int argc, char **argv" : "void") + ")\n{\n" + body + "}\n";
+    }
+
+    private static String withoutExtraBlankLines(String source) {
+        return source.replaceAll("\n{3,}", "\n\n").replaceAll("(#define .*\n)\n(?=#define)", "$1");
+    }
+
+    /**
+     * Returns a counterexample whose failure a process can see. A monitor often reports a bug before its damage is
+     * read, so each process then reads all pages at the end.
+     */
     private static KernelCex visible(KernelCex cex, Runner runner) throws NoShortForm {
         Failure failure = cex.finding().failure();
         if (failure.mismatch() != null || failure.kind() == Failure.Kind.WARNING) {
@@ -100,13 +121,17 @@ record ShortReproducer(String source, List<String> arguments) {
 
     private static List<Observation> observations(Runner runner, Program program) {
         Trace trace = runner.run(program).trace();
-        return IntStream.rangeClosed(1, program.calls().size())
-                .boxed()
-                .flatMap(call -> Stream.ofNullable(trace.completion(call)))
-                .map(Trace.Completion::seen)
-                .toList();
+        List<Observation> observations = new ArrayList<>();
+        for (int call = 1; call <= program.calls().size(); call++) {
+            Trace.Completion completion = trace.completion(call);
+            if (completion != null) {
+                observations.add(completion.seen());
+            }
+        }
+        return observations;
     }
 
+    /** Returns the rest of each line that starts with a mark. */
     private static Stream<String> marked(String text, String mark) {
         return text.lines().filter(line -> line.startsWith(mark)).map(line -> line.substring(mark.length()));
     }

@@ -52,7 +52,7 @@ record Action(int number, List<Op> ops, Machine before, Machine after) {
         return ops.get(0);
     }
 
-    /** Its first step of a type, or null. */
+    /** Returns the action's first step of a type, or null. */
     <T extends Op> @Nullable T find(Class<T> type) {
         for (Op op : ops) {
             if (type.isInstance(op)) {
@@ -74,11 +74,18 @@ record Action(int number, List<Op> ops, Machine before, Machine after) {
         return new Untranslatable(text() + " cannot be caused: " + reason);
     }
 
+    /**
+     * Returns this action with one more step.
+     *
+     * @throws Untranslatable if the step belongs to another action, which would be a race
+     */
     private Action followedBy(Action step) throws Untranslatable {
         MmId mm = mm();
         MmId other = step.mm();
-        if (!List.of(Ops.kindOf(first()).facts().then()).contains(step.first().getClass())
-                || mm != null && other != null && !mm.equals(other)) {
+        boolean mayFollow = List.of(Ops.kindOf(first()).facts().then())
+                .contains(step.first().getClass());
+        boolean otherProcess = mm != null && other != null && !mm.equals(other);
+        if (!mayFollow || otherProcess) {
             throw step.impossible("it races with " + text());
         }
         return new Action(number, Stream.concat(ops.stream(), step.ops.stream()).toList(), before, step.after);
@@ -110,12 +117,15 @@ record Action(int number, List<Op> ops, Machine before, Machine after) {
 
     private boolean injectsFailure(OpKind.Arg arg) {
         Object value = arg.of(first());
-        return value == null
-                ? arg.type() != Va.class
-                : value == Op.Alloc.FAILS
-                        || value.equals(true) && Set.of("busy", "races").contains(arg.name());
+        if (value == null) {
+            // A missing frame or slot is a failed allocation. A missing address is only an optional argument.
+            return arg.type() != Va.class;
+        }
+        return value == Op.Alloc.FAILS
+                || value.equals(true) && Set.of("busy", "races").contains(arg.name());
     }
 
+    /** Returns whether no call, swapoff, writeback or folio lock is in progress. */
     private static boolean idle(Machine machine) {
         return !machine.swapoffRunning()
                 && !machine.mms().any(mm -> mm.call() != null)

@@ -41,7 +41,7 @@ import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Content;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The steps that are a single system call or memory access. */
+/** Translates the steps that are a single system call or memory access. */
 record DirectCalls(Script script, Bounds bounds) {
     /** Adds the calls for a step; false if it is not of this kind. */
     boolean add(Op op) throws Untranslatable {
@@ -50,9 +50,15 @@ record DirectCalls(Script script, Bounds bounds) {
             return true;
         }
         Call call = mapping(op);
-        call = call == null ? access(op) : call;
-        call = call == null ? fault(op) : call;
-        call = call == null ? other(op) : call;
+        if (call == null) {
+            call = access(op);
+        }
+        if (call == null) {
+            call = fault(op);
+        }
+        if (call == null) {
+            call = other(op);
+        }
         if (call != null) {
             script.add(call);
         }
@@ -60,113 +66,118 @@ record DirectCalls(Script script, Bounds bounds) {
     }
 
     private @Nullable Call mapping(Op op) {
-        if (op instanceof Mmap c) {
-            return protect(script.on(CallType.MMAP, c.mm(), c.va(), c.len()), c.prot(), c.mte());
-        } else if (op instanceof Shmem.Mmap c) {
-            return protect(script.on(CallType.MMAP, c.mm(), c.va(), c.len()), c.prot(), c.mte())
+        if (op instanceof Mmap step) {
+            return protect(script.on(CallType.MMAP, step.mm(), step.va(), step.len()), step.prot(), step.mte());
+        } else if (op instanceof Shmem.Mmap step) {
+            return protect(script.on(CallType.MMAP, step.mm(), step.va(), step.len()), step.prot(), step.mte())
                     .with(Arg.MAP, "shared")
-                    .with(Arg.OFF, c.off().index() * script.scale);
-        } else if (op instanceof Mprotect c) {
-            return protect(script.on(CallType.MPROTECT, c.mm(), c.va(), c.len()), c.prot(), c.mte());
-        } else if (op instanceof Munmap c) {
-            return script.on(CallType.MUNMAP, c.mm(), c.va(), c.len());
-        } else if (op instanceof Mlock c) {
-            return script.on(CallType.MLOCK, c.mm(), c.va(), c.len());
-        } else if (op instanceof Munlock c) {
-            return script.on(CallType.MUNLOCK, c.mm(), c.va(), c.len());
-        } else if (op instanceof Madvise c) {
+                    .with(Arg.OFF, step.off().index() * script.scale);
+        } else if (op instanceof Mprotect step) {
+            return protect(script.on(CallType.MPROTECT, step.mm(), step.va(), step.len()), step.prot(), step.mte());
+        } else if (op instanceof Munmap step) {
+            return script.on(CallType.MUNMAP, step.mm(), step.va(), step.len());
+        } else if (op instanceof Mlock step) {
+            return script.on(CallType.MLOCK, step.mm(), step.va(), step.len());
+        } else if (op instanceof Munlock step) {
+            return script.on(CallType.MUNLOCK, step.mm(), step.va(), step.len());
+        } else if (op instanceof Madvise step) {
             // In the model MADV_PAGEOUT is only a hint; reclaim has its own steps.
             return script.on(
-                    c.advice() == Advice.DONTNEED ? CallType.DONTNEED : CallType.COLD, c.mm(), c.va(), c.len());
-        } else if (op instanceof LazyFree.Mark c) {
-            return page(CallType.FREE, c.mm(), c.va());
-        } else if (op instanceof Willneed c) {
-            return page(CallType.WILLNEED, c.mm(), c.va());
+                    step.advice() == Advice.DONTNEED ? CallType.DONTNEED : CallType.COLD,
+                    step.mm(),
+                    step.va(),
+                    step.len());
+        } else if (op instanceof LazyFree.Mark step) {
+            return page(CallType.FREE, step.mm(), step.va());
+        } else if (op instanceof Willneed step) {
+            return page(CallType.WILLNEED, step.mm(), step.va());
         }
         return null;
     }
 
     private @Nullable Call access(Op op) {
-        int all = bounds.granules();
-        if (op instanceof Store c) {
-            return granules(page(CallType.STORE, c.mm(), c.va()), 0, all).with(Arg.DATA, c.data());
-        } else if (op instanceof Stg c) {
-            return granule(page(CallType.STG, c.mm(), c.va()), c.granule()).with(Arg.TAG, c.tag());
-        } else if (op instanceof TagRange c) {
+        int granuleCount = bounds.granules();
+        if (op instanceof Store step) {
+            return granules(page(CallType.STORE, step.mm(), step.va()), 0, granuleCount)
+                    .with(Arg.DATA, step.data());
+        } else if (op instanceof Stg step) {
+            return granule(page(CallType.STG, step.mm(), step.va()), step.granule())
+                    .with(Arg.TAG, step.tag());
+        } else if (op instanceof TagRange step) {
             return granules(
-                            page(CallType.STG, c.mm(), c.va()),
-                            c.granules().first(all),
-                            c.granules().end(all))
-                    .with(Arg.TAG, c.tag());
-        } else if (op instanceof Ptrace.Poke c) {
-            return granule(page(CallType.PTRACE_POKE, c.mm(), c.va()), c.granule())
-                    .with(Arg.TAG, c.tag());
-        } else if (op instanceof Ptrace.Peek c) {
-            return granule(page(CallType.PTRACE_PEEK, c.mm(), c.va()), c.granule());
-        } else if (op instanceof Ldg c) {
-            return granule(page(CallType.LDG, c.mm(), c.va()), c.granule());
-        } else if (op instanceof Load c) {
-            return page(CallType.LOAD, c.mm(), c.va());
-        } else if (op instanceof Age.Touch c) {
-            return page(CallType.LOAD, c.mm(), c.va());
-        } else if (op instanceof Dma c) {
-            return page(CallType.DMA, c.mm(), c.va()).with(Arg.DATA, c.data());
+                            page(CallType.STG, step.mm(), step.va()),
+                            step.granules().first(granuleCount),
+                            step.granules().end(granuleCount))
+                    .with(Arg.TAG, step.tag());
+        } else if (op instanceof Ptrace.Poke step) {
+            return granule(page(CallType.PTRACE_POKE, step.mm(), step.va()), step.granule())
+                    .with(Arg.TAG, step.tag());
+        } else if (op instanceof Ptrace.Peek step) {
+            return granule(page(CallType.PTRACE_PEEK, step.mm(), step.va()), step.granule());
+        } else if (op instanceof Ldg step) {
+            return granule(page(CallType.LDG, step.mm(), step.va()), step.granule());
+        } else if (op instanceof Load step) {
+            return page(CallType.LOAD, step.mm(), step.va());
+        } else if (op instanceof Age.Touch step) {
+            return page(CallType.LOAD, step.mm(), step.va());
+        } else if (op instanceof Dma step) {
+            return page(CallType.DMA, step.mm(), step.va()).with(Arg.DATA, step.data());
         }
         return null;
     }
 
     private @Nullable Call fault(Op op) {
-        if (op instanceof ZeroPage.Fault f) {
-            return page(CallType.READ, f.mm(), f.va());
-        } else if (op instanceof SwapIn.Lookup f) {
-            return page(CallType.READ, f.mm(), f.va());
-        } else if (op instanceof Shmem.Lookup f) {
-            return page(CallType.READ, f.mm(), f.va());
-        } else if (op instanceof Shmem.Fault f) {
-            return page(f.write() ? CallType.POPULATE_WRITE : CallType.READ, f.mm(), f.va());
-        } else if (op instanceof Cow.Reuse f) {
-            return page(CallType.POPULATE_WRITE, f.mm(), f.va());
-        } else if (op instanceof Cow.Copy f) {
-            return page(CallType.POPULATE_WRITE, f.mm(), f.va());
-        } else if (op instanceof ZeroPage.Cow f) {
-            return page(CallType.POPULATE_WRITE, f.mm(), f.va());
-        } else if (op instanceof Pmd.Reuse f) {
-            return page(CallType.POPULATE_WRITE, f.mm(), f.va());
+        if (op instanceof ZeroPage.Fault fault) {
+            return page(CallType.READ, fault.mm(), fault.va());
+        } else if (op instanceof SwapIn.Lookup fault) {
+            return page(CallType.READ, fault.mm(), fault.va());
+        } else if (op instanceof Shmem.Lookup fault) {
+            return page(CallType.READ, fault.mm(), fault.va());
+        } else if (op instanceof Shmem.Fault fault) {
+            return page(fault.write() ? CallType.POPULATE_WRITE : CallType.READ, fault.mm(), fault.va());
+        } else if (op instanceof Cow.Reuse fault) {
+            return page(CallType.POPULATE_WRITE, fault.mm(), fault.va());
+        } else if (op instanceof Cow.Copy fault) {
+            return page(CallType.POPULATE_WRITE, fault.mm(), fault.va());
+        } else if (op instanceof ZeroPage.Cow fault) {
+            return page(CallType.POPULATE_WRITE, fault.mm(), fault.va());
+        } else if (op instanceof Pmd.Reuse fault) {
+            return page(CallType.POPULATE_WRITE, fault.mm(), fault.va());
         }
         return null;
     }
 
     private @Nullable Call other(Op op) {
-        if (op instanceof Fork c) {
+        if (op instanceof Fork step) {
             return Call.of(CallType.FORK)
-                    .with(Arg.MM, c.mm().index())
-                    .with(Arg.CHILD, c.child().index());
-        } else if (op instanceof Exit c) {
-            return Call.of(CallType.EXIT).with(Arg.MM, c.mm().index());
-        } else if (op instanceof Pin c) {
-            return page(CallType.PIN, c.mm(), c.va());
-        } else if (op instanceof Unpin c) {
-            return page(CallType.UNPIN, c.mm(), c.va());
-        } else if (op instanceof Punch c) {
-            return file(CallType.PUNCH, c.off());
-        } else if (op instanceof Shmem.Add c) {
-            return file(CallType.FILE_WRITE, c.off());
+                    .with(Arg.MM, step.mm().index())
+                    .with(Arg.CHILD, step.child().index());
+        } else if (op instanceof Exit step) {
+            return Call.of(CallType.EXIT).with(Arg.MM, step.mm().index());
+        } else if (op instanceof Pin step) {
+            return page(CallType.PIN, step.mm(), step.va());
+        } else if (op instanceof Unpin step) {
+            return page(CallType.UNPIN, step.mm(), step.va());
+        } else if (op instanceof Punch step) {
+            return file(CallType.PUNCH, step.off());
+        } else if (op instanceof Shmem.Add step) {
+            return file(CallType.FILE_WRITE, step.off());
         } else if (op instanceof Swapoff) {
             return script.global(CallType.SWAPOFF);
         }
         return null;
     }
 
-    private void remap(Mremap c) throws Untranslatable {
-        int kept = Math.min(c.len(), c.size());
-        if (kept < c.len()) {
-            script.add(script.on(CallType.MUNMAP, c.mm(), Va.of(c.va().index() + kept), c.len() - kept));
+    private void remap(Mremap step) throws Untranslatable {
+        int kept = Math.min(step.len(), step.size());
+        if (kept < step.len()) {
+            script.add(script.on(CallType.MUNMAP, step.mm(), Va.of(step.va().index() + kept), step.len() - kept));
         }
-        Va to = c.to();
-        if (to != null || c.size() > kept) {
-            script.add(script.on(CallType.MREMAP, c.mm(), c.va(), kept)
-                    .with(Arg.TO, (to == null ? c.va() : to).index() * script.scale)
-                    .with(Arg.GROW, (c.size() - kept) * script.scale));
+        Va to = step.to();
+        if (to != null || step.size() > kept) {
+            script.add(script.on(CallType.MREMAP, step.mm(), step.va(), kept)
+                    .with(Arg.TO, (to == null ? step.va() : to).index() * script.scale)
+                    .with(Arg.GROW, (step.size() - kept) * script.scale));
         }
     }
 
@@ -182,14 +193,14 @@ record DirectCalls(Script script, Bounds bounds) {
         return granules(call, granule, granule + 1);
     }
 
-    /** A granule of the model is an equal share of the page. */
+    /** Restricts a call to some granules of the model, each of which is an equal share of the real page. */
     private Call granules(Call call, int first, int end) {
         int from = first * Content.GRANULES / bounds.granules();
         return call.with(Arg.GRANULE, from).with(Arg.GRANULES, end * Content.GRANULES / bounds.granules() - from);
     }
 
     private static Call protect(Call call, Prot prot, boolean mte) {
-        return call.with(Arg.PROT, prot == Prot.NONE ? "none" : prot.writable() ? "rw" : "ro")
-                .with(Arg.MTE, mte);
+        String accessible = prot.writable() ? "rw" : "ro";
+        return call.with(Arg.PROT, prot == Prot.NONE ? "none" : accessible).with(Arg.MTE, mte);
     }
 }

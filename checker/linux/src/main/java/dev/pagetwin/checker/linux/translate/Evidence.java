@@ -10,7 +10,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param call the call after which it shows, from 1
  */
 record Evidence(String step, Kind kind, int call, int page) {
-    /** Not zero in a present PTE, even with {@code PROT_NONE}. */
+    /** The type bits of a descriptor. They are not zero in a present PTE, even with {@code PROT_NONE}. */
     private static final long TYPE = 3;
 
     private static final long BLOCK = 1;
@@ -18,7 +18,7 @@ record Evidence(String step, Kind kind, int call, int page) {
 
     enum Kind {
         RECLAIMED("reclaimed"),
-        /** Relative to the previous call, which the same process must have made. */
+        /** The frame has changed since the previous call, which the same process must have made. */
         MIGRATED("migrated"),
         CONTPTE("mapped by a contpte block"),
         PMD("mapped by a PMD");
@@ -30,6 +30,7 @@ record Evidence(String step, Kind kind, int call, int page) {
         }
     }
 
+    /** Returns whether the descriptors before and after the call show the step. Either is null if it was not read. */
     boolean shownBy(long @Nullable [] before, long @Nullable [] after) {
         if (after == null) {
             return false;

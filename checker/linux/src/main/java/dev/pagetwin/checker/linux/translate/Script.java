@@ -64,6 +64,11 @@ final class Script {
                 .with(Arg.SWAP, memory.setup().get(Arg.SWAP));
     }
 
+    /**
+     * Appends a call.
+     *
+     * @throws Untranslatable if the specification does not define the call at this point
+     */
     void add(Call call) throws Untranslatable {
         Memory after = new Step(List.of(call)).predict(memory);
         if (after == null) {
@@ -84,7 +89,7 @@ final class Script {
         return memory.setup().is(Arg.SWAP, "loop");
     }
 
-    /** Unlike {@code MADV_PAGEOUT}, this also reaches shared and unmapped pages. */
+    /** Appends a reclaim of the whole cgroup, which unlike {@code MADV_PAGEOUT} reaches shared and unmapped pages. */
     void reclaimAll() throws Untranslatable {
         for (int mm : processes()) {
             add(Call.of(CallType.INSPECT).with(Arg.MM, mm).with(Arg.WALK, "clear_refs"));
@@ -97,12 +102,15 @@ final class Script {
         everywhere(Call.of(CallType.MPROTECT).with(Arg.PROT, "ro"), vma -> !vma.has(Vma.Flag.READ));
         everywhere(Call.of(CallType.READ), vma -> true);
         everywhere(Call.of(CallType.PAGEOUT), vma -> !vma.has(Vma.Flag.LOCKED));
-        if (canReclaim && processes().size() > (asynchronous() ? 0 : 1)) {
+        boolean mayShare = processes().size() > 1;
+        boolean staysInSwapCache = asynchronous() && !processes().isEmpty();
+        if (canReclaim && (mayShare || staysInSwapCache)) {
             reclaimAll();
         }
         everywhere(Call.of(CallType.READ), vma -> true);
     }
 
+    /** Appends a call for each mapped range, in any process, whose VMAs pass a test. */
     private void everywhere(Call call, Predicate<Vma> test) throws Untranslatable {
         for (int mm : processes()) {
             for (Range range :

@@ -38,7 +38,11 @@ public final class StepReplay {
 
     private StepReplay() {}
 
-    /** Runs from the initial state. May throw {@link Runner.Crash}. */
+    /**
+     * Replays a counterexample from the guest's initial state.
+     *
+     * @throws Runner.Crash if the kernel crashes while no program runs
+     */
     public static Result replay(Runner runner, Capabilities kernel, Counterexample cex) {
         Script script;
         try {
@@ -48,12 +52,7 @@ public final class StepReplay {
         }
         List<String> broken = cex.divergence().broken();
         boolean leaks = broken.stream().anyMatch(LEAKS::contains);
-        Outcome outcome = leaks ? runner.check(script.program()) : runner.run(script.program());
-        Call setup = script.program().setup();
-        if (outcome.failure() == null && kernel.has(Feature.LOOP) && !setup.has(Arg.ORDER) && !setup.has(Arg.HUGETLB)) {
-            Outcome crowded = runner.run(crowded(script.program()));
-            outcome = crowded.failure() == null ? outcome : crowded;
-        }
+        Outcome outcome = run(runner, kernel, script.program(), leaks);
         Failure failure = outcome.failure();
         if (failure != null) {
             return new Result(Verdict.FAIL, failure.text(), new Finding(outcome.program(), failure));
@@ -76,8 +75,22 @@ public final class StepReplay {
         return new Result(Verdict.PASS, String.join("; ", tested), null);
     }
 
+    /** Runs a program and, if it passes and has only small pages, runs it again on a nearly full swap device. */
+    private static Outcome run(Runner runner, Capabilities kernel, Program program, boolean leaks) {
+        Outcome outcome = leaks ? runner.check(program) : runner.run(program);
+        Call setup = program.setup();
+        if (outcome.failure() == null && kernel.has(Feature.LOOP) && !setup.has(Arg.ORDER) && !setup.has(Arg.HUGETLB)) {
+            Outcome crowded = runner.run(crowded(program));
+            if (crowded.failure() != null) {
+                return crowded;
+            }
+        }
+        return outcome;
+    }
+
     /**
-     * The swap cache and the swap slot cache delay the freeing of slots, except on a small device that is half full.
+     * Returns a program that first fills half of a small swap device. Only then do the swap cache and the swap slot
+     * cache free slots without delay.
      */
     private static Program crowded(Program program) {
         int pages = program.setup().get(Arg.PAGES);

@@ -36,7 +36,11 @@ public final class Translator {
         return script(cex, kernel).program();
     }
 
-    /** Where that program differs from the counterexample. */
+    /**
+     * Returns the ways in which the program of {@link #translate} differs from the counterexample.
+     *
+     * @throws Untranslatable if there is no such program
+     */
     public static List<String> caveats(Counterexample cex, Capabilities kernel) throws Untranslatable {
         return List.copyOf(script(cex, kernel).caveats);
     }
@@ -78,7 +82,7 @@ public final class Translator {
     /** By how much real folio orders exceed the model's. */
     private static int scaleOrder(Bounds bounds, List<Op> ops, Capabilities kernel) throws Untranslatable {
         int smallest = ops.stream()
-                .mapToInt(op -> op instanceof Large.Fault f ? f.order() : op instanceof Split s ? s.into() : 0)
+                .mapToInt(Translator::createdOrder)
                 .filter(order -> order > 0)
                 .min()
                 .orElse(0);
@@ -94,6 +98,14 @@ public final class Translator {
         }
         require(Feature.THP, kernel);
         return kernel.pmdOrder() - bounds.order();
+    }
+
+    /** Returns the order of the folios that a large fault or a split creates; 0 for any other step. */
+    private static int createdOrder(Op op) {
+        if (op instanceof Large.Fault fault) {
+            return fault.order();
+        }
+        return op instanceof Split split ? split.into() : 0;
     }
 
     private static void require(@Nullable Feature feature, Capabilities kernel) throws Untranslatable {

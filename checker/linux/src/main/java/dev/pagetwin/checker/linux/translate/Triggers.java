@@ -36,57 +36,64 @@ import java.util.function.BiPredicate;
 
 /** Provokes an action that is the kernel's own decision, or whose calls depend on where a folio is mapped. */
 record Triggers(Script script, Capabilities kernel, Action action) {
+    /**
+     * Appends the calls that provoke the action.
+     *
+     * @throws Untranslatable if no system call starts it
+     */
     void add() throws Untranslatable {
         Op op = action.first();
         if (op instanceof FreeSwap || op instanceof FlushSlot || op instanceof Ksm.Protect) {
             script.caveats.add(Ops.kindOf(op).name() + " left to the kernel");
-        } else if (!folios(op) && !swap(op)) {
+        } else if (!addFolioTrigger(op) && !addSwapTrigger(op)) {
             throw action.impossible("no system call starts it");
         }
     }
 
-    private boolean folios(Op op) throws Untranslatable {
-        if (op instanceof Fault f) {
+    /** Provokes a fault, split, collapse, migration or merge. Returns false for any other step. */
+    private boolean addFolioTrigger(Op op) throws Untranslatable {
+        if (op instanceof Fault step) {
             // A read would map the zero page.
-            script.add(
-                    script.on(writable(f.mm(), f.va()) ? CallType.POPULATE_WRITE : CallType.READ, f.mm(), f.va(), 1));
-        } else if (op instanceof Large.Fault f) {
-            largeFault(f.mm(), f.va(), f.order());
-        } else if (op instanceof Pmd.Fault f) {
-            largeFault(f.mm(), f.va(), action.before().bounds().order());
-        } else if (op instanceof Pmd.Split s) {
+            script.add(script.on(
+                    writable(step.mm(), step.va()) ? CallType.POPULATE_WRITE : CallType.READ, step.mm(), step.va(), 1));
+        } else if (op instanceof Large.Fault step) {
+            largeFault(step.mm(), step.va(), step.order());
+        } else if (op instanceof Pmd.Fault step) {
+            largeFault(step.mm(), step.va(), action.before().bounds().order());
+        } else if (op instanceof Pmd.Split step) {
             // Splitting the VMA splits the PMD, but not the folio.
-            script.add(script.on(CallType.DONTFORK, s.mm(), s.va(), 1));
-            script.add(script.on(CallType.DOFORK, s.mm(), s.va(), 1));
-        } else if (op instanceof Collapse c) {
-            script.add(script.on(CallType.COLLAPSE, c.mm(), c.va(), 1 << c.order()));
+            script.add(script.on(CallType.DONTFORK, step.mm(), step.va(), 1));
+            script.add(script.on(CallType.DOFORK, step.mm(), step.va(), 1));
+        } else if (op instanceof Collapse step) {
+            script.add(script.on(CallType.COLLAPSE, step.mm(), step.va(), 1 << step.order()));
             script.expect(action, Evidence.Kind.PMD);
-        } else if (op instanceof Migrate.Isolate m) {
-            migrate(any(mappings(m.page())));
-        } else if (op instanceof Ksm.Merge m) {
-            script.add(script.on(CallType.KSM, any(mappings(m.page()))));
-            script.add(script.on(CallType.KSM, m.mm(), m.va(), 1));
+        } else if (op instanceof Migrate.Isolate step) {
+            migrate(firstOf(mappings(step.page())));
+        } else if (op instanceof Ksm.Merge step) {
+            script.add(script.on(CallType.KSM, firstOf(mappings(step.page()))));
+            script.add(script.on(CallType.KSM, step.mm(), step.va(), 1));
         } else {
             return false;
         }
         return true;
     }
 
-    private boolean swap(Op op) throws Untranslatable {
-        if (op instanceof Reclaim.AddToSwap r) {
-            reclaim(mappings(r.page()));
-        } else if (op instanceof Reclaim.Isolate r) {
-            reclaim(mappings(r.page()));
-        } else if (op instanceof Pageout.Isolate r) {
-            reclaim(mappings(r.page()));
-        } else if (op instanceof LazyFree.Discard d) {
-            reclaim(List.of(new Range(d.mm().index(), d.va().index(), 1)));
-        } else if (op instanceof Batch.Discard d) {
-            reclaim(List.of(folioAt(d.mm(), d.va())));
-        } else if (op instanceof Batch.Free f) {
-            script.add(script.on(CallType.FREE, folioAt(f.mm(), f.va())));
-        } else if (op instanceof Readahead r) {
-            script.add(script.on(CallType.WILLNEED, any(where((mm, va) -> swappedTo(r.slot(), mm, va)))));
+    /** Provokes reclaim, {@code MADV_FREE} or readahead. Returns false for any other step. */
+    private boolean addSwapTrigger(Op op) throws Untranslatable {
+        if (op instanceof Reclaim.AddToSwap step) {
+            reclaim(mappings(step.page()));
+        } else if (op instanceof Reclaim.Isolate step) {
+            reclaim(mappings(step.page()));
+        } else if (op instanceof Pageout.Isolate step) {
+            reclaim(mappings(step.page()));
+        } else if (op instanceof LazyFree.Discard step) {
+            reclaim(List.of(new Range(step.mm().index(), step.va().index(), 1)));
+        } else if (op instanceof Batch.Discard step) {
+            reclaim(List.of(folioAt(step.mm(), step.va())));
+        } else if (op instanceof Batch.Free step) {
+            script.add(script.on(CallType.FREE, folioAt(step.mm(), step.va())));
+        } else if (op instanceof Readahead step) {
+            script.add(script.on(CallType.WILLNEED, firstOf(rangesWhere((mm, va) -> swappedTo(step.slot(), mm, va)))));
         } else {
             // The executor's swapoff includes the swapon.
             return op instanceof Swapon;
@@ -98,16 +105,16 @@ record Triggers(Script script, Capabilities kernel, Action action) {
         if (!writable(mm, va)) {
             throw action.impossible("only a write allocates a large folio");
         }
-        int real = script.order(order);
-        script.add(script.global(CallType.THP).with(Arg.ORDER, real));
+        int realOrder = script.order(order);
+        script.add(script.global(CallType.THP).with(Arg.ORDER, realOrder));
         // A split would replace pages that hold only zeros with the zero page.
         script.add(script.on(CallType.STORE, mm, Va.of(va.index() >> order << order), 1 << order)
                 .with(Arg.DATA, Arg.DATA.max()));
-        if (real == kernel.pmdOrder()) {
+        if (realOrder == kernel.pmdOrder()) {
             script.expect(action, Evidence.Kind.PMD);
         }
         if (action.before().bounds().cont() > 1
-                && real >= kernel.contOrder()
+                && realOrder >= kernel.contOrder()
                 && action.first() instanceof Large.Fault) {
             script.expect(action, Evidence.Kind.CONTPTE);
         }
@@ -149,7 +156,7 @@ record Triggers(Script script, Capabilities kernel, Action action) {
         }
         if (action.finished()) {
             // Reclaim may have taken more than it does in the model.
-            for (Range range : where(this::staysMapped)) {
+            for (Range range : rangesWhere(this::staysMapped)) {
                 script.add(script.on(CallType.POPULATE_READ, range));
             }
         }
@@ -177,22 +184,24 @@ record Triggers(Script script, Capabilities kernel, Action action) {
     /** Where the folio of a page is mapped. */
     private List<Range> mappings(Pfn page) {
         List<Pfn> folio = action.before().pagesOf(page);
-        return where((mm, va) ->
+        return rangesWhere((mm, va) ->
                 action.before().mm(mm).ptes().get(va) instanceof Pte.Present pte && folio.contains(pte.page()));
     }
 
+    /** Returns the range that maps the folio at an address, or only that page if nothing is mapped. */
     private Range folioAt(MmId mm, Va va) {
         Range at = new Range(mm.index(), va.index(), 1);
         Pfn page = action.before().mm(mm).page(va);
-        return page == null
-                ? at
-                : mappings(page).stream()
-                        .filter(range -> range.mm() == at.mm() && range.va() + range.len() > at.va())
-                        .findFirst()
-                        .orElse(at);
+        if (page == null) {
+            return at;
+        }
+        return mappings(page).stream()
+                .filter(range -> range.mm() == at.mm() && range.va() + range.len() > at.va())
+                .findFirst()
+                .orElse(at);
     }
 
-    private List<Range> where(BiPredicate<MmId, Va> test) {
+    private List<Range> rangesWhere(BiPredicate<MmId, Va> test) {
         List<Range> ranges = new ArrayList<>();
         for (MmId mm : action.before().mms().keys()) {
             ranges.addAll(Script.ranges(mm.index(), action.before().bounds().vas(), va -> test.test(mm, Va.of(va))));
@@ -200,7 +209,7 @@ record Triggers(Script script, Capabilities kernel, Action action) {
         return ranges;
     }
 
-    private Range any(List<Range> mappings) throws Untranslatable {
+    private Range firstOf(List<Range> mappings) throws Untranslatable {
         if (mappings.isEmpty()) {
             throw action.impossible("no process maps the page");
         }

@@ -5,26 +5,27 @@ import java.util.BitSet;
 import java.util.stream.IntStream;
 
 /**
- * Some kernel instructions, numbered as by {@link Trace#instruction}. It does not depend on where interrupts have cut
- * blocks. Immutable, and without {@code equals}.
+ * An immutable set of kernel instructions, numbered as by {@link Trace#instruction} and stored as maximal runs. So it
+ * does not depend on where interrupts have cut QEMU's blocks. {@code equals} does not compare the contents.
  *
  * @param bounds the first instruction of each run and the one after its last, ascending
  */
 public record Code(int[] bounds) {
     public static final Code NONE = new Code(new int[0]);
 
-    /** Each range has its start in the upper half, and its end in the lower. The array is sorted in place. */
+    /** Merges ranges, each with its start in the upper half and its end in the lower. The array is sorted in place. */
     static Code of(long[] ranges) {
         Arrays.sort(ranges);
         int[] bounds = new int[2 * ranges.length];
         int count = 0;
         for (long range : ranges) {
             int start = (int) (range >>> Integer.SIZE);
+            int end = (int) range;
             if (count > 0 && start <= bounds[count - 1]) {
-                bounds[count - 1] = Math.max(bounds[count - 1], (int) range);
-            } else if (start < (int) range) {
+                bounds[count - 1] = Math.max(bounds[count - 1], end);
+            } else if (start < end) {
                 bounds[count++] = start;
-                bounds[count++] = (int) range;
+                bounds[count++] = end;
             }
         }
         return new Code(Arrays.copyOf(bounds, count));
@@ -32,9 +33,11 @@ public record Code(int[] bounds) {
 
     public static Code of(BitSet instructions) {
         IntStream.Builder bounds = IntStream.builder();
-        for (int end = 0, start; (start = instructions.nextSetBit(end)) >= 0; ) {
-            end = instructions.nextClearBit(start);
+        int start = instructions.nextSetBit(0);
+        while (start >= 0) {
+            int end = instructions.nextClearBit(start);
             bounds.add(start).add(end);
+            start = instructions.nextSetBit(end);
         }
         return new Code(bounds.build().toArray());
     }
@@ -43,19 +46,29 @@ public record Code(int[] bounds) {
         return bounds.length == 0;
     }
 
-    /** The intersection. It is fast if the other has few runs. */
+    /** Returns the intersection of two sets, which is fast if {@code other} has few runs. */
     public Code within(Code other) {
         int[] both = new int[8];
         int count = 0;
         for (int j = 0; j < other.bounds.length; j += 2) {
-            int at = Arrays.binarySearch(bounds, other.bounds[j]);
-            for (int i = (at < 0 ? ~at : at + 1) & -2; i < bounds.length && bounds[i] < other.bounds[j + 1]; i += 2) {
-                both = count < both.length ? both : Arrays.copyOf(both, 2 * count);
+            for (int i = firstRunEndingAfter(other.bounds[j]);
+                    i < bounds.length && bounds[i] < other.bounds[j + 1];
+                    i += 2) {
+                if (count == both.length) {
+                    both = Arrays.copyOf(both, 2 * count);
+                }
                 both[count++] = Math.max(bounds[i], other.bounds[j]);
                 both[count++] = Math.min(bounds[i + 1], other.bounds[j + 1]);
             }
         }
         return new Code(Arrays.copyOf(both, count));
+    }
+
+    /** Returns the index in {@code bounds} of the start of the first run that has this instruction or a later one. */
+    private int firstRunEndingAfter(int instruction) {
+        int found = Arrays.binarySearch(bounds, instruction);
+        int nextBound = found < 0 ? -found - 1 : found + 1;
+        return nextBound - nextBound % 2;
     }
 
     /** Adds these instructions to a set, and returns whether one was new there. */
@@ -70,11 +83,13 @@ public record Code(int[] bounds) {
         return added;
     }
 
-    /** How many of its runs have an instruction that is not known. */
+    /** Counts the runs that have an instruction outside {@code known}. */
     public int missingIn(BitSet known) {
         int count = 0;
         for (int i = 0; i < bounds.length; i += 2) {
-            count += known.nextClearBit(bounds[i]) < bounds[i + 1] ? 1 : 0;
+            if (known.nextClearBit(bounds[i]) < bounds[i + 1]) {
+                count++;
+            }
         }
         return count;
     }

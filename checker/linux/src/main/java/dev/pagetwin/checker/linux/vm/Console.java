@@ -8,7 +8,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 
 /** Drains QEMU's stderr, which carries the kernel's console, and cuts it into one piece for each request. */
 final class Console {
-    /** A kernel that prints without end must not fill the heap. Its first complaint is the one that counts. */
+    /** The most characters kept for one request, so that a kernel that prints without end cannot fill the heap. */
     private static final int MAX_PIECE = 1 << 20;
 
     private final BlockingQueue<String> pieces = new LinkedBlockingQueue<>();

@@ -9,7 +9,7 @@ import java.util.List;
  * and interrupt handlers are left out. The plugin's {@code footprint.c} records the first 65,536 touches.
  */
 public record Footprint(List<Touch> touches) {
-    /** The time of all that follows the first moment in which nothing ran. */
+    /** The time of every touch after the CPU was first idle, from when on instructions no longer measure time. */
     public static final int NO_TIME = -1;
 
     public static final Footprint NONE = new Footprint(List.of());
@@ -25,7 +25,7 @@ public record Footprint(List<Touch> touches) {
      */
     public record Touch(int time, int section, int instruction) {}
 
-    /** Whether it has the whole call, with the time of each touch. */
+    /** Returns whether the footprint covers the whole call, with the time of each touch. */
     public boolean complete() {
         return !touches.isEmpty() && touches.size() < MAX_TOUCHES && touches.get(touches.size() - 1).time != NO_TIME;
     }

@@ -8,6 +8,7 @@ import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -35,7 +36,7 @@ final class Guest implements AutoCloseable {
     /** Stalls are counted in guest instructions. This wall-clock limit is only for a QEMU that has stopped running. */
     private static final Duration SILENCE = Duration.ofMinutes(5);
 
-    /** A boot gets the instructions of several stalls, and a spinlock is slow to emulate. */
+    /** The same limit for a boot, which gets the instructions of several stalls. */
     private static final Duration BOOT_SILENCE = SILENCE.multipliedBy(6);
 
     private static final int MAX_MESSAGE = 1 << 24;
@@ -89,7 +90,7 @@ final class Guest implements AutoCloseable {
         return boot;
     }
 
-    /** In bytes. */
+    /** The kernel's page size in bytes. */
     int pageSize() {
         return pageSize;
     }
@@ -100,7 +101,7 @@ final class Guest implements AutoCloseable {
         return lacking;
     }
 
-    /** False after a panic or a stall, until a restore. */
+    /** Returns whether the guest takes requests. After a panic or a stall it takes only a restore. */
     boolean alive() {
         return !closed && !stopped;
     }
@@ -115,13 +116,13 @@ final class Guest implements AutoCloseable {
         send(request);
     }
 
-    /** For the next exchange. */
+    /** Installs hooks for the next exchange. */
     void install(Hooks hooks) {
         awaitsGdb = hooks.stopped();
         send(Protocol.hooks(hooks));
     }
 
-    /** Does not wait. If QEMU has ended, the next exchange says why. */
+    /** Sends a request without waiting for an answer. If QEMU has ended, the next exchange says why. */
     void send(byte[] request) {
         if (!alive()) {
             throw new GuestException("the guest has ended");
@@ -134,7 +135,11 @@ final class Guest implements AutoCloseable {
         }
     }
 
-    /** Adds the answer to a trace, and returns that. */
+    /**
+     * Sends a request, adds the answer to {@code trace}, and returns that trace.
+     *
+     * @throws GuestException if QEMU ends, falls silent or sends garbage
+     */
     Trace exchange(byte[] request, Trace trace) {
         send(request);
         CompletableFuture<Boolean> answered = new CompletableFuture<>();
@@ -190,6 +195,7 @@ final class Guest implements AutoCloseable {
         return Protocol.buffer(bytes);
     }
 
+    /** Waits for a QEMU that has closed its output, and describes how it ended. */
     private GuestException ended(CompletableFuture<Boolean> answered, Duration limit) {
         int code = qemu.onExit().join().exitValue();
         String text = console.next();
@@ -200,7 +206,9 @@ final class Guest implements AutoCloseable {
         String how = code > KILLED_BY_SIGNAL
                 ? "was killed by " + Signals.name(code - KILLED_BY_SIGNAL)
                 : "ended with exit code " + code;
-        return new GuestException("QEMU " + how + text.strip().lines().reduce("", (earlier, line) -> ": " + line));
+        List<String> lines = text.strip().lines().toList();
+        String lastLine = lines.isEmpty() ? "" : ": " + lines.get(lines.size() - 1);
+        return new GuestException("QEMU " + how + lastLine);
     }
 
     @Override

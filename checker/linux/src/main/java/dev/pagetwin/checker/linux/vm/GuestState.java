@@ -10,10 +10,10 @@ import java.util.function.Function;
  * with every entry of a page table that refers to one of them. The plugin's {@code state.c} reads it.
  */
 public record GuestState(List<Frame> frames, List<Slot> slots, List<Mapping> mappings) {
-    /** In place of a swap entry. */
+    /** The value of a {@code slot} field that names no swap entry. */
     public static final long NO_SLOT = 0;
 
-    /** A swap entry has its device above so many bits. */
+    /** The width of a swap entry's offset. The device's number is above it. */
     private static final int OFFSET_BITS = 48;
 
     /** What {@code struct page} and its folio say. */
@@ -24,22 +24,24 @@ public record GuestState(List<Frame> frames, List<Slot> slots, List<Mapping> map
         TAGGED,
         TAG_LOCK,
         PINNED,
-        /** It is allocated, but is neither anonymous nor in a file. No process may map it. */
+        /** The page is allocated, but is neither anonymous nor in a file. No process may map it. */
         OWNERLESS
     }
 
     /** What {@code swap_map} or the swap table says. */
     public enum Use {
         FREE,
-        /** It has no swap entry, and is in the swap cache or in the swap slot cache. */
+        /** The slot has no swap entry, and is in the swap cache or in the swap slot cache. */
         CACHED,
         COUNTED,
         SHMEM
     }
 
     /**
-     * @param references its folio's, without those that the folio's other pages account for
-     * @param slot where the swap cache has it
+     * A page frame.
+     *
+     * @param references the folio's refcount, without the references that its other pages account for
+     * @param slot the swap entry under which the swap cache has the page
      */
     public record Frame(long pfn, long flags, long mapcount, long references, long slot) {
         public boolean is(Flag flag) {
@@ -48,7 +50,7 @@ public record GuestState(List<Frame> frames, List<Slot> slots, List<Mapping> map
     }
 
     public record Slot(long entry, Use use, long count, boolean savedTags) {
-        /** Such as {@code 0:12}, for a device and an offset. */
+        /** Formats a swap entry as its device and offset, such as {@code 0:12}. */
         public static String name(long entry) {
             return (entry >> OFFSET_BITS) + ":" + (entry & (1L << OFFSET_BITS) - 1);
         }
@@ -58,30 +60,46 @@ public record GuestState(List<Frame> frames, List<Slot> slots, List<Mapping> map
      * A PTE, the part of a PMD mapping for one page, or a swap entry.
      *
      * @param process its place in the kernel's list, among those that have an address space
-     * @param exclusive of a swap entry
+     * @param exclusive whether a swap entry is marked exclusive
      * @param blockFolios 1 or 2, as the ends of its contpte block or PMD mapping are in one folio or not; else 0
      */
     public record Mapping(
             int process, long address, long descriptor, long pfn, long slot, boolean exclusive, int blockFolios) {
         public boolean pmd() {
-            return blockFolios > 0 && (descriptor & 2) == 0;
+            return blockFolios > 0 && (descriptor & MmuTrace.PAGE_OR_TABLE) == 0;
         }
     }
 
     static GuestState decode(ByteBuffer in) {
-        return new GuestState(
-                list(in, b -> new Frame(b.getLong(), b.getLong(), b.getLong(), b.getLong(), b.getLong())),
-                list(in, b -> new Slot(b.getLong(), Use.values()[(int) b.getLong()], b.getLong(), b.getLong() != 0)),
-                list(
-                        in,
-                        b -> new Mapping(
-                                (int) b.getLong(),
-                                b.getLong(),
-                                b.getLong(),
-                                b.getLong(),
-                                b.getLong(),
-                                b.getLong() != 0,
-                                (int) b.getLong())));
+        return new GuestState(list(in, GuestState::frame), list(in, GuestState::slot), list(in, GuestState::mapping));
+    }
+
+    private static Frame frame(ByteBuffer in) {
+        long pfn = in.getLong();
+        long flags = in.getLong();
+        long mapcount = in.getLong();
+        long references = in.getLong();
+        long slot = in.getLong();
+        return new Frame(pfn, flags, mapcount, references, slot);
+    }
+
+    private static Slot slot(ByteBuffer in) {
+        long entry = in.getLong();
+        Use use = Use.values()[(int) in.getLong()];
+        long count = in.getLong();
+        boolean savedTags = in.getLong() != 0;
+        return new Slot(entry, use, count, savedTags);
+    }
+
+    private static Mapping mapping(ByteBuffer in) {
+        int process = (int) in.getLong();
+        long address = in.getLong();
+        long descriptor = in.getLong();
+        long pfn = in.getLong();
+        long slot = in.getLong();
+        boolean exclusive = in.getLong() != 0;
+        int blockFolios = (int) in.getLong();
+        return new Mapping(process, address, descriptor, pfn, slot, exclusive, blockFolios);
     }
 
     private static <T> List<T> list(ByteBuffer in, Function<ByteBuffer, T> element) {

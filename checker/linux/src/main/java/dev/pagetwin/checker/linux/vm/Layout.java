@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.StringJoiner;
 import java.util.TreeMap;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -14,22 +15,25 @@ import java.util.stream.Stream;
  * {@code layout.c}.
  */
 public record Layout(Map<String, Long> values) {
-    /** That of a kernel image. */
+    /** The empty layout of a kernel that pagetwin has not built. */
     public static final Layout NONE = new Layout(Map.of());
 
     private static final Pattern LINE = Pattern.compile("(?m)^([A-Z_]+) (?:0x(\\p{XDigit}{16})|(-?\\d{1,18}))$");
 
-    /** What tells the contexts of kernel code apart, and private memory from shared. */
+    /** The values that tell task context from interrupts, and private memory from shared. */
     private static final List<String> CONTEXTS = List.of(
             "PREEMPT_COUNT", "INTERRUPT_MASK", "TASK_BYTES", "STACK_BYTES", "__PER_CPU_START", "PCPU_UNIT_SIZE");
 
-    /** Without it, a frame that is freed too early shows only if it is also filled. */
+    /**
+     * A function that the page allocator calls. Without it, a frame that is freed too early shows only if it is also
+     * filled.
+     */
     private static final String ALLOCATOR_HOOK = "__PAGE_TABLE_CHECK_ZERO";
 
     /** A mask of page flags; 0 without {@code CONFIG_MEMORY_FAILURE}. */
     private static final String POISON = "POISON_MASK";
 
-    /** What can be read. Each part needs those before it. */
+    /** The parts of the kernel's state that the plugin can read. Each part needs those before it. */
     public enum Part {
         PAGES("INIT_TASK TASK_LIST TASK_MM TASK_STATE TASK_FLAGS TASK_NAME TASK_WAITS KERNEL_THREAD MM_PGD"
                 + " PRESENT_INVALID SPECIAL MEMSTART_ADDR VMEMMAP PAGE_BYTES PAGE_HEAD PAGE_MAPCOUNT FOLIO_REFCOUNT"
@@ -45,24 +49,24 @@ public record Layout(Map<String, Long> values) {
 
         private final List<List<String>> groups;
 
-        /** It needs the first group of names, and one of the others if there are any. */
+        /** A part needs all names of its first group and, if there are more groups, all names of one of them. */
         Part(String... groups) {
             this.groups =
                     Stream.of(groups).map(names -> List.of(names.split(" "))).toList();
         }
     }
 
-    /** From lines of {@code NAME VALUE}; the first for a name counts, and other lines do not. */
+    /** Parses lines of {@code NAME VALUE}. The first line for a name counts, and lines of another form are ignored. */
     public static Layout parse(String text) {
         Map<String, Long> values = new TreeMap<>();
-        LINE.matcher(text).results().forEach(line -> {
+        Matcher line = LINE.matcher(text);
+        while (line.find()) {
             String address = line.group(2);
-            values.putIfAbsent(
-                    String.valueOf(line.group(1)),
-                    address == null
-                            ? Long.parseLong(String.valueOf(line.group(3)))
-                            : Long.parseUnsignedLong(address, 16));
-        });
+            long value = address == null
+                    ? Long.parseLong(String.valueOf(line.group(3)))
+                    : Long.parseUnsignedLong(address, 16);
+            values.putIfAbsent(String.valueOf(line.group(1)), value);
+        }
         return new Layout(values);
     }
 
@@ -89,7 +93,7 @@ public record Layout(Map<String, Long> values) {
         return names.stream().filter(name -> !values.containsKey(name)).toList();
     }
 
-    /** In the order of {@link #argument}. */
+    /** Returns all names, in the order of their values in {@link #argument}. */
     static Stream<String> names() {
         return Stream.concat(
                         Stream.of(Part.values()).flatMap(part -> part.groups.stream()),
@@ -97,7 +101,7 @@ public record Layout(Map<String, Long> values) {
                 .flatMap(List::stream);
     }
 
-    /** For the plugin. The values of a group that cannot be used are 0. */
+    /** Returns the value of the plugin's {@code layout} option. The values of an unusable group are 0. */
     String argument() {
         StringJoiner argument = new StringJoiner(":");
         for (Part part : Part.values()) {

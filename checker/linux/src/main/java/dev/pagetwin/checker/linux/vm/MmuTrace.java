@@ -15,7 +15,7 @@ import java.util.Set;
 import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The plugin's events as those of the specification. The formats are the Arm ARM's: descriptors, TLBI and DSB. */
+/** Decodes the plugin's events into those of the specification. Descriptors, TLBI and DSB are as in the Arm ARM. */
 public final class MmuTrace {
     /** The offsets in {@code struct event}. */
     private static final int SHIFT = 1, CPU = 2, CPUS = 3, ATOMIC = 4, BBM_LEVEL = 5, PAGE_BITS = 6;
@@ -32,6 +32,21 @@ public final class MmuTrace {
     /** No larger block exists with 48 address bits. */
     private static final int MAX_BLOCK_BITS = 30;
 
+    /** Set in a page or table descriptor, and clear in a block descriptor. */
+    static final long PAGE_OR_TABLE = 1 << 1;
+
+    private static final int VALID_BIT = 0;
+    private static final int USER_BIT = 6;
+    private static final int READ_ONLY_BIT = 7;
+    private static final int ACCESSED_BIT = 10;
+    private static final int DBM_BIT = 51;
+    private static final int CONTIGUOUS_BIT = 52;
+    private static final int PXN_BIT = 53;
+    private static final int UXN_BIT = 54;
+    private static final int SOFTWARE_DIRTY_BIT = 55;
+    private static final int SPECIAL_BIT = 56;
+    private static final int ADDRESS_BITS = 48;
+
     private static final Event[] TYPES = Event.values();
 
     private record Message(int call, int firstEvent, ByteBuffer bytes) {}
@@ -42,7 +57,7 @@ public final class MmuTrace {
     /**
      * Where an event comes from.
      *
-     * @param call the next that returned, or 0 if none did
+     * @param call the next call that returned, or 0 if none did
      * @param stack the instruction, the link register and return addresses; empty for a barrier or a return
      * @param pageSize in bytes
      */
@@ -55,7 +70,7 @@ public final class MmuTrace {
         }
     }
 
-    /** The specification's judgement. */
+    /** Checks the events against the specification's rules for page tables and TLBs. */
     public MmuChecks check(Set<Exemption> granted) {
         return MmuChecks.of(events, bbmLevel(), granted);
     }
@@ -69,7 +84,11 @@ public final class MmuTrace {
         return events;
     }
 
-    /** Of this very object, since equal events may differ in it. */
+    /**
+     * Returns where an event comes from. The event is found by identity, since equal events may have other origins.
+     *
+     * @throws java.util.NoSuchElementException if the event is not one of this trace
+     */
     public Origin origin(MmuEvent event) {
         return origin(IntStream.range(0, events.size())
                 .filter(i -> events.get(i) == event)
@@ -77,10 +96,10 @@ public final class MmuTrace {
                 .orElseThrow());
     }
 
-    /** Of the event with this index in {@link #events}. */
+    /** Returns where the event with this index in {@link #events} comes from. */
     public Origin origin(int index) {
         Message message = messages.stream()
-                .filter(one -> one.firstEvent <= index)
+                .filter(candidate -> candidate.firstEvent <= index)
                 .reduce((earlier, later) -> later)
                 .orElseThrow();
         int at = (index - message.firstEvent) * SIZE;
@@ -113,7 +132,7 @@ public final class MmuTrace {
             case PLACEHOLDER -> new MmuEvent.Placeholder(entry(asid, page, pageBits, shift), now != 0, thread);
             case TLBI -> tlbi((int) was, now, pageBits, cpu);
             case DSB -> dsb((int) was, cpu);
-            case REVOKE -> new MmuEvent.Revoking(asid, page, page - (-now >> pageBits), atomic, thread);
+            case REVOKE -> new MmuEvent.Revoking(asid, page, page + pagesRoundedUp(now, pageBits), atomic, thread);
             case RETURN -> new MmuEvent.Returned(asid, thread, now == 0);
             case ORDER -> new MmuEvent.Ordered();
             case CLEAN_FOLIO -> new MmuEvent.CleanFolio(page, thread);
@@ -133,33 +152,39 @@ public final class MmuTrace {
     /** A PTE, or a PMD mapping as if it were one. Null for an invalid one. {@code pageSize} is in bytes. */
     public static @Nullable Descriptor leaf(long bits, int pageSize) {
         int pageBits = Integer.numberOfTrailingZeros(pageSize);
-        return descriptor(bits | 2, pageBits, pageBits);
+        return descriptor(bits | PAGE_OR_TABLE, pageBits, pageBits);
     }
 
-    /** Null for an invalid one. {@code shift} is the log2 of the bytes that its entry covers. */
+    /**
+     * Decodes a descriptor, or returns null if it is invalid.
+     *
+     * @param shift the log2 of the bytes that its entry covers
+     */
     static @Nullable Descriptor descriptor(long bits, int pageBits, int shift) {
-        long frame = field(bits, pageBits, 48 - pageBits);
+        long frame = field(bits, pageBits, ADDRESS_BITS - pageBits);
         boolean leaf = shift == pageBits;
-        if (!bit(bits, 0) || !bit(bits, 1) && (leaf || shift > MAX_BLOCK_BITS)) {
+        boolean block = (bits & PAGE_OR_TABLE) == 0;
+        if (!bit(bits, VALID_BIT) || block && (leaf || shift > MAX_BLOCK_BITS)) {
             return null;
         }
-        if (!leaf && bit(bits, 1)) {
+        if (!leaf && !block) {
             return Descriptor.ofTable(frame);
         }
-        boolean dirty = !bit(bits, 7);
+        long memoryType = field(bits, 2, 3);
+        boolean dirty = !bit(bits, READ_ONLY_BIT);
         return new Descriptor(
                 frame,
                 false,
-                bit(bits, 52),
-                field(bits, 2, 3) == TAGGED,
-                bit(bits, 6),
-                !bit(bits, 54),
-                dirty || bit(bits, 51),
+                bit(bits, CONTIGUOUS_BIT),
+                memoryType == TAGGED,
+                bit(bits, USER_BIT),
+                !bit(bits, UXN_BIT),
+                dirty || bit(bits, DBM_BIT),
                 dirty,
-                bit(bits, 55),
-                bit(bits, 10),
-                bit(bits, 56),
-                (int) (bits & ATTRIBUTES | field(bits, 53, 1)));
+                bit(bits, SOFTWARE_DIRTY_BIT),
+                bit(bits, ACCESSED_BIT),
+                bit(bits, SPECIAL_BIT),
+                (int) (bits & ATTRIBUTES | field(bits, PXN_BIT, 1)));
     }
 
     static Invalidated tlbi(int instruction, long operand, int pageBits, int cpu) {
@@ -167,23 +192,67 @@ public final class MmuTrace {
         long op2 = field(instruction, 5, 3);
         boolean range = crm == 2 || crm == 5 || crm == 6;
         boolean local = crm >= 6;
-        int asid = op2 == 0 || op2 % 4 == 3 ? Invalidated.ANY : (int) (operand >>> 48);
-        if (op2 % 2 == 0) {
+        boolean everyAsid = op2 == 0 || op2 % 4 == 3;
+        boolean everyAddress = op2 % 2 == 0;
+        boolean lastLevelOnly = op2 >= 4;
+        int asid = everyAsid ? Invalidated.ANY : (int) (operand >>> ADDRESS_BITS);
+        if (everyAddress) {
             return new Invalidated(asid, 0, Long.MAX_VALUE, Invalidated.ANY, false, local, cpu);
         }
-        // The granule is 1, 2 or 3 for 4K, 16K or 64K. An instruction for another one need not do anything.
-        long granule = field(operand, 46, 2);
-        long first = range ? field(operand, 0, 37) : field(operand, 0, 44) >> pageBits - 12;
-        long pages = range ? field(operand, 39, 5) + 1 << 5 * field(operand, 44, 2) + 1 : 1;
-        boolean otherGranule = 10 + 2 * granule != pageBits && (range || granule != 0);
-        long level = range ? field(operand, 37, 2) : granule == 0 ? 0 : field(operand, 44, 2);
-        long hint = level == 0 ? Invalidated.ANY : 1L << (3 - level) * (pageBits - 3);
-        return new Invalidated(asid, first, otherGranule ? 0 : first + pages, hint, op2 >= 4, local, cpu);
+        TlbiOperand pages = range ? TlbiOperand.ofRange(operand, pageBits) : TlbiOperand.ofAddress(operand, pageBits);
+        return new Invalidated(
+                asid, pages.first(), pages.end(), pages.hintedPages(pageBits), lastLevelOnly, local, cpu);
     }
 
-    /** The plugin reports none that orders only loads. */
+    /**
+     * The pages that a TLBI names. An instruction for another translation granule need not do anything, so its {@code
+     * end} is 0.
+     *
+     * @param level the hinted level of the leaf entry; 0 for no hint
+     */
+    private record TlbiOperand(long first, long end, long level) {
+        private static final int LAST_LEVEL = 3;
+        private static final int DESCRIPTOR_SHIFT = 3;
+        private static final int SHIFT_4K = 12;
+
+        static TlbiOperand ofRange(long operand, int pageBits) {
+            long first = field(operand, 0, 37);
+            long level = field(operand, 37, 2);
+            long num = field(operand, 39, 5);
+            long scale = field(operand, 44, 2);
+            long granule = field(operand, 46, 2);
+            long pages = (num + 1) << (5 * scale + 1);
+            return new TlbiOperand(first, pageBitsOf(granule) == pageBits ? first + pages : 0, level);
+        }
+
+        static TlbiOperand ofAddress(long operand, int pageBits) {
+            long page = field(operand, 0, 44) >> (pageBits - SHIFT_4K);
+            long level = field(operand, 44, 2);
+            long granule = field(operand, 46, 2);
+            if (granule == 0) {
+                return new TlbiOperand(page, page + 1, 0);
+            }
+            return new TlbiOperand(page, pageBitsOf(granule) == pageBits ? page + 1 : 0, level);
+        }
+
+        /** Decodes a granule, which is 1, 2 or 3 for 4K, 16K or 64K. */
+        private static long pageBitsOf(long granule) {
+            return SHIFT_4K + 2 * (granule - 1);
+        }
+
+        /** Returns the pages that an entry of the hinted level maps. */
+        long hintedPages(int pageBits) {
+            return level == 0 ? Invalidated.ANY : 1L << ((LAST_LEVEL - level) * (pageBits - DESCRIPTOR_SHIFT));
+        }
+    }
+
+    /** Decodes a DSB. The plugin reports no barrier that orders only loads. */
     static Barrier dsb(int instruction, int cpu) {
         return new Barrier(bit(instruction, 8), field(instruction, 10, 2) == 1, cpu);
+    }
+
+    private static long pagesRoundedUp(long bytes, int pageBits) {
+        return -(-bytes >> pageBits);
     }
 
     private static long field(long bits, int lowest, int width) {

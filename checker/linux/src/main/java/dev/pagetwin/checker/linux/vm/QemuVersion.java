@@ -10,7 +10,7 @@ public record QemuVersion(int major, int minor) {
         return new QemuVersion(Integer.parseInt(numbers[0]), numbers.length > 1 ? Integer.parseInt(numbers[1]) : 0);
     }
 
-    /** From 10.2 on, QEMU's RCU thread can end a CPU's turn by host time. */
+    /** Returns whether runs on two CPUs repeat. From 10.2 on, QEMU's RCU thread can end a CPU's turn by host time. */
     public boolean repeatsTwoCpus() {
         return !atLeast(10, 2);
     }

@@ -12,17 +12,27 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** A kernel in QEMU. It goes back by the plugin's snapshots. Without them it boots again and repeats the requests. */
 final class QemuVm implements Vm {
-    /** It runs as little of the kernel as it can, since a bug that it meets has no counterexample. */
+    /** The warm-up program. A bug that it meets has no counterexample, so it runs as little of the kernel as it can. */
     private static final Program EMPTY = new Program(Call.of(CallType.SETUP), List.of());
 
     /** A paused program, after this many calls. */
-    private record Pause(Program program, int calls, Trace trace) {}
+    private record Pause(Program program, int calls, Trace trace) {
+        boolean isContinuedBy(Program next) {
+            return next.setup().equals(program.setup())
+                    && next.uses(Arg.RACE) == program.uses(Arg.RACE)
+                    && next.calls().size() >= calls
+                    && next.calls().subList(0, calls).equals(program.calls().subList(0, calls));
+        }
+    }
 
     /** A state, by the requests that lead to it from the initial one. */
     private record State(
             @Nullable State before,
             byte[] request,
             @Nullable Pause pause) {}
+
+    /** Results of a short run, which depend on memory, the clock, timers and interrupts. */
+    private record Sample(String completion, long runInstructions, long settleInstructions, Trace.End end) {}
 
     private static final State INITIAL = new State(null, new byte[0], null);
 
@@ -53,7 +63,10 @@ final class QemuVm implements Vm {
         return new QemuVm(config, initialState(config), "QEMU's snapshots failed their test: " + failure);
     }
 
-    /** The first program makes the kernel's one-time allocations, and turns swap on. */
+    /**
+     * Boots a guest, runs the warm-up program for swapon and one-time allocations, and fills free pages with stale
+     * data.
+     */
     static Guest initialState(VmConfig config) {
         Guest guest = Guest.boot(config);
         for (byte[] request : List.of(
@@ -78,12 +91,12 @@ final class QemuVm implements Vm {
         }
     }
 
-    /** Depends on memory, the clock, timers and interrupts. */
-    private List<Object> sample() {
+    /** Runs the warm-up program, and returns to the initial state. */
+    private Sample sample() {
         Trace run = run(EMPTY, false);
         Trace settled = guest.alive() ? settle() : run;
         reset();
-        return List.of(String.valueOf(run.completion(0)), run.instructions(), settled.instructions(), settled.end());
+        return new Sample(String.valueOf(run.completion(0)), run.instructions(), settled.instructions(), settled.end());
     }
 
     @Override
@@ -153,6 +166,7 @@ final class QemuVm implements Vm {
         return trace;
     }
 
+    /** Returns whether a program can pause after this many calls, which it cannot within a race. */
     private static boolean endsStep(Program program, int calls) {
         int end = 0;
         while (end < Math.min(calls, program.calls().size())) {
@@ -166,12 +180,7 @@ final class QemuVm implements Vm {
         if (pause == null) {
             return new Trace();
         }
-        if (!program.setup().equals(pause.program().setup())
-                || program.uses(Arg.RACE) != pause.program().uses(Arg.RACE)
-                || !program.calls().stream()
-                        .limit(pause.calls())
-                        .toList()
-                        .equals(pause.program().calls().subList(0, pause.calls()))) {
+        if (!pause.isContinuedBy(program)) {
             throw new IllegalArgumentException("found another program, expected a continuation of the paused one");
         }
         return new Trace(pause.trace());

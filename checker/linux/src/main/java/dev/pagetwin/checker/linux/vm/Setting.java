@@ -7,7 +7,7 @@ import java.util.regex.Pattern;
 
 /** A value that the guest writes to a sysfs, sysctl, debugfs or cgroup file at boot, before it makes swap devices. */
 public record Setting(String path, String value) {
-    /** Enough for the kernel's files, and safe between quotes in C and in a shell. */
+    /** The punctuation allowed in a setting, which is safe between quotes in C and in a shell. */
     private static final String PUNCTUATION = "_./=+,:@~^!-";
 
     private static final Pattern PLAIN = Pattern.compile("[A-Za-z0-9 " + PUNCTUATION + "]*");
@@ -33,7 +33,11 @@ public record Setting(String path, String value) {
                     "make-it-fail")
             + ")");
 
-    /** Parses the arguments of {@code --set}, or throws {@link BadInput}. */
+    /**
+     * Parses the arguments of {@code --set}.
+     *
+     * @throws BadInput if there are too many, or one is malformed or names a file that programs set themselves
+     */
     public static List<Setting> parse(List<String> arguments) {
         if (arguments.size() > Protocol.MAX_SETTINGS) {
             throw new BadInput("--set: found " + arguments.size() + ", expected at most " + Protocol.MAX_SETTINGS);

@@ -4,7 +4,7 @@ import java.util.List;
 
 /** The names of Linux's signals, which arm64 and x86 number alike. */
 public final class Signals {
-    /** From 1 on. */
+    /** The names of the signals from 1 on, without their prefix. */
     private static final List<String> NAMES =
             List.of(("HUP INT QUIT ILL TRAP ABRT BUS FPE KILL USR1 SEGV USR2 PIPE ALRM"
                             + " TERM STKFLT CHLD CONT STOP TSTP TTIN TTOU URG XCPU XFSZ VTALRM PROF WINCH IO PWR SYS")

@@ -128,12 +128,12 @@ public final class Trace {
         return earlier;
     }
 
-    /** The first since the last pause. */
+    /** The number of the first call since the last pause. */
     public int firstCall() {
         return firstCall;
     }
 
-    /** Calls count from 1; call 0 is the setup. */
+    /** Returns the result of a call, or null if it has not returned. Calls count from 1, and call 0 is the setup. */
     public @Nullable Completion completion(int call) {
         return completions.get(call);
     }
@@ -148,12 +148,12 @@ public final class Trace {
         return pageStates.get(call);
     }
 
-    /** Null if the call has not returned, or a racing call began after it. */
+    /** Returns the cost of a call, or null if it has not returned or a racing call began after it. */
     public @Nullable Cost cost(int call) {
         return costs.get(call);
     }
 
-    /** Empty unless the program was profiled. */
+    /** Returns the preemption points of a call, which only a profiled program has. */
     public List<Point> points(int call) {
         return points.getOrDefault(call, List.of());
     }
@@ -166,17 +166,20 @@ public final class Trace {
         return interrupts.getOrDefault(call, NO_INTERRUPT);
     }
 
-    /** Empty unless the call was profiled since the last pause, on a VM of {@link Vm.Image#recording}. */
+    /**
+     * Returns the memory accesses of a call that was profiled since the last pause, on a VM of {@link
+     * Vm.Image#recording}. Any other call has none.
+     */
     public Footprint footprint(int call) {
         return footprints.getOrDefault(call, Footprint.NONE);
     }
 
-    /** Of a boot: the negative errno of each setting that could not be written, by its index. */
+    /** Returns the negative errno of each setting that a boot could not write, by the setting's index. */
     public SortedMap<Integer, Long> refusedSettings() {
         return refusedSettings;
     }
 
-    /** Of a boot: whether the plugin's fast paths are in use. */
+    /** Returns whether the plugin has installed its fast paths during this boot. */
     boolean fastPaths() {
         return fastPaths;
     }
@@ -191,7 +194,7 @@ public final class Trace {
         return states;
     }
 
-    /** How many more were not read, since the kernel was still at work on user memory. */
+    /** The number of states that were not read, because the kernel was still at work on user memory. */
     public int busyStates() {
         return busyStates;
     }
@@ -212,10 +215,10 @@ public final class Trace {
         return add(sincePause(), ran);
     }
 
-    private static boolean add(List<Reached> all, BitSet ran) {
+    private static boolean add(List<Reached> batches, BitSet ran) {
         boolean added = false;
-        for (Reached some : all) {
-            for (long block : some.blocks()) {
+        for (Reached batch : batches) {
+            for (long block : batch.blocks()) {
                 if (ran.nextClearBit(start(block)) < end(block)) {
                     ran.set(start(block), end(block));
                     added = true;
@@ -234,11 +237,11 @@ public final class Trace {
         return branches(Integer.MIN_VALUE, Integer.MAX_VALUE);
     }
 
-    /** Those of them that some calls were the first to have. */
+    /** Returns the outcomes of changed branches that first occurred in the calls {@code first} to {@code last}. */
     public List<Branch> branches(int first, int last) {
         List<Branch> branches = new ArrayList<>();
-        for (Reached some : sincePause(first, last)) {
-            for (long block : some.blocks()) {
+        for (Reached batch : sincePause(first, last)) {
+            for (long block : batch.blocks()) {
                 if (length(block) == 0) {
                     branches.add(new Branch(start(block), block >>> Integer.SIZE == Protocol.BRANCH_TAKEN));
                 }
@@ -255,14 +258,14 @@ public final class Trace {
     /** The instructions that some calls ran. Those that had run before them, since the last pause, may be left out. */
     public Code code(int first, int last) {
         return Code.of(sincePause(first, last).stream()
-                .flatMapToLong(some -> LongStream.of(some.blocks()))
+                .flatMapToLong(batch -> LongStream.of(batch.blocks()))
                 .map(block -> (long) start(block) << Integer.SIZE | end(block))
                 .toArray());
     }
 
     private List<Reached> sincePause(int first, int last) {
         return sincePause().stream()
-                .filter(some -> first <= some.call() && some.call() <= last)
+                .filter(batch -> first <= batch.call() && batch.call() <= last)
                 .toList();
     }
 
@@ -320,32 +323,20 @@ public final class Trace {
 
     void add(Protocol.Message type, int call, ByteBuffer payload) {
         switch (type) {
-            case ACCESS ->
-                accesses.computeIfAbsent(call, any -> new ArrayList<>())
-                        .add(new Observation.Access(
-                                Observation.Fault.values()[payload.get()], Content.of(payload.array(), 1)));
-            case RESULT -> {
-                Observation seen = new Observation(payload.getLong(), accesses.getOrDefault(call, List.of()));
-                completions.put(
-                        call, new Completion(seen, payload.getLong(), payload.getLong(), payload.getLong() != 0));
-            }
+            case ACCESS -> addAccess(call, payload);
+            case RESULT -> addCompletion(call, payload);
             case PAGE_TABLES -> pageTables.put(call, longs(payload));
             case POINT ->
-                points.computeIfAbsent(call, any -> new ArrayList<>())
+                points.computeIfAbsent(call, unused -> new ArrayList<>())
                         .add(new Point(payload.getInt(), payload.getInt(), payload.getInt()));
             case INTERRUPT -> interrupts.put(call, (int) payload.getLong());
             case FOOTPRINT -> footprints.put(call, Footprint.decode(payload));
             case REFUSED_SETTING -> refusedSettings.put(call, payload.getLong());
             case WORK -> instructions += payload.getLong();
-            case PAGE_STATES ->
-                pageStates.merge(
-                        call,
-                        longs(payload),
-                        (some, more) -> LongStream.concat(LongStream.of(some), LongStream.of(more))
-                                .toArray());
+            case PAGE_STATES -> pageStates.merge(call, longs(payload), Trace::concat);
             case COST -> costs.put(call, new Cost(payload.getLong(), payload.getLong(), payload.getLong()));
             case TEXT ->
-                texts.computeIfAbsent(call, any -> new StringBuilder())
+                texts.computeIfAbsent(call, unused -> new StringBuilder())
                         .append(new String(payload.array(), StandardCharsets.ISO_8859_1));
             case COVERAGE -> reached.add(new Reached(call, longs(payload)));
             case EVENTS -> mmu.add(call, payload);
@@ -356,18 +347,8 @@ public final class Trace {
                     busyStates++;
                 }
             }
-            case LOG -> {
-                long sequence = payload.getLong();
-                String text = StandardCharsets.ISO_8859_1.decode(payload).toString();
-                log.put(sequence, new Hooks.Logged(call, text.replaceAll("[^\n\t -~]", "?")));
-            }
-            case ENTRY ->
-                entries.add(new Hooks.Entry(
-                        call,
-                        payload.getLong() != 0,
-                        LongStream.of(longs(payload))
-                                .mapToInt(Trace::instruction)
-                                .toArray()));
+            case LOG -> addLogRecord(call, payload);
+            case ENTRY -> addEntry(call, payload);
             case FAST_PATHS -> fastPaths = true;
             case STEP -> end = End.PAUSED;
             case RESET -> end = End.PANICKED;
@@ -384,6 +365,38 @@ public final class Trace {
         }
     }
 
+    private void addAccess(int call, ByteBuffer payload) {
+        Observation.Fault fault = Observation.Fault.values()[payload.get()];
+        Content content = Content.of(payload.array(), payload.position());
+        accesses.computeIfAbsent(call, unused -> new ArrayList<>()).add(new Observation.Access(fault, content));
+    }
+
+    private void addCompletion(int call, ByteBuffer payload) {
+        Observation seen = new Observation(payload.getLong(), accesses.getOrDefault(call, List.of()));
+        long startTime = payload.getLong();
+        long endTime = payload.getLong();
+        boolean injected = payload.getLong() != 0;
+        completions.put(call, new Completion(seen, startTime, endTime, injected));
+    }
+
+    private void addLogRecord(int call, ByteBuffer payload) {
+        long sequence = payload.getLong();
+        String text = StandardCharsets.ISO_8859_1.decode(payload).toString();
+        log.put(sequence, new Hooks.Logged(call, text.replaceAll("[^\n\t -~]", "?")));
+    }
+
+    private void addEntry(int call, ByteBuffer payload) {
+        boolean ownThread = payload.getLong() != 0;
+        int[] frames =
+                LongStream.of(longs(payload)).mapToInt(Trace::instruction).toArray();
+        entries.add(new Hooks.Entry(call, ownThread, frames));
+    }
+
+    private static long[] concat(long[] first, long[] second) {
+        return LongStream.concat(LongStream.of(first), LongStream.of(second)).toArray();
+    }
+
+    /** Returns the first instruction of a {@code struct block}, which has that in its lower half and a count in its upper. */
     private static int start(long block) {
         return (int) block & Protocol.TEXT_INSTRUCTIONS - 1;
     }

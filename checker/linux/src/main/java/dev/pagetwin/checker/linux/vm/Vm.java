@@ -15,7 +15,9 @@ public interface Vm extends AutoCloseable {
         /** Boots with those settings of a program's setup that are decided at boot. See {@link Vm#bootTrace()}. */
         Vm boot(Call setup);
 
-        /** The text of {@code /proc/kallsyms}. It may be read in this VM, which is in its initial state. */
+        /**
+         * Returns the text of {@code /proc/kallsyms}. The given VM is in its initial state, and may be used to read it.
+         */
         default String symbols(Vm vm) {
             return vm.read("/proc/kallsyms").text();
         }
@@ -44,7 +46,7 @@ public interface Vm extends AutoCloseable {
     /** What the boot reported, which may be a crash. */
     Trace bootTrace();
 
-    /** In bytes. */
+    /** The kernel's page size in bytes. */
     int pageSize();
 
     /** Returns to the initial state, also after a panic or a stall, and drops the saved point. */
@@ -74,11 +76,11 @@ public interface Vm extends AutoCloseable {
      */
     Trace runTo(Program program, int calls, boolean profile);
 
-    /** Starts the user's program that {@link Protocol#COMMAND_FILE} names, after so many microseconds. */
+    /** Starts the user's program that {@link Protocol#COMMAND_FILE} names, after {@code delay} microseconds. */
     Trace execute(int delay);
 
     /**
-     * Lets that program run for some million instructions. The trace's text is its output. The last trace has a
+     * Lets the user's program run for some million instructions. The trace's text is its output. The last trace has a
      * completion of call 0, whose result is the wait status, or negative after {@link Protocol#COMMAND_SECONDS}.
      */
     Trace proceed();

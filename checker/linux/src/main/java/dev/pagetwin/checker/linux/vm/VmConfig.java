@@ -62,10 +62,12 @@ public record VmConfig(
                             "userfaultfd_ctx_cache"))
             .toList();
 
-    /** Among the kernel's parameters, so that it is part of each replay command. The kernel ignores it. */
+    /** Turns the monitors off. As a kernel parameter, which the kernel ignores, it is part of each replay command. */
     public static final String NO_MONITORS = "pagetwin.nomonitors";
 
-    /** The kernel does not get this parameter, so that it boots exactly as without it. */
+    /**
+     * Makes the plugin record footprints. The kernel does not get this parameter, and so boots exactly as without it.
+     */
     private static final String FOOTPRINTS = " pagetwin.footprints";
 
     /** Leaves QEMU's translator as it is. The kernel does not get this parameter either. */
@@ -76,10 +78,10 @@ public record VmConfig(
 
     private static final int RAM_BASE_MEGABYTES = Protocol.RAM_BASE >> 20;
 
-    /** A larger guest has larger pages. Poisoning its memory at boot, and each of its THPs, would take too long. */
+    /** The largest node whose free pages are poisoned. A larger guest has larger pages, and would take too long. */
     private static final int MAX_POISONED_MEGABYTES = 288;
 
-    /** By {@link Arg#RAM}, in each node. */
+    /** The extra memory in each node, for each value of {@link Arg#RAM}. */
     private static final List<Integer> MORE_MEGABYTES = List.of(0, 96, 448);
 
     private static final List<String> RAM_PARAMETERS = List.of(
@@ -93,7 +95,7 @@ public record VmConfig(
     /** Only the boot console prints at once. On Linux 7 a thread serves the regular one, after a program has ended. */
     public static final String CONSOLE = "console=null keep_bootcon";
 
-    /** Keep checker/docs/limits.md in step with these. */
+    /** The parameters of every guest. Keep checker/docs/limits.md in step with them. */
     private static final String COMMAND_LINE =
             CONSOLE + " earlycon loglevel=5 printk.time=0 panic=-1 oops=panic nokaslr"
                     + " cryptomgr.notests audit=0 nowatchdog preempt=full numa_balancing=disable zswap.enabled=0 swiotlb=noforce cma=0"
@@ -111,7 +113,7 @@ public record VmConfig(
         return new VmConfig(host, image, initramfs, megabytes, cpus, parameters, changedCode, settings, layout);
     }
 
-    /** With another initramfs, and this much more memory in each node. */
+    /** Returns this guest with another initramfs, and {@code more} megabytes added to each node. */
     public VmConfig enlarged(Path initramfs, int more) {
         return new VmConfig(host, image, initramfs, megabytes + more, cpus, parameters, changedCode, settings, layout);
     }
@@ -150,11 +152,11 @@ public record VmConfig(
     public VmConfig forSetup(Call setup) {
         // Poisoning free pages makes a THP several times as costly, so the guest that is slower anyway does it.
         String poison = megabytes <= MAX_POISONED_MEGABYTES ? PAGE_POISON + " " : "";
-        String all = (setup.has(Arg.KMEM) ? CGROUP_MEMORY + " " + poison : "")
+        String words = (setup.has(Arg.KMEM) ? CGROUP_MEMORY + " " + poison : "")
                 + RAM_PARAMETERS.get(setup.get(Arg.RAM))
                 + parameters;
         int size = megabytes + MORE_MEGABYTES.get(setup.get(Arg.RAM));
-        return new VmConfig(host, image, initramfs, size, setup.get(Arg.CPUS), all, changedCode, settings, layout);
+        return new VmConfig(host, image, initramfs, size, setup.get(Arg.CPUS), words, changedCode, settings, layout);
     }
 
     @Override
@@ -192,7 +194,10 @@ public record VmConfig(
         return host.sandbox().reading(host.plugin(), image, initramfs).wrap(command());
     }
 
-    /** With icount, a fixed seed and no randomness in the device tree, a run is a function of its input. */
+    /**
+     * Returns QEMU's command line. With icount, a fixed seed and no randomness in the device tree, a run is a function
+     * of its input.
+     */
     public List<String> command() {
         List<String> command = new ArrayList<>(List.of(host.qemu().toString()));
         String options = "-machine virt,gic-version=3,its=off,mte=on,virtualization=on,dtb-randomness=off -cpu "
@@ -206,30 +211,44 @@ public record VmConfig(
             command.addAll(List.of("-object", "memory-backend-memfd,id=m" + node + ",size=" + megabytes + "M"));
             command.addAll(List.of("-numa", "node,memdev=m" + node + (node == 0 ? ",cpus=0-" + (cpus - 1) : "")));
         }
-        boolean recording = parameters.endsWith(FOOTPRINTS);
-        boolean fast = host.qemuVersion().hasFastPaths() && !parameters.contains(NO_FAST_PATHS);
-        command.addAll(List.of(
-                "-plugin",
-                "file=" + host.plugin().toString().replace(",", ",,")
-                        + (monitored() || recording ? ",layout=" + layout.argument() : "")
-                        + (fast ? ",fastpaths=on" : "")
-                        + (recording ? ",footprints=on" : "")));
+        command.addAll(List.of("-plugin", pluginArgument()));
         command.addAll(List.of("-kernel", image.toString(), "-initrd", initramfs.toString()));
+        command.addAll(List.of("-append", kernelCommandLine()));
+        return command;
+    }
+
+    private String pluginArgument() {
+        boolean recording = parameters.endsWith(FOOTPRINTS);
+        StringBuilder argument =
+                new StringBuilder("file=" + host.plugin().toString().replace(",", ",,"));
+        if (monitored() || recording) {
+            argument.append(",layout=").append(layout.argument());
+        }
+        if (host.qemuVersion().hasFastPaths() && !parameters.contains(NO_FAST_PATHS)) {
+            argument.append(",fastpaths=on");
+        }
+        if (recording) {
+            argument.append(",footprints=on");
+        }
+        return argument.toString();
+    }
+
+    private String kernelCommandLine() {
         int visible = Protocol.NODES * megabytes - DEVICE_MEGABYTES;
         String memory = " mem=" + visible + "M device_megabyte=" + (RAM_BASE_MEGABYTES + visible);
         // Without F, SLUB writes its poison and red zones, and never looks at them again.
         String slabs = unlessGiven(
+
                 "slub_debug=",
                 (parameters.contains(PAGE_POISON) ? "FZP," : "ZP,") + String.join(",", POISONED_SLABS) + ";-,"
                         + String.join(",", UNCOUNTED_SLABS) + ";Z");
-        command.addAll(List.of(
-                "-append",
-                COMMAND_LINE + unlessGiven(CGROUP_MEMORY, "nokmem") + slabs + memory + " "
-                        + parameters.replace(FOOTPRINTS, "").replaceAll(" ?" + NO_FAST_PATHS, "")));
-        return command;
+        
+        return COMMAND_LINE + unlessGiven(CGROUP_MEMORY, "nokmem") + slabs + memory + " "
+                + parameters.replace(FOOTPRINTS, "").replaceAll(" ?" + NO_FAST_PATHS, "");
+
     }
 
-    /** For a parameter whose later value would add to an earlier one, and not replace it. */
+    /** Returns a default parameter unless the user gave its key. The kernel would combine two values of such a key. */
     private String unlessGiven(String key, String value) {
         return parameters.contains(key) ? "" : " " + key + value;
     }

@@ -12,7 +12,6 @@ import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.FutureTask;
-import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Keeps the VMs of one kernel for their next user. A VM that is reset is as good as a new one, and spares a boot. */
@@ -34,8 +33,12 @@ public final class VmPool implements Vm.Image, AutoCloseable {
     @Override
     public Vm boot(Call setup) {
         Vm vm = take(setup);
-        FutureTask<Vm> booting = vm == null && setup.equals(PLAIN) ? ahead.poll() : null;
-        vm = booting == null ? vm : booted(booting);
+        if (vm == null && setup.equals(PLAIN)) {
+            FutureTask<Vm> booting = ahead.poll();
+            if (booting != null) {
+                vm = booted(booting);
+            }
+        }
         return vm == null ? image.boot(setup) : vm;
     }
 
@@ -51,7 +54,7 @@ public final class VmPool implements Vm.Image, AutoCloseable {
         helpers.execute(booting);
     }
 
-    /** Null if the boot has failed. It fails again for a caller that wants to know why. */
+    /** Finishes a boot that was queued ahead, or returns null if it fails. The caller's own boot then shows why. */
     private static @Nullable Vm booted(FutureTask<Vm> booting) {
         try {
             booting.run();
@@ -65,7 +68,7 @@ public final class VmPool implements Vm.Image, AutoCloseable {
     }
 
     private synchronized @Nullable Vm take(Call setup) {
-        return idle.computeIfAbsent(setup, any -> new ArrayDeque<>()).poll();
+        return idle.computeIfAbsent(setup, unused -> new ArrayDeque<>()).poll();
     }
 
     @Override
@@ -83,10 +86,10 @@ public final class VmPool implements Vm.Image, AutoCloseable {
     }
 
     private synchronized void keep(Call setup, Vm vm) {
-        idle.computeIfAbsent(setup, any -> new ArrayDeque<>()).push(vm);
+        idle.computeIfAbsent(setup, unused -> new ArrayDeque<>()).push(vm);
     }
 
-    /** Reading them costs as much as a boot. */
+    /** Returns the kernel's symbols. They are read only once, since that costs as much as a boot. */
     @Override
     public synchronized String symbols(Vm vm) {
         String known = symbols == null ? image.symbols(vm) : symbols;
@@ -107,7 +110,9 @@ public final class VmPool implements Vm.Image, AutoCloseable {
     @Override
     public synchronized Vm.@Nullable Image recording() {
         Vm.Image slower = image.recording();
-        recording = recording == null && slower != null ? new VmPool(slower) : recording;
+        if (recording == null && slower != null) {
+            recording = new VmPool(slower);
+        }
         return recording;
     }
 
@@ -115,10 +120,18 @@ public final class VmPool implements Vm.Image, AutoCloseable {
     @Override
     public synchronized void close() {
         closed = true;
-        ahead.forEach(booting -> Stream.ofNullable(booted(booting)).forEach(Vm::close));
+        for (FutureTask<Vm> booting : ahead) {
+            Vm vm = booted(booting);
+            if (vm != null) {
+                vm.close();
+            }
+        }
         ahead.clear();
         idle.values().forEach(vms -> vms.forEach(Vm::close));
         idle.clear();
-        Stream.ofNullable(recording).forEach(VmPool::close);
+        VmPool recordingPool = recording;
+        if (recordingPool != null) {
+            recordingPool.close();
+        }
     }
 }

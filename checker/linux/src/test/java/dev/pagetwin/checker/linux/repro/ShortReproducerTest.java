@@ -3,6 +3,7 @@ package dev.pagetwin.checker.linux.repro;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.linux.cex.KernelCex;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Runner;
@@ -94,12 +95,12 @@ class ShortReproducerTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            fails | ok 1 a | passes
-            fails | 1..1 | gives no result
-            passes | not ok 1 a | fails
-            passes | ok 1 a # SKIP needs swap | is skipped (needs swap)
+            FAIL | ok 1 a | passes
+            FAIL | 1..1 | gives no result
+            PASS | not ok 1 a | fails
+            PASS | ok 1 a # SKIP needs swap | is skipped (needs swap)
             """)
-    void onlyTheWantedResultConfirms(String wanted, String output, String found) {
+    void onlyTheWantedResultConfirms(Verdict wanted, String output, String found) {
         assertThatThrownBy(() -> Reproducers.require(wanted, output, "here"))
                 .hasMessage("an ordinary program " + found + " here");
     }
