@@ -185,6 +185,7 @@ class CheckLinuxTest {
         assertThat(directory.resolve("new/pagetwin-report.txt"))
                 .content()
                 .contains("directed", "fault-injection", "races", "random", "start states", "left out")
+                .containsPattern("(?s)\ntools +kernel:.*executor:.*plugin:.*QEMU 10")
                 .containsPattern("transitions whose reads only the base can judge: \\d")
                 .doesNotContainPattern("(?m)^(left out|searched) +\\d")
                 .doesNotContain("changed branches");

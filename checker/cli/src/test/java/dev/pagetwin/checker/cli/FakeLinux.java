@@ -2,6 +2,7 @@ package dev.pagetwin.checker.cli;
 
 import dev.pagetwin.checker.common.host.Subprocess;
 import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.linux.setup.FakeCache;
 import dev.pagetwin.checker.linux.vm.FakeVm;
 import dev.pagetwin.checker.linux.vm.FakeVmServer;
 import dev.pagetwin.spec.syscall.CallType;
@@ -78,6 +79,7 @@ final class FakeLinux implements AutoCloseable {
         // Nothing is to be fetched for a C reproducer.
         Files.createDirectories(root.resolve("cache/libc"));
         server = new FakeVmServer(root.resolve("cache"));
+        FakeCache.addExecutor(root.resolve("cache"), root.resolve("bin/aarch64-linux-gnu-gcc"));
     }
 
     private static void installTools(Path bin) throws IOException {

@@ -238,14 +238,12 @@ public record VmConfig(
         String memory = " mem=" + visible + "M device_megabyte=" + (RAM_BASE_MEGABYTES + visible);
         // Without F, SLUB writes its poison and red zones, and never looks at them again.
         String slabs = unlessGiven(
-
                 "slub_debug=",
                 (parameters.contains(PAGE_POISON) ? "FZP," : "ZP,") + String.join(",", POISONED_SLABS) + ";-,"
                         + String.join(",", UNCOUNTED_SLABS) + ";Z");
-        
+
         return COMMAND_LINE + unlessGiven(CGROUP_MEMORY, "nokmem") + slabs + memory + " "
                 + parameters.replace(FOOTPRINTS, "").replaceAll(" ?" + NO_FAST_PATHS, "");
-
     }
 
     /** Returns a default parameter unless the user gave its key. The kernel would combine two values of such a key. */

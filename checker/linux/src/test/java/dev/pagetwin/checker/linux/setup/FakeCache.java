@@ -61,4 +61,9 @@ public final class FakeCache {
                 : Compiler.version(compilers.get(0), program.cache().root());
         program.store(version, file -> Output.write(file, ""));
     }
+
+    /** Caches an empty executor for a cross compiler that a test puts on PATH. */
+    public static void addExecutor(Path root, Path compiler) {
+        stub(GuestProgram.executor(KernelCache.at(root)), List.of(compiler));
+    }
 }
