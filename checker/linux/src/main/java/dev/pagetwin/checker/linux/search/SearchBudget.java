@@ -19,7 +19,7 @@ public record SearchBudget(long steps, long extended) {
     public static final int JOB = 80;
 
     /** The guest with two CPUs needs another boot, which a shallow failure should not wait for. */
-    public static final int JOBS_BEFORE_TWO_CPUS = 12;
+    private static final int JOBS_BEFORE_TWO_CPUS = 12;
 
     /** The steps before the first slow path. Those need another boot, which a shallow failure should not wait for. */
     public static final int BEFORE_SLOW_PATHS = 10_000;

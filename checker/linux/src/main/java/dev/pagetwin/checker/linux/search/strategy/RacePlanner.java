@@ -11,7 +11,6 @@ import dev.pagetwin.checker.linux.search.Job;
 import dev.pagetwin.checker.linux.search.JobResult;
 import dev.pagetwin.checker.linux.search.JobResult.Schedule;
 import dev.pagetwin.checker.linux.search.LeakCheck;
-import dev.pagetwin.checker.linux.search.SearchBudget;
 import dev.pagetwin.checker.linux.search.Source;
 import dev.pagetwin.checker.linux.search.Transition;
 import dev.pagetwin.checker.linux.search.TryCounts;
@@ -40,6 +39,9 @@ import java.util.Set;
 final class RacePlanner {
     /** A leak shows only if its schedule hits the window in each repetition, so several schedules are checked. */
     private static final int LEAK_CHECKS_FOR_NEW_CODE = 4;
+
+    /** The guest with two CPUs needs another boot, which a shallow failure should not wait for. */
+    private static final int JOBS_ON_ONE_CPU = 5;
 
     private static final Set<CallType> WITHOUT_MMAP_LOCK =
             EnumSet.of(CallType.RECLAIM, CallType.PUNCH, CallType.TRUNCATE);
@@ -98,8 +100,7 @@ final class RacePlanner {
 
     /** Whether the search has gone on long enough to boot the guest with two CPUs, and QEMU allows that. */
     boolean mayUseTwoCpus() {
-        return finishedJobs >= SearchBudget.JOBS_BEFORE_TWO_CPUS
-                && corpus.kernels().features().has(Feature.TWO_CPUS);
+        return finishedJobs >= JOBS_ON_ONE_CPU && corpus.kernels().features().has(Feature.TWO_CPUS);
     }
 
     static boolean mayRace(Transition transition) {
