@@ -78,7 +78,7 @@ public final class CReproducer {
                 value == null ? List.of() : List.of(ReproducerCheck.recorded(program, failure.call(), value));
         String counter = failure.source() == Failure.Source.LEAK ? row(failure.subject(), cex.pageSize()) : "";
         boolean dies = failure.kind() == Failure.Kind.PROCESS_DIED;
-        String blindSpot = blindSpot(cex.finding(), !counter.isEmpty());
+        String blindSpot = blindSpot(cex.finding(), cex.pageSize());
         List<String> notes = new ArrayList<>(List.of("Linux " + cex.kernel() + ": " + failure.text()));
         if (value != null && (program.uses(Arg.RACE) || program.uses(Arg.FAIL_NTH))) {
             notes.add(
@@ -95,7 +95,7 @@ public final class CReproducer {
     }
 
     /** Returns why the reproducer may miss a recorded failure, or an empty string if it can see it. */
-    private static String blindSpot(Finding finding, boolean hasLeakCounter) {
+    private static String blindSpot(Finding finding, int pageSize) {
         Failure failure = finding.failure();
         boolean hasValue = failure.mismatch() != null;
         if (!finding.earlier().isEmpty()) {
@@ -110,7 +110,7 @@ public final class CReproducer {
             case PAGE_TABLES -> PAGE_TABLES;
             case INVARIANTS -> "a process cannot see the kernel's counts, flags and PTEs: use pagetwin replay";
             case MONITOR -> "a process cannot see what a TLB may hold: use pagetwin replay";
-            case LEAK -> !hasLeakCounter ? "no counter is known for this leak: use pagetwin replay" : "";
+            case LEAK -> blindSpotOfLeak(failure, pageSize);
             case CRASH ->
                 failure.kind() != Failure.Kind.REPORT || failure.subject().startsWith(BAD_PAGE)
                         ? ""
@@ -358,5 +358,13 @@ public final class CReproducer {
 
     private static String errnoNames() {
         return Errno.common().stream().map(error -> '"' + error + '"').collect(Collectors.joining(", "));
+    }
+
+    private static String blindSpotOfLeak(Failure leak, int pageSize) {
+        LeakCounter counter = LeakCounter.named(leak.subject(), pageSize).orElse(null);
+        if (counter == null) {
+            return "no counter is known for this leak: use pagetwin replay";
+        }
+        return counter.mayBeClamped() ? "the kernel shows a negative counter as 0: use pagetwin replay" : "";
     }
 }

@@ -26,6 +26,9 @@ final class CounterCatalog {
     /** The names that are taken from a kernel. They end up in paths, titles and C strings. */
     private static final Pattern PLAIN_NAME = Pattern.compile("[\\w().-]+");
 
+    private static final Pattern UNCOUNTED_SLABS =
+            Pattern.compile(String.join("|", VmConfig.UNCOUNTED_SLABS).replace("*", ".*"));
+
     private static final List<StatisticsFile> FILES = List.of(
             new StatisticsFile("vmstat", CounterFiles.VMSTAT, " "),
             new StatisticsFile("meminfo", CounterFiles.MEMINFO, ":"),
@@ -99,7 +102,7 @@ final class CounterCatalog {
     private static Map<LeakCounter, Long> readSlabs(CounterFiles files) {
         Map<LeakCounter, Long> slabs = new LinkedHashMap<>();
         byName(files.entries(CounterFiles.SLABINFO)).forEach((cache, objects) -> {
-            if (!VmConfig.UNCOUNTED_SLABS.contains(cache)) {
+            if (!UNCOUNTED_SLABS.matcher(cache).matches()) {
                 slabs.put(slab(cache), objects);
             }
         });

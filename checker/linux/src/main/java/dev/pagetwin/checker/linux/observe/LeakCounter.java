@@ -126,6 +126,12 @@ public record LeakCounter(String quantity, Type type, Direction direction, List<
         return type == Type.SLAB;
     }
 
+    /** Whether the counter's file can hide this drift, since it shows a negative value as 0. */
+    public boolean mayBeClamped() {
+        String path = terms.get(0).path();
+        return direction == Direction.DOWN && (path.endsWith("vmstat") || path.endsWith("memory.stat"));
+    }
+
     /** What follows an amount: {@code " kB"} or nothing. */
     public String unit() {
         return terms.get(0).path().equals(CounterFiles.MEMINFO) ? " kB" : "";

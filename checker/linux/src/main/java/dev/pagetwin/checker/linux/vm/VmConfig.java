@@ -33,8 +33,9 @@ public record VmConfig(
         Layout layout)
         implements Vm.Image {
     /**
-     * The slab caches that a leak check leaves out, since they grow on a correct kernel: until memory is short, until a lazy
-     * purge, or with each new block of a RAM disk. All others get red zones, which turn their per-CPU caches off, so that their objects are counted exactly.
+     * The slab caches that a leak check leaves out, since a correct kernel keeps their objects: until memory is short, until
+     * a lazy purge, or in pools of its own. A final star matches any text. All other caches get red zones, which turn their
+     * per-CPU caches off, so that their objects are counted exactly.
      */
     public static final List<String> UNCOUNTED_SLABS = List.of(
             "dentry",
@@ -44,7 +45,8 @@ public record VmConfig(
             "buffer_head",
             "extent_status",
             "radix_tree_node",
-            "vmap_area");
+            "vmap_area",
+            "bio-*");
 
     /** The slab caches that mm uses most, whose free objects are poisoned. */
     public static final List<String> POISONED_SLABS = Stream.concat(
