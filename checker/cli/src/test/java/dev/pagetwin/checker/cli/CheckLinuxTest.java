@@ -175,6 +175,8 @@ class CheckLinuxTest {
 
     @Test
     void harmlessPatchPassesAndTheBugOfTheBaseIsKnown() {
+Finding old = new Finding(Program.parse("setup pages=4; mmap; mlock; mremap to=2"), Failure.of(Failure.Kind.LOST_TAGS, 3, "none"));
+Output.write(directory.resolve("old/b.cex"), new KernelCex("0.0", FakeVm.PAGE_SIZE, "none", old).print());
         Ran ran = check(patch("mm: count mappings", "mmap", HARMLESS));
 
         assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.PASS);

@@ -65,7 +65,10 @@ class FeatureSeriesTest {
         Output.write(directory.resolve("intended"), "");
     }
 
-    private Ran check(String diff) {
+    /** The two searches for deleted lines get a sixth of the steps each. */
+private Ran check(String diff) { return check(diff, 4800); }
+
+private Ran check(String diff, int steps) {
         Finding fixed = new Finding(
                 Program.parse("setup; mmap; madvise.keeponfork; load"),
                 new Failure(Failure.Kind.LOST_TAGS, "", 2, "none", "", null, 0));
@@ -77,7 +80,7 @@ class FeatureSeriesTest {
                 "--patch=a.diff",
                 "--counterexamples=old",
                 "--out=new",
-                "--steps=1000",
+                "--steps=" + steps,
                 "--threads=1",
                 "--baseline=intended",
                 "--verbose");
@@ -99,7 +102,7 @@ class FeatureSeriesTest {
                 }
                 """.formatted(
                 initial, MMAP, seed("file " + KNOB + " " + initial + other + "runs " + COLD + other + effect), COLD);
-        return check("--- /dev/null\n+++ b/mm/knob.c\n@@ -0,0 +1,10 @@\n" + code.replaceAll("(?m)^", "+"));
+        return check("--- /dev/null\n+++ b/mm/knob.c\n@@ -0,0 +1,10 @@\n" + code.replaceAll("(?m)^", "+"), 2000);
     }
 
     @Test

@@ -43,7 +43,7 @@ final class ReplayLine {
             String placeholder = PLACEHOLDERS.get(option);
             if (placeholder != null) {
                 command.addAll(List.of(option, quoted(words.isEmpty() ? "" : words.removeFirst(), placeholder)));
-            } else if (option.equals("--debug")) {
+            } else if (option.equals("--debug") || option.equals("--lockdep")) {
                 command.add(option);
             }
         }

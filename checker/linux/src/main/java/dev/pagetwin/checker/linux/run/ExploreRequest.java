@@ -17,7 +17,7 @@ import java.util.Optional;
  * @param states each a few values, such as {@code backing=shared,folio=pmd}; empty for all start states
  */
 public record ExploreRequest(int depth, List<String> states) {
-    /** Throws {@link BadInput} if a value does not exist, or no kernel could have a state. */
+    /** @throws BadInput if a value does not exist, or no kernel could have a state. */
     public ExploreRequest {
         startsIn(states, new StartStates(new Capabilities("", 4096, Map.of(), true)), "");
     }
@@ -29,13 +29,10 @@ public record ExploreRequest(int depth, List<String> states) {
     private static List<StartState> startsIn(List<String> states, StartStates valid, String where) {
         List<StartState> starts = new ArrayList<>();
         for (String text : states) {
-            try {
-                starts.add(Optional.ofNullable(valid.vary(StartState.DEFAULT, StartState.valuesIn(text)))
-                        .orElseThrow(() -> new IllegalArgumentException("found " + text
-                                + ", expected values that go together" + where + " (see list states)")));
-            } catch (IllegalArgumentException e) {
-                throw new BadInput("--state: " + e.getMessage());
-            }
+            StartState start;
+try { start = valid.vary(StartState.DEFAULT, StartState.valuesIn(text)); } catch (IllegalArgumentException e) { throw new BadInput("--state: " + e.getMessage()); }
+if (start == null) { throw new BadInput("--state: found " + text + ", expected values that go together" + where + " (see list states)"); }
+starts.add(start);
         }
         return starts.stream().distinct().toList();
     }

@@ -49,12 +49,12 @@ record KernelFailures(KernelTarget target, Capabilities kernel, RunContext conte
                 finding);
     }
 
-    /** Returns whether the file was written. */
+    /** Writes a counterexample, and returns whether that worked. */
     boolean write(Finding finding, Path file) {
         return write(file, cex(finding, file).print(), withheld(finding));
     }
 
-    /** The same for any text. If it is {@code withheld}, only the owner can enter its directory. */
+    /** Writes any text, and returns whether that worked. If it is {@code withheld}, only the owner can enter its directory. */
     boolean write(Path file, String text, boolean withheld) {
         return context.tryWrite(() -> {
             try {

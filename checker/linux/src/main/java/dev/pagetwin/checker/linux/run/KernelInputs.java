@@ -11,7 +11,12 @@ import java.nio.file.Path;
 public final class KernelInputs {
     private KernelInputs() {}
 
-    public static KernelInput.Calls readCalls(Path file) {
+    /**
+ * Reads a counterexample of system calls.
+ *
+ * @throws BadInput if the file cannot be read or parsed, or has steps of the model
+ */
+public static KernelInput.Calls readCalls(Path file) {
         KernelInput input = read(file);
         if (input instanceof KernelInput.Calls calls) {
             return calls;
@@ -20,7 +25,11 @@ public final class KernelInputs {
                 input.name() + ": found a step-level counterexample, expected one from check --kernel or --linux");
     }
 
-    /** Reads a file or a mail, or standard input for {@code -}. */
+    /**
+ * Reads a file or a mail, or standard input for {@code -}.
+ *
+ * @throws BadInput if it cannot be read or parsed
+ */
     public static KernelInput read(Path file) {
         CexFiles.Input input = CexFiles.input(file);
         KernelCex calls = KernelMail.find(input.name(), input.bytes());

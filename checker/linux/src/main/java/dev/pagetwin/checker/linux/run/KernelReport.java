@@ -68,13 +68,13 @@ record KernelReport(
         return rendered(lines);
     }
 
-    /** For {@code run}, which lists every test and keeps the rest short. */
+    /** The result of {@code run}, which lists every test and keeps the rest short. */
     RunResult brief() {
         List<Note> few = notes.stream().filter(Note::brief).toList();
         return new KernelReport(tests, compared, caveats, coverage, null, few, counters, passed).listed();
     }
 
-    /** For a command that lists every test, and writes no report file. */
+    /** The result of a command that lists every test, and writes no report file. */
     RunResult listed() {
         List<String> lines = lines(false, List.of());
         return rendered(lines.subList(row(Topic.OUTPUT, false).size(), lines.size()));
@@ -162,7 +162,7 @@ record KernelReport(
         for (TestResult change : changes.subList(0, shown)) {
             lines.addAll(wrap(Topic.CHANGED.label(), change.message()));
             change.detail().lines().forEach(lines::add);
-            Stream.ofNullable(change.counterexample()).forEach(file -> lines.add("  written to " + file));
+            Path file = change.counterexample(); if (file != null) { lines.add("  written to " + file); }
         }
         lines.addAll(more(Topic.CHANGED.label(), changes.size() - shown));
         return lines;

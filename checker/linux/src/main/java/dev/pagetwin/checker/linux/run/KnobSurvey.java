@@ -32,9 +32,8 @@ import java.util.stream.Stream;
 final class KnobSurvey {
     private static final List<String> DIRECTORIES = List.of("/proc/sys/", "/sys/", "/cgroup/programs/");
 
-    /** Each word for "off" is followed by its opposite. */
-    private static final List<String> SWITCH =
-            List.of("0", "1", "N", "Y", "false", "true", "off", "on", "never", "always", "disabled", "enabled");
+/** The words that switch a knob off, each with the word that switches it on. */
+private static final Map<String, String> ON_BY_OFF = Map.of("0", "1", "N", "Y", "false", "true", "off", "on", "never", "always", "disabled", "enabled");
 
     /** The most searches with knobs on, and with knobs off. More knobs share them. */
     private static final int ON_SEARCHES = 3, OFF_SEARCHES = 2;
@@ -48,12 +47,21 @@ final class KnobSurvey {
     record Choices(List<KnobValues> on, List<KnobValues> off) {}
 
     private final Function<KnobValues, Vm.Image> images;
-    private final int room;
+    
+/** How many settings a boot can take besides the user's. */
+private final int room;
+
     private final BitSet ran = new BitSet();
     private final Map<Knob, List<String>> files = new LinkedHashMap<>();
-    private final Map<Knob, String> shown = new HashMap<>();
-    private final Set<Setting> taken = new HashSet<>();
-    private String doing = "listing the files of the guest";
+    
+/** What the file of each knob holds after the boot. */
+private final Map<Knob, String> shown = new HashMap<>();
+    
+/** The writes that the kernel has accepted. */
+private final Set<Setting> taken = new HashSet<>();
+    
+/** The present activity, for the report of a failure. */
+private String doing = "listing the files of the guest";
 
     /**
      * @param images the patched kernel, with these values
@@ -106,7 +114,7 @@ final class KnobSurvey {
         return trace.text().strip();
     }
 
-    /** Each value, one that the knob should refuse, and its default again. */
+    /** The writes that test a store handler: each value, one that the knob should refuse, and its default again. */
     private Stream<Setting> writes(Knob knob) {
         return Stream.concat(values(knob).stream(), Stream.of("invalid", initial(knob)))
                 .filter(value -> !value.isEmpty())
@@ -125,7 +133,7 @@ final class KnobSurvey {
 
     private void write(List<Setting> settings) {
         KnobValues values = new KnobValues(settings, List.of());
-        doing = "booting with" + values.options("", "");
+        doing = "booting with" + values.options();
         try (Runner runner = new Runner(images.apply(values))) {
             Map<Integer, ?> refused = runner.vm().bootTrace().refusedSettings();
             IntStream.range(0, settings.size())
@@ -144,19 +152,18 @@ final class KnobSurvey {
         return files.getOrDefault(knob, List.of());
     }
 
-    /** Empty if it is not known. A list of words shows it in brackets. */
+    /** A knob's default, or empty if it is not known. A list of words shows it in brackets. */
     private String initial(Knob knob) {
         return shown.getOrDefault(knob, "").replaceFirst("(?s).*\\[(.*)].*", "$1");
     }
 
-    /** Those worth a try besides the default. Any number but 0 counts as on. */
+    /** The values worth a try besides the default. Any number but 0 counts as on. */
     private List<String> values(Knob knob) {
         String text = shown.getOrDefault(knob, "");
         List<String> values = new ArrayList<>();
         if (text.contains("[")) {
             values.addAll(List.of(text.split("[\\[\\]\\s]+")));
-        } else if (SWITCH.contains(text)) {
-            values.add(SWITCH.get(SWITCH.indexOf(text) ^ 1));
+        } else if (ON_BY_OFF.containsKey(text) || ON_BY_OFF.containsValue(text)) { values.add(opposite(text));
         } else if (text.matches("\\d+")) {
             values.add("0");
         } else if (knob.values().isEmpty()) {
@@ -172,7 +179,12 @@ final class KnobSurvey {
         return values.stream().distinct().limit(MAX_VALUES).toList();
     }
 
-    /** Whether the knob can be switched on, and is not known to be on by default. */
+    private static String opposite(String word) {
+ for (Map.Entry<String, String> words : ON_BY_OFF.entrySet()) { if (words.getValue().equals(word)) { return words.getKey(); } }
+ return ON_BY_OFF.getOrDefault(word, word);
+}
+
+/** Whether the knob can be switched on, and is not known to be on by default. */
     boolean mayBeOff(Knob knob) {
         return !choices(knob).on.isEmpty()
                 && (choices(knob).off.isEmpty() || initial(knob).isEmpty());
@@ -182,34 +194,47 @@ final class KnobSurvey {
         Choices choices = new Choices(new ArrayList<>(), new ArrayList<>());
         boolean atBoot = knob.kind().isParameter() && writes(knob).noneMatch(taken::contains);
         for (String value : values(knob)) {
-            KnobValues one = new KnobValues(
+            KnobValues choice = new KnobValues(
                     settings(knob, value).filter(taken::contains).toList(),
                     atBoot && value.matches("[\\w+-]+") ? List.of(knob.name() + "=" + value) : List.of());
-            if (!one.equals(KnobValues.NONE)) {
-                (SWITCH.indexOf(value) % 2 == 0 ? choices.off : choices.on).add(one);
-            }
+            if (!choice.isEmpty()) { List<KnobValues> side = ON_BY_OFF.containsKey(value) ? choices.off : choices.on; side.add(choice); }
         }
         return choices;
     }
 
-    /** One knob may hide the code of another. So all are on together, and stay on while some are off. */
-    List<KnobValues> searches(List<Choices> knobs) {
-        Set<KnobValues> searches = new LinkedHashSet<>();
-        for (int search = 0; search < ON_SEARCHES + OFF_SEARCHES; search++) {
-            KnobValues all = KnobValues.NONE;
-            int switches = 0;
-            for (Choices knob : knobs) {
-                boolean off = !knob.off.isEmpty() && switches++ % OFF_SEARCHES == search - ON_SEARCHES;
-                List<KnobValues> values = off ? knob.off : knob.on;
-                KnobValues more =
-                        values.isEmpty() ? all : all.and(values.get(search < ON_SEARCHES ? search % values.size() : 0));
-                all = more.files().size() <= room ? more : all;
-            }
-            searches.add(all);
-        }
-        searches.remove(KnobValues.NONE);
-        return List.copyOf(searches);
-    }
+/** Plans the searches. One knob may hide the code of another, so all are on together, and stay on while others are off. */
+List<KnobValues> searches(List<Choices> knobs) {
+ Set<KnobValues> searches = new LinkedHashSet<>();
+ for (int search = 0; search < ON_SEARCHES; search++) { searches.add(allOn(knobs, search)); }
+ for (int search = 0; search < OFF_SEARCHES; search++) { searches.add(partlyOff(knobs, search)); }
+ searches.remove(KnobValues.NONE);
+ return List.copyOf(searches);
+}
+
+/** Each search takes the next value of each knob. */
+private KnobValues allOn(List<Choices> knobs, int search) {
+ KnobValues values = KnobValues.NONE;
+ for (Choices knob : knobs) { values = addIfRoom(values, knob.on, search); }
+ return values;
+}
+
+/** The knobs that can be off are dealt out to the searches in turn. */
+private KnobValues partlyOff(List<Choices> knobs, int search) {
+ KnobValues values = KnobValues.NONE;
+ int dealt = 0;
+ for (Choices knob : knobs) {
+  boolean off = false;
+  if (!knob.off.isEmpty()) { off = dealt % OFF_SEARCHES == search; dealt++; }
+  values = addIfRoom(values, off ? knob.off : knob.on, 0);
+ }
+ return values;
+}
+
+private KnobValues addIfRoom(KnobValues values, List<KnobValues> choices, int index) {
+ if (choices.isEmpty()) { return values; }
+ KnobValues more = values.and(choices.get(index % choices.size()));
+ return more.files().size() <= room ? more : values;
+}
 
     /** What became of a knob, given the assignments that the searches have made. */
     String describe(Knob knob, List<String> searched) {
@@ -222,10 +247,10 @@ final class KnobSurvey {
             return "read-only";
         }
         parts.add(initial(knob).matches("[\\w +-]+") ? "default " + initial(knob) : "default unknown");
-        Stream.concat(choices.on.stream(), choices.off.stream())
-                .map(values -> values.assignments().get(0))
-                .forEach(one ->
-                        parts.add((searched.contains(one) ? "" : "not ") + "searched with " + one.split("=", 2)[1]));
+        for (KnobValues values : Stream.concat(choices.on.stream(), choices.off.stream()).toList()) {
+ boolean wasSearched = searched.contains(values.assignments().get(0));
+ parts.add((wasSearched ? "" : "not ") + "searched with " + values.firstValue());
+}
         return String.join(", ", parts) + (parts.size() == 1 ? ", found no other value that it takes" : "");
     }
 }

@@ -11,9 +11,15 @@ final class OverallProgress implements Progress {
     private static final long SCALE = 10_000;
 
     private final Progress shown;
-    private double position;
-    private double from;
-    private double length;
+    
+/** How far the run is, from 0 to 1. */
+private double position;
+
+/** The position at which the present stage began. */
+private double from;
+
+/** The part of the run that the present stage takes. */
+private double length;
 
     OverallProgress(Progress shown) {
         this.shown = shown;
@@ -26,10 +32,10 @@ final class OverallProgress implements Progress {
                 : context.withProgress(new OverallProgress(context.progress()));
     }
 
-    /** For a search that was not planned. It has a name and a measure of its own, since the run's is used up. */
+    /** The progress of a search that was not planned. It has a name and a measure of its own, since the run's is used up. */
     static Progress further(RunContext context, String name) {
         Progress shown = context.progress() instanceof OverallProgress overall ? overall.shown : context.progress();
-        return new OverallProgress((what, done, all) -> shown.at(name + ", " + what, done, all));
+        return new OverallProgress((what, done, total) -> shown.at(name + ", " + what, done, total));
     }
 
     /** Begins a stage that takes about this share of the remaining time. */
@@ -45,8 +51,8 @@ final class OverallProgress implements Progress {
     }
 
     @Override
-    public synchronized void at(String what, long done, long all) {
-        position = Math.max(position, from + (all == 0 ? 0 : length * Math.min(done, all) / all));
+    public synchronized void at(String what, long done, long total) {
+        position = Math.max(position, from + (total == 0 ? 0 : length * Math.min(done, total) / total));
         shown.at(what, (long) (SCALE * position), SCALE);
     }
 }

@@ -40,12 +40,12 @@ final class Redaction {
                 : ofBase.signature().toString();
     }
 
-    /** If the series fixes such a bug, any program that the base has not run may show it. */
-    static List<Transition> transitions(List<Transition> all, List<Finding> ofBase) {
+    /** The transitions that a report may show. If the series fixes such a bug, any program that the base has not run may show it. */
+    static List<Transition> transitions(List<Transition> transitions, List<Finding> ofBase) {
         boolean fixes = ofBase.stream().anyMatch(finding -> withholds(finding, false));
-        return all.stream()
-                .filter(one -> one.result() != Transition.Result.FAILED_PRIVATELY)
-                .filter(one -> !fixes || one.result() == Transition.Result.COMPARED || one.failed())
+        return transitions.stream()
+                .filter(transition -> transition.result() != Transition.Result.FAILED_PRIVATELY)
+                .filter(transition -> !fixes || transition.result() == Transition.Result.COMPARED || transition.failed())
                 .toList();
     }
 }

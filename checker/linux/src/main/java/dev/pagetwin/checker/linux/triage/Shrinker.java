@@ -30,7 +30,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Shrinks a failing program by delta debugging, keeping its failure the same. */
 public final class Shrinker {
-    /** In calls: see {@link Runner#cost()}. */
+    /** The work on one failure, in calls: see {@link Runner#cost()}. */
     private static final long BUDGET = 50_000;
 
     private static final long BUDGET_IF_KNOWN = 2500;
@@ -38,7 +38,14 @@ public final class Shrinker {
     /** A kernel that spins is slow to emulate, and does so until the watchdog ends it. This allows two such runs. */
     private static final long BUDGET_IF_STALL = 12_000;
 
-    private static final int SHORT = 40;
+    /** In a program with fewer calls, an edit that loses a race is tried with {@link #RACE_SHIFTS}. */
+private static final int MAX_RETIMED_CALLS = 40;
+
+/** How far an edit tends to move the window of a race, in instructions. */
+private static final List<Integer> RACE_SHIFTS = List.of(-250, 250, -700, 700, 1800);
+
+/** A program with more steps first loses whole types of calls. */
+private static final int MANY_STEPS = 24;
 
     private final Runner runner;
     private final Capabilities kernel;
@@ -50,7 +57,7 @@ public final class Shrinker {
     private final long costAtStart;
     private final Set<List<Program>> tried = new HashSet<>();
 
-    /** Each is smaller than the one before it, and has failed. */
+    /** The candidates that have failed, the smallest first. */
     private final Deque<Finding> failing = new ArrayDeque<>();
 
     private List<Program> earlier;
@@ -97,7 +104,7 @@ public final class Shrinker {
         return new Shrinker(runner, kernel, stop, start, test, known).smallest(start);
     }
 
-    /** The same with a test of the caller's, which gives the failure as a candidate has it, or null. */
+    /** Shrinks with a test of the caller's, which gives the failure as a candidate has it, or null. */
     static Finding shrink(
             Runner runner, Capabilities kernel, Stop stop, Finding start, Function<Finding, @Nullable Finding> test) {
         return new Shrinker(runner, kernel, stop, start, test, any -> false).smallest(start);
@@ -109,24 +116,25 @@ public final class Shrinker {
         dropSlow();
         // Before any call is dropped, which could leave only a bug on an error path of the base.
         attempt(mapped(call -> reset(reset(call, Arg.RACE), Arg.FAIL_NTH)));
-        slice();
-        locate();
-        calm(0, program.calls().size());
+        dropOtherPages();
+        cutAfterCause();
+        dropRacesAndInjections(0, program.calls().size());
         dropTypes();
         int before;
         do {
             before = size();
             dropSteps(() -> program, this::attempt);
             simplify();
-            shortCircuit();
+            dropMovesAndForks();
             dropEarlier();
             shrinkEarlier();
         } while (size() < before);
         // A cache that is still filling passes for a leak in a few runs.
-        return failing.stream()
-                .flatMap(finding -> Stream.ofNullable(stalls() ? finding : finding.repeatedOn(runner)))
-                .findFirst()
-                .orElse(start);
+        for (Finding candidate : failing) {
+ Finding confirmed = stalls() ? candidate : candidate.repeatedOn(runner);
+ if (confirmed != null) { return confirmed; }
+}
+return start;
     }
 
     private boolean stalls() {
@@ -134,7 +142,7 @@ public final class Shrinker {
     }
 
     private int size() {
-        return earlier.stream().mapToInt(one -> 1 + one.calls().size()).sum()
+        return earlier.stream().mapToInt(before -> 1 + before.calls().size()).sum()
                 + program.calls().size();
     }
 
@@ -142,41 +150,39 @@ public final class Shrinker {
         return attempt(earlier, edited);
     }
 
-    private boolean attempt(List<Program> before, Program edited) {
-        long spent = runner.cost() - costAtStart;
-        if (spent > (stalls() ? BUDGET_IF_STALL : BUDGET)
-                || spent > BUDGET_IF_KNOWN && known.test(new Finding(earlier, program, failure))
-                || stop.requested()) {
-            return false;
-        }
-        Finding candidate = new Finding(before, edited.defined(), failure);
-        List<Call> calls = candidate.program().calls();
-        Call boot = Runner.bootSettings(edited.setup());
-        if (calls.isEmpty()
-                || before.equals(earlier) && candidate.program().equals(program)
-                || kernel.lacks(candidate.program()) != null
-                || before.stream()
-                        .anyMatch(one -> !Runner.bootSettings(one.setup()).equals(boot))
-                || !tried.add(candidate.programs())) {
-            return false;
-        }
-        if (fails(candidate)) {
-            return true;
-        }
-        // An edit moves the window of a race a little. That is worth following in a short program.
-        int race = IntStream.range(0, calls.size())
-                .filter(i -> calls.get(i).has(Arg.RACE))
-                .max()
-                .orElse(-1);
-        return race >= 0
-                && calls.size() < SHORT
-                && (calls.size() < program.calls().size() || before.size() < earlier.size())
-                && IntStream.of(-250, 250, -700, 700, 1800)
-                        .map(shift -> Math.max(
-                                0, Math.min(Arg.DELAY.max(), calls.get(race).get(Arg.DELAY) + shift)))
-                        .anyMatch(delay -> fails(candidate.with(
-                                candidate.program().with(race, call -> call.with(Arg.DELAY, delay)))));
-    }
+/** Runs a candidate, and goes on from it if it fails. Returns whether it has. */
+private boolean attempt(List<Program> before, Program edited) {
+ if (isOutOfBudget()) { return false; }
+ Finding candidate = new Finding(before, edited.defined(), failure);
+ boolean unchanged = before.equals(earlier) && candidate.program().equals(program);
+ if (unchanged || !canRun(candidate) || !tried.add(candidate.programs())) { return false; }
+ return fails(candidate) || failsWithShiftedRace(candidate);
+}
+
+private boolean isOutOfBudget() {
+ long spent = runner.cost() - costAtStart;
+ if (stop.requested() || spent > (stalls() ? BUDGET_IF_STALL : BUDGET)) { return true; }
+ return spent > BUDGET_IF_KNOWN && known.test(new Finding(earlier, program, failure));
+}
+
+private boolean canRun(Finding candidate) {
+ Program last = candidate.program();
+ Call boot = Runner.bootSettings(last.setup());
+ return !last.calls().isEmpty() && kernel.lacks(last) == null && candidate.earlier().stream().allMatch(before -> Runner.bootSettings(before.setup()).equals(boot));
+}
+
+/** An edit moves the window of a race a little. That is worth following if it shortens a program that is short already. */
+private boolean failsWithShiftedRace(Finding candidate) {
+ List<Call> calls = candidate.program().calls();
+ int lastRace = IntStream.range(0, calls.size()).filter(i -> calls.get(i).has(Arg.RACE)).max().orElse(-1);
+ boolean shorter = calls.size() < program.calls().size() || candidate.earlier().size() < earlier.size();
+ if (lastRace < 0 || calls.size() >= MAX_RETIMED_CALLS || !shorter) { return false; }
+ for (int shift : RACE_SHIFTS) {
+  int delay = Math.max(0, Math.min(Arg.DELAY.max(), calls.get(lastRace).get(Arg.DELAY) + shift));
+  if (fails(candidate.with(candidate.program().with(lastRace, call -> call.with(Arg.DELAY, delay))))) { return true; }
+ }
+ return false;
+}
 
     private boolean fails(Finding candidate) {
         Finding found = test.apply(candidate);
@@ -235,10 +241,10 @@ public final class Shrinker {
     }
 
     /** A leak, or a complaint at exit, names no call. The shortest prefix that fails ends with the one to blame. */
-    private void locate() {
+    private void cutAfterCause() {
         for (int passing = 0; failure.call() == 0 && program.steps().size() - passing > 1; ) {
             int middle = (passing + program.steps().size()) / 2;
-            passing = attemptSteps(program.steps().subList(0, middle)) ? passing : middle;
+            if (!attemptSteps(program.steps().subList(0, middle))) { passing = middle; }
         }
         if (failure.call() == 0 && !program.calls().isEmpty()) {
             attempt(ProgramSlice.of(
@@ -246,7 +252,7 @@ public final class Shrinker {
         }
     }
 
-    private void slice() {
+    private void dropOtherPages() {
         Violation.Mismatch mismatch = failure.mismatch();
         if (failure.call() > 0) {
             Range range = program.calls().get(failure.call() - 1).range();
@@ -255,18 +261,18 @@ public final class Shrinker {
     }
 
     /** Takes the races and injected failures that play no part out, as they tie steps together and shift the timing. */
-    private void calm(int from, int to) {
+    private void dropRacesAndInjections(int from, int to) {
         List<Call> calls = new ArrayList<>(program.calls());
         if (to <= calls.size()) {
             calls.subList(from, to).replaceAll(call -> reset(reset(call, Arg.RACE), Arg.FAIL_NTH));
             if (!calls.equals(program.calls()) && !attempt(new Program(program.setup(), calls)) && to - from > 1) {
-                calm(from, (from + to) / 2);
-                calm((from + to) / 2, to);
+                dropRacesAndInjections(from, (from + to) / 2);
+                dropRacesAndInjections((from + to) / 2, to);
             }
         }
     }
 
-    /** One such call costs as much as all others together, in each later attempt. */
+    /** Drops the slow calls. One of them costs as much as all others together, in each later attempt. */
     private void dropSlow() {
         List<Step> steps = new ArrayList<>(program.steps());
         steps.removeIf(step -> step.calls().stream()
@@ -281,7 +287,7 @@ public final class Shrinker {
                 .sorted(Comparator.reverseOrder())
                 .toList()) {
             List<Step> steps = new ArrayList<>(program.steps());
-            if (type != CallType.MMAP && steps.size() > 24) {
+            if (type != CallType.MMAP && steps.size() > MANY_STEPS) {
                 steps.subList(0, steps.size() - 1)
                         .removeIf(step -> !step.race() && step.first().type() == type);
                 attemptSteps(steps);
@@ -295,13 +301,13 @@ public final class Shrinker {
             for (int at = size == 1 ? 0 : 1; at < current.get().steps().size(); ) {
                 List<Step> steps = new ArrayList<>(current.get().steps());
                 steps.subList(at, Math.min(steps.size(), at + size)).clear();
-                at += attempt.test(Program.of(current.get().setup(), steps)) ? 0 : size;
+                if (!attempt.test(Program.of(current.get().setup(), steps))) { at += size; }
             }
         }
     }
 
     /** Drops a move or a fork, and lets the later calls use its source. */
-    private void shortCircuit() {
+    private void dropMovesAndForks() {
         for (int i = 0; i < program.calls().size(); i++) {
             Call dropped = program.calls().get(i);
             if (dropped.type() == CallType.FORK || dropped.type().takes(Arg.TO)) {
@@ -323,19 +329,30 @@ public final class Shrinker {
     }
 
     private void simplify() {
-        // First, since settings and mappings may matter only for the pages that reclaim happens to choose.
+// First, since settings and mappings may matter only for the pages that reclaim happens to choose.
+replaceReclaimByPageout(); resetArguments(); tagFromTheStart(); simplifyEachCall(); trimAddressSpace(); }
+
+private void replaceReclaimByPageout() {
         attempt(mapped(call -> CallTable.row(call.type()).simpler() == CallType.RECLAIM
                 ? call.as(CallType.PAGEOUT).with(Arg.LEN, program.setup().get(Arg.PAGES))
                 : call));
-        for (Arg arg : Arg.values()) {
+        }
+
+/** Resets one argument at a time, in all calls together. */
+private void resetArguments() { for (Arg arg : Arg.values()) {
             if (arg != Arg.PAGES && arg != Arg.DELAY && program.uses(arg)) {
                 attempt(mapped(call -> reset(call, arg)));
             }
         }
-        attempt(mapped(call -> call.type() == CallType.MMAP || call.type() == CallType.MPROTECT
+        }
+
+/** Moves {@code PROT_MTE} from mprotect to mmap. */
+private void tagFromTheStart() { attempt(mapped(call -> call.type() == CallType.MMAP || call.type() == CallType.MPROTECT
                 ? call.with(Arg.MTE, call.type() == CallType.MMAP && program.uses(Arg.MTE))
                 : call));
-        for (int i = program.calls().size() - 1; i >= 0; i--) {
+        }
+
+private void simplifyEachCall() { for (int i = program.calls().size() - 1; i >= 0; i--) {
             boolean simpler = true;
             while (simpler && i < program.calls().size()) {
                 int index = i;
@@ -343,7 +360,9 @@ public final class Shrinker {
                         .anyMatch(call -> attempt(program.with(index, old -> call)));
             }
         }
-        int pages = program.calls().stream()
+        }
+
+private void trimAddressSpace() { int pages = program.calls().stream()
                 .mapToInt(call ->
                         Math.max(call.destination().end(), Math.max(call.va(), call.get(Arg.OFF)) + call.len()))
                 .max()

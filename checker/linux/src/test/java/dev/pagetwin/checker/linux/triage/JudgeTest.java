@@ -1,4 +1,5 @@
 package dev.pagetwin.checker.linux.triage;
+import org.junit.jupiter.api.Tag;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -340,7 +341,7 @@ class JudgeTest {
         assertThat(reason(judge.judge(finding(patched, PROGRAM), true))).isEqualTo(Reason.BASE_FAILS_NEARBY);
     }
 
-    @Test
+    @Tag("slow") @Test
     void theBaseIsNotClearedIfThereAreTooManyNearbyPrograms() {
         String patched = "warning f on mlock";
         Program program = Program.parse("setup; mmap" + "; load".repeat(100) + "; mlock");
