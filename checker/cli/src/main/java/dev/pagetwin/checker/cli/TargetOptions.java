@@ -4,6 +4,7 @@ import dev.pagetwin.checker.cli.options.Command;
 import dev.pagetwin.checker.cli.options.KernelCacheOptions;
 import dev.pagetwin.checker.cli.options.KernelOptions;
 import dev.pagetwin.checker.cli.options.LinuxOptions;
+import dev.pagetwin.checker.cli.options.Rerun;
 import dev.pagetwin.checker.cli.run.DesignTarget;
 import dev.pagetwin.checker.cli.run.Explorer;
 import dev.pagetwin.checker.cli.run.RandomCheck;
@@ -91,7 +92,13 @@ final class TargetOptions {
         Path tree = design.tree();
         boolean seeded = command.commandLine().getParseResult().hasMatchedOption("--seed");
         SearchSettings search = new SearchSettings(
-                cache.cache(), kernel.mirror(), seeded, kernel.strategies(), settings.resume(), cluster);
+                cache.cache(),
+                kernel.mirror(),
+                seeded,
+                kernel.strategies(),
+                settings.resume(),
+                cluster,
+                Rerun.lines(command));
         Path directory = settings.counterexamples();
         List<Path> regressions = command instanceof CheckCommand
                 ? CexFiles.below(directory == null ? Counterexamples.directory() : directory)

@@ -90,6 +90,11 @@ class CheckLinuxTest {
         List<Path> added =
                 linux.indexes().stream().filter(file -> !others.contains(file)).toList();
         assertThat(added).hasSize(1);
+        assertThat(Files.readString(directory.resolve("new/pagetwin-report.txt"))
+                        .replaceAll("\\s+", " "))
+                .contains(
+                        "rerun pagetwin check --linux", "--append new", "--steps 4000 --no-functional-change", "seed 0")
+                .doesNotContain("--cache", "files compiled");
         Path index = added.get(0);
         FileTime built = Files.getLastModifiedTime(index);
 
@@ -175,8 +180,10 @@ class CheckLinuxTest {
 
     @Test
     void harmlessPatchPassesAndTheBugOfTheBaseIsKnown() {
-Finding old = new Finding(Program.parse("setup pages=4; mmap; mlock; mremap to=2"), Failure.of(Failure.Kind.LOST_TAGS, 3, "none"));
-Output.write(directory.resolve("old/b.cex"), new KernelCex("0.0", FakeVm.PAGE_SIZE, "none", old).print());
+        Finding old = new Finding(
+                Program.parse("setup pages=4; mmap; mlock; mremap to=2"),
+                Failure.of(Failure.Kind.LOST_TAGS, 3, "none"));
+        Output.write(directory.resolve("old/b.cex"), new KernelCex("0.0", FakeVm.PAGE_SIZE, "none", old).print());
         Ran ran = check(patch("mm: count mappings", "mmap", HARMLESS));
 
         assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.PASS);

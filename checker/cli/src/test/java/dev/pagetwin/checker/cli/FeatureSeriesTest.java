@@ -66,9 +66,11 @@ class FeatureSeriesTest {
     }
 
     /** The two searches for deleted lines get a sixth of the steps each. */
-private Ran check(String diff) { return check(diff, 4800); }
+    private Ran check(String diff) {
+        return check(diff, 4800);
+    }
 
-private Ran check(String diff, int steps) {
+    private Ran check(String diff, int steps) {
         Finding fixed = new Finding(
                 Program.parse("setup; mmap; madvise.keeponfork; load"),
                 new Failure(Failure.Kind.LOST_TAGS, "", 2, "none", "", null, 0));

@@ -76,7 +76,7 @@ public final class KernelOptions {
                 throw new BadInput("--strategy: found " + name + ", expected one of " + String.join(", ", names));
             }
         }
-        chosen.removeIf(one -> !strategies.isEmpty() && !strategies.contains(one.toString()));
+        chosen.removeIf(strategy -> !strategies.isEmpty() && !strategies.contains(strategy.toString()));
         return chosen;
     }
 

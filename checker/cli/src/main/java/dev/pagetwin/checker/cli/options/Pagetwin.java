@@ -102,10 +102,13 @@ public final class Pagetwin implements Callable<Integer> {
     public static final class Version implements IVersionProvider {
         @Override
         public String[] getVersion() {
+            return new String[] {name() + ", Java " + System.getProperty("java.version", "unknown")};
+        }
+
+        static String name() {
             Package own = Pagetwin.class.getPackage();
             String version = own == null ? null : own.getImplementationVersion();
-            String named = version == null ? "(not packaged)" : version;
-            return new String[] {"pagetwin " + named + ", Java " + System.getProperty("java.version", "unknown")};
+            return "pagetwin " + (version == null ? "(not packaged)" : version);
         }
     }
 }

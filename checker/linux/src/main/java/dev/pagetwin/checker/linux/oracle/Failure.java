@@ -24,6 +24,8 @@ public record Failure(
         String detail,
         Violation.@Nullable Mismatch mismatch,
         long amount) {
+    /** In the detail, and so in a counterexample file, the kernel's report ends at this heading. */
+    private static final String RACE_SECTION = "Where the threads switch:";
 
     /** The oracle that noticed. */
     public enum Source {
@@ -154,7 +156,7 @@ public record Failure(
 
     /** Whether the kernel has reported something or broken a TLB rule, as this failure or after it. */
     public boolean crashed() {
-        return kind.source.inKernel() || !detail.isEmpty();
+        return kind.source.inKernel() || !detail.isEmpty() && !detail.startsWith(RACE_SECTION);
     }
 
     /** This failure of a repetition, as one of the first run. */
@@ -174,6 +176,12 @@ public record Failure(
     /** This failure with another report of the kernel. */
     public Failure withDetail(String text) {
         return new Failure(kind, subject, call, message, text, mismatch, amount);
+    }
+
+    /** This failure with a last section in its detail, which says where the threads of its races switch. */
+    public Failure withRaceStacks(List<String> lines) {
+        return withDetail((detail.isEmpty() ? "" : detail.stripTrailing() + "\n") + RACE_SECTION + "\n"
+                + String.join("\n", lines));
     }
 
     /** The title, the call and the message on one line. */

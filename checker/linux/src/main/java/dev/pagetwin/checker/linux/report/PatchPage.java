@@ -29,7 +29,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param problems the tests that have failed or are inconclusive
  * @param header the few lines that precede the diff
  * @param coverage has no hunks if there is no series
- * @param matrix from {@link Matrix}; null if there was no breadth-first search
+ * @param matrix from {@link Matrix}; null if there was no search
  */
 public record PatchPage(
         String verdict,

@@ -19,7 +19,6 @@ import dev.pagetwin.checker.linux.patch.Series;
 import dev.pagetwin.checker.linux.setup.KernelImage;
 import dev.pagetwin.checker.linux.vm.VmConfig;
 import java.nio.file.Path;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -94,8 +93,10 @@ record BuiltSeries(
                 summary.caveat(Phrases.count(warnings.size(), "new compiler warning"));
             }
         }
-        int compiled = patched.compiled() + (base == null ? 0 : base.compiled());
-        summary.detail(Topic.BUILD, Phrases.count(compiled, "file") + " compiled");
+        summary.detail(Topic.BUILD, "Image " + Digest.of(patched.imageBytes()));
+        if (base != null) {
+            summary.detail(Topic.BUILD, "Image " + Digest.of(base.imageBytes()) + " of the base");
+        }
         summary.detail(Topic.TOOLS, "kernel: " + target.setup().toolchain().version());
         LinuxTarget.Request request = target.request();
         String config = Objects.toString(request.config(), "default")
@@ -150,6 +151,7 @@ record BuiltSeries(
                 .withSettings(target.request().settings());
     }
 
+    /** The memory of each node. Larger pages, debugging and a large image each need more. */
     private static int megabytes(String config, long imageBytes) {
         int pages =
                 config.contains("CONFIG_ARM64_64K_PAGES=y") ? 4 : config.contains("CONFIG_ARM64_16K_PAGES=y") ? 2 : 1;
@@ -157,14 +159,9 @@ record BuiltSeries(
         return NODE_MEGABYTES * (pages + (debug ? 2 : 0) + (int) (imageBytes / LARGE_IMAGE));
     }
 
-    /** The base, or without one the only kernel. It decides the seed, and holds the index. */
+    /** The base, or without one the only kernel. Its directory holds the index. */
     Build first() {
         return Objects.requireNonNullElse(base, patched);
-    }
-
-    /** A number below a million, the same for the same base. */
-    long seed() {
-        return HexFormat.fromHexDigitsToLong(Digest.of(first().imageBytes()), 0, 8) % 1_000_000;
     }
 
     /** The files that broke the base are compiled first, so this fails within seconds unless the series repairs them. */

@@ -86,11 +86,7 @@ record CoverageStage(KernelPair pair) {
         List<State> hits = new ArrayList<>();
         try (Guests guests = new Guests()) {
             Runner runner = guests.runner(vm);
-            further.run(
-                    vm,
-                    runner,
-                    base,
-                    run -> hits.addAll(new KernelSearch(run).check(tree).hits()));
+            further.run(vm, runner, base, run -> hits.addAll(new KernelSearch(run).check(tree)));
             return new SeriesResults(List.of(), new BitSet(), runner.coverage(), List.of(), hits);
         }
     }

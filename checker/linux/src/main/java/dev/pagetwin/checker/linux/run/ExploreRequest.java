@@ -8,7 +8,6 @@ import dev.pagetwin.checker.linux.state.StartStates;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 
 /**
  * The options of a complete search of a kernel.
@@ -30,9 +29,16 @@ public record ExploreRequest(int depth, List<String> states) {
         List<StartState> starts = new ArrayList<>();
         for (String text : states) {
             StartState start;
-try { start = valid.vary(StartState.DEFAULT, StartState.valuesIn(text)); } catch (IllegalArgumentException e) { throw new BadInput("--state: " + e.getMessage()); }
-if (start == null) { throw new BadInput("--state: found " + text + ", expected values that go together" + where + " (see list states)"); }
-starts.add(start);
+            try {
+                start = valid.vary(StartState.DEFAULT, StartState.valuesIn(text));
+            } catch (IllegalArgumentException e) {
+                throw new BadInput("--state: " + e.getMessage());
+            }
+            if (start == null) {
+                throw new BadInput(
+                        "--state: found " + text + ", expected values that go together" + where + " (see list states)");
+            }
+            starts.add(start);
         }
         return starts.stream().distinct().toList();
     }

@@ -12,11 +12,11 @@ public final class KernelInputs {
     private KernelInputs() {}
 
     /**
- * Reads a counterexample of system calls.
- *
- * @throws BadInput if the file cannot be read or parsed, or has steps of the model
- */
-public static KernelInput.Calls readCalls(Path file) {
+     * Reads a counterexample of system calls.
+     *
+     * @throws BadInput if the file cannot be read or parsed, or has steps of the model
+     */
+    public static KernelInput.Calls readCalls(Path file) {
         KernelInput input = read(file);
         if (input instanceof KernelInput.Calls calls) {
             return calls;
@@ -26,10 +26,10 @@ public static KernelInput.Calls readCalls(Path file) {
     }
 
     /**
- * Reads a file or a mail, or standard input for {@code -}.
- *
- * @throws BadInput if it cannot be read or parsed
- */
+     * Reads a file or a mail, or standard input for {@code -}.
+     *
+     * @throws BadInput if it cannot be read or parsed
+     */
     public static KernelInput read(Path file) {
         CexFiles.Input input = CexFiles.input(file);
         KernelCex calls = KernelMail.find(input.name(), input.bytes());

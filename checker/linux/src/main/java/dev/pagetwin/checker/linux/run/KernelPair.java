@@ -89,7 +89,7 @@ record KernelPair(
                 gate.wantsMoreSearch(coverage.measure(earlier.plusRan(ran).ran()));
         KernelSearch.Tree tree =
                 new KernelSearch.Tree(session.kernels(), index, this::baseFeatures, policy(), incomplete, seeds);
-        run.hits().addAll(new KernelSearch(run).check(tree).hits());
+        run.hits().addAll(new KernelSearch(run).check(tree));
     }
 
     /** Boots the patched kernel anew for a further session, and searches it against the same base. */

@@ -162,7 +162,10 @@ record KernelReport(
         for (TestResult change : changes.subList(0, shown)) {
             lines.addAll(wrap(Topic.CHANGED.label(), change.message()));
             change.detail().lines().forEach(lines::add);
-            Path file = change.counterexample(); if (file != null) { lines.add("  written to " + file); }
+            Path file = change.counterexample();
+            if (file != null) {
+                lines.add("  written to " + file);
+            }
         }
         lines.addAll(more(Topic.CHANGED.label(), changes.size() - shown));
         return lines;

@@ -15,6 +15,7 @@ import dev.pagetwin.checker.linux.triage.Judge;
 import dev.pagetwin.checker.linux.triage.Judgement;
 import dev.pagetwin.checker.linux.triage.Signature;
 import dev.pagetwin.checker.linux.vm.GuestException;
+import dev.pagetwin.checker.linux.vm.VmConfig;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -48,7 +49,7 @@ record KernelRun(
         List<State> hits,
         BitSet ranOnBase) {
     /** The name of the test that fails if the kernel crashes with no program running. */
-    static final String BOOT = "boot";
+    private static final String BOOT = "boot";
 
     /** Boots and probes a kernel, and runs the command if it can be tested. Returns null if the boot or a probe fails. */
     static @Nullable KernelRun run(
@@ -62,17 +63,7 @@ record KernelRun(
         KernelRun run = null;
         try {
             context.progress().at("booting", 0, 0);
-            target.vm().refusedSettings(runner.vm()).forEach((setting, error) -> {
-                throw new BadInput("--set " + setting + ": the kernel returns " + error
-                        + (error.equals("ENOENT")
-                                ? ", expected a file that it has"
-                                : ", expected a value that it takes"));
-            });
-            target.vm().host().versions().lines().forEach(line -> summary.detail(Topic.TOOLS, line));
-            String slow = runner.vm().slowBecause();
-            if (slow != null) {
-                summary.line(Topic.NOTE, "each return to the initial state costs a boot: " + slow);
-            }
+            boot(target.vm(), runner, summary);
             Capabilities kernel = FeatureProbe.features(runner);
             List<Signature> baseline = baseline(target, context, summary);
             Judge judge = new Judge(runner, kernel, base, target.vm().changedCode(), baseline, context.stop());
@@ -107,7 +98,19 @@ record KernelRun(
         return run;
     }
 
-    /** Ctrl-C in a terminal also ends QEMU. */
+    private static void boot(VmConfig vm, Runner runner, KernelSummary summary) {
+        vm.refusedSettings(runner.vm()).forEach((setting, error) -> {
+            String expected = error.equals("ENOENT") ? "a file that it has" : "a value that it takes";
+            throw new BadInput("--set " + setting + ": the kernel returns " + error + ", expected " + expected);
+        });
+        vm.host().versions().lines().forEach(line -> summary.detail(Topic.TOOLS, line));
+        String slow = runner.vm().slowBecause();
+        if (slow != null) {
+            summary.line(Topic.NOTE, "each return to the initial state costs a boot: " + slow);
+        }
+    }
+
+    /** The result for a failure of QEMU. Ctrl-C in a terminal also ends QEMU. */
     static TestResult guestError(String test, GuestException e, RunContext context) {
         String message = context.stop().requested() ? "interrupted" : String.valueOf(e.getMessage());
         return TestResult.of(test, Verdict.INCONCLUSIVE, message);

@@ -63,14 +63,6 @@ final class KernelSearch {
             Predicate<BitSet> incomplete,
             List<State> firstTransitions) {}
 
-    /**
-     * What a check leaves for further searches. Its failures are in the run's summary.
-     *
-     * @param steps the steps spent, without those for the index
-     * @param hits the transitions of the corpus that ran changed code, in the form of {@link Tree#firstTransitions}
-     */
-    record Result(long steps, List<State> hits) {}
-
     /** The saved seed, reused by {@code --resume}. */
     private record Seed(long value) {}
 
@@ -120,8 +112,13 @@ final class KernelSearch {
                 : context.budget().time() == null ? standard : SearchBudget.UNLIMITED;
     }
 
-    /** Searches with the chosen strategies, within a budget. {@code tree} is null for a kernel image. */
-    Result check(@Nullable Tree tree) {
+    /**
+     * Searches with the chosen strategies, within a budget. The failures go to the run's summary.
+     *
+     * @param tree null for a kernel image
+     * @return the transitions that ran changed code, for the {@link Tree#firstTransitions} of a further search
+     */
+    List<State> check(@Nullable Tree tree) {
         List<KernelInput> inputs =
                 target.regressions().stream().map(KernelInputs::read).toList();
         Index index = tree == null ? null : index(tree, inputs);
@@ -142,7 +139,7 @@ final class KernelSearch {
         }
         SearchBudget budget = budget(context, tree == null ? SearchBudget.FOR_KERNEL : SearchBudget.FOR_PATCH);
         search(scheduler, budget, triage, starts, 0, tree == null ? SearchReport.Policy.LENIENT : tree.policy);
-        return new Result(scheduler.spent(), hits());
+        return hits();
     }
 
     /** Returns the covering start states of this seed. They take seconds to compute, and the index has those of the default seed. */
@@ -231,6 +228,7 @@ final class KernelSearch {
                 .filter(entry -> entry.transition().ranPatch() && entry.rank() <= MAX_SAMPLE_RANK)
                 .forEach(entry -> run.samples().add(entry.transition().program()));
         run.summary().detail(Topic.SEARCHED, "seed " + seed);
+        target.search().rerun().forEach(line -> run.summary().detail(Topic.RERUN, line));
 
         new SearchReport(corpus, scheduler.rows(), starts, depth, comparison, triage).addTo(run, policy);
         run.findFixed(triage.ofBase());

@@ -122,24 +122,25 @@ final class KernelSummary {
             caveats.add(accepted.size() + " accepted by --baseline");
         }
         RunResult judged = context.baseline().apply(new RunResult(results, List.of()));
-        List<TestResult> all = (context.stop().requested() ? judged.interrupted() : judged).tests();
+        List<TestResult> finalResults = (context.stop().requested() ? judged.interrupted() : judged).tests();
         return new KernelReport(
-                all,
+                finalResults,
                 changes,
                 caveats,
                 coverage,
                 searched,
                 notes,
                 searches.byLabel(),
-                passed.isEmpty() ? "no new failure in " + extent(all) : passed);
+                passed.isEmpty() ? "no new failure in " + extent(finalResults) : passed);
     }
 
-    private String extent(List<TestResult> all) {
-        long skipped =
-                all.stream().filter(test -> test.verdict() == Verdict.SKIP).count();
+    private String extent(List<TestResult> finalResults) {
+        long skipped = finalResults.stream()
+                .filter(test -> test.verdict() == Verdict.SKIP)
+                .count();
         return searched != null
                 ? searched.extent()
-                : Phrases.count(all.size() - skipped, "counterexample")
+                : Phrases.count(finalResults.size() - skipped, "counterexample")
                         + (skipped == 0 ? "" : "; " + skipped + " skipped");
     }
 
@@ -198,7 +199,7 @@ final class KernelSummary {
         }
     }
 
-    /** The verdict's line names it, whatever the verdict. */
+    /** Adds a remark to the verdict's line, whatever the verdict. */
     void caveat(String text) {
         if (!caveats.contains(text)) {
             caveats.add(text);
@@ -222,6 +223,7 @@ final class KernelSummary {
         tests.add(test);
     }
 
+    /** Adds a line to the terminal's summary and to the complete report. */
     void line(Topic topic, String text) {
         notes.add(new Note(topic, text, true));
     }
@@ -235,7 +237,7 @@ final class KernelSummary {
         detail(topic, Phrases.count(count, "time") + " " + name);
     }
 
-    /** The text starts with a path. */
+    /** Adds an error about a file. The text starts with its path. */
     void problem(String text) {
         line(Topic.FILE, text);
     }
@@ -288,20 +290,20 @@ final class KernelSummary {
         return false;
     }
 
-    /** The judge reports those that have failed. */
+    /** Adds the counterexamples that passed or were skipped. The judge reports those that failed. */
     void replayed(List<JobResult.Replayed> results) {
         Map<String, List<String>> skipped = new TreeMap<>();
-        for (JobResult.Replayed one : results.stream()
+        for (JobResult.Replayed result : results.stream()
                 .sorted(Comparator.comparing(JobResult.Replayed::name))
                 .toList()) {
-            if (one.verdict() != Verdict.FAIL) {
-                add(TestResult.of(one.name(), one.verdict(), one.message()));
+            if (result.verdict() != Verdict.FAIL) {
+                add(TestResult.of(result.name(), result.verdict(), result.message()));
             }
-            if (one.verdict() == Verdict.SKIP) {
+            if (result.verdict() == Verdict.SKIP) {
                 unreplayed++;
                 skipped.computeIfAbsent(
-                                one.message().replaceAll("step \\d+ \\(.*?\\)", "a step"), any -> new ArrayList<>())
-                        .add(Directories.name(Path.of(one.name())));
+                                result.message().replaceAll("step \\d+ \\(.*?\\)", "a step"), any -> new ArrayList<>())
+                        .add(Directories.name(Path.of(result.name())));
             }
         }
         skipped.forEach((reason, names) ->
@@ -317,13 +319,13 @@ final class KernelSummary {
                         .add(bug.signature().title());
             }
         }
-        titles.forEach((rule, some) -> line(Topic.KNOWN, String.join(", ", some) + " (" + rule.text() + ")"));
+        titles.forEach((rule, excused) -> line(Topic.KNOWN, String.join(", ", excused) + " (" + rule.text() + ")"));
         if (!titles.isEmpty()) {
             line(Topic.KNOWN, "no file is written for a known failure");
         }
     }
 
-    /** Failures of the base on programs that the patched kernel passes. */
+    /** Names the failures of the base on programs that the patched kernel passes. */
     void fixed(List<Finding> findings) {
         List<String> names = findings.stream().map(Redaction::name).distinct().toList();
         names.forEach(name -> add(TestResult.of("fixed: " + name, Verdict.PASS, "fails only without the patch")));

@@ -32,8 +32,9 @@ import java.util.stream.Stream;
 final class KnobSurvey {
     private static final List<String> DIRECTORIES = List.of("/proc/sys/", "/sys/", "/cgroup/programs/");
 
-/** The words that switch a knob off, each with the word that switches it on. */
-private static final Map<String, String> ON_BY_OFF = Map.of("0", "1", "N", "Y", "false", "true", "off", "on", "never", "always", "disabled", "enabled");
+    /** The words that switch a knob off, each with the word that switches it on. */
+    private static final Map<String, String> ON_BY_OFF =
+            Map.of("0", "1", "N", "Y", "false", "true", "off", "on", "never", "always", "disabled", "enabled");
 
     /** The most searches with knobs on, and with knobs off. More knobs share them. */
     private static final int ON_SEARCHES = 3, OFF_SEARCHES = 2;
@@ -47,21 +48,21 @@ private static final Map<String, String> ON_BY_OFF = Map.of("0", "1", "N", "Y", 
     record Choices(List<KnobValues> on, List<KnobValues> off) {}
 
     private final Function<KnobValues, Vm.Image> images;
-    
-/** How many settings a boot can take besides the user's. */
-private final int room;
+
+    /** How many settings a boot can take besides the user's. */
+    private final int room;
 
     private final BitSet ran = new BitSet();
     private final Map<Knob, List<String>> files = new LinkedHashMap<>();
-    
-/** What the file of each knob holds after the boot. */
-private final Map<Knob, String> shown = new HashMap<>();
-    
-/** The writes that the kernel has accepted. */
-private final Set<Setting> taken = new HashSet<>();
-    
-/** The present activity, for the report of a failure. */
-private String doing = "listing the files of the guest";
+
+    /** What the file of each knob holds after the boot. */
+    private final Map<Knob, String> shown = new HashMap<>();
+
+    /** The writes that the kernel has accepted. */
+    private final Set<Setting> taken = new HashSet<>();
+
+    /** The present activity, for the report of a failure. */
+    private String doing = "listing the files of the guest";
 
     /**
      * @param images the patched kernel, with these values
@@ -163,7 +164,8 @@ private String doing = "listing the files of the guest";
         List<String> values = new ArrayList<>();
         if (text.contains("[")) {
             values.addAll(List.of(text.split("[\\[\\]\\s]+")));
-        } else if (ON_BY_OFF.containsKey(text) || ON_BY_OFF.containsValue(text)) { values.add(opposite(text));
+        } else if (ON_BY_OFF.containsKey(text) || ON_BY_OFF.containsValue(text)) {
+            values.add(opposite(text));
         } else if (text.matches("\\d+")) {
             values.add("0");
         } else if (knob.values().isEmpty()) {
@@ -180,11 +182,15 @@ private String doing = "listing the files of the guest";
     }
 
     private static String opposite(String word) {
- for (Map.Entry<String, String> words : ON_BY_OFF.entrySet()) { if (words.getValue().equals(word)) { return words.getKey(); } }
- return ON_BY_OFF.getOrDefault(word, word);
-}
+        for (Map.Entry<String, String> words : ON_BY_OFF.entrySet()) {
+            if (words.getValue().equals(word)) {
+                return words.getKey();
+            }
+        }
+        return ON_BY_OFF.getOrDefault(word, word);
+    }
 
-/** Whether the knob can be switched on, and is not known to be on by default. */
+    /** Whether the knob can be switched on, and is not known to be on by default. */
     boolean mayBeOff(Knob knob) {
         return !choices(knob).on.isEmpty()
                 && (choices(knob).off.isEmpty() || initial(knob).isEmpty());
@@ -197,44 +203,58 @@ private String doing = "listing the files of the guest";
             KnobValues choice = new KnobValues(
                     settings(knob, value).filter(taken::contains).toList(),
                     atBoot && value.matches("[\\w+-]+") ? List.of(knob.name() + "=" + value) : List.of());
-            if (!choice.isEmpty()) { List<KnobValues> side = ON_BY_OFF.containsKey(value) ? choices.off : choices.on; side.add(choice); }
+            if (!choice.isEmpty()) {
+                List<KnobValues> side = ON_BY_OFF.containsKey(value) ? choices.off : choices.on;
+                side.add(choice);
+            }
         }
         return choices;
     }
 
-/** Plans the searches. One knob may hide the code of another, so all are on together, and stay on while others are off. */
-List<KnobValues> searches(List<Choices> knobs) {
- Set<KnobValues> searches = new LinkedHashSet<>();
- for (int search = 0; search < ON_SEARCHES; search++) { searches.add(allOn(knobs, search)); }
- for (int search = 0; search < OFF_SEARCHES; search++) { searches.add(partlyOff(knobs, search)); }
- searches.remove(KnobValues.NONE);
- return List.copyOf(searches);
-}
+    /** Plans the searches. One knob may hide the code of another, so all are on together, and stay on while others are off. */
+    List<KnobValues> searches(List<Choices> knobs) {
+        Set<KnobValues> searches = new LinkedHashSet<>();
+        for (int search = 0; search < ON_SEARCHES; search++) {
+            searches.add(allOn(knobs, search));
+        }
+        for (int search = 0; search < OFF_SEARCHES; search++) {
+            searches.add(partlyOff(knobs, search));
+        }
+        searches.remove(KnobValues.NONE);
+        return List.copyOf(searches);
+    }
 
-/** Each search takes the next value of each knob. */
-private KnobValues allOn(List<Choices> knobs, int search) {
- KnobValues values = KnobValues.NONE;
- for (Choices knob : knobs) { values = addIfRoom(values, knob.on, search); }
- return values;
-}
+    /** Each search takes the next value of each knob. */
+    private KnobValues allOn(List<Choices> knobs, int search) {
+        KnobValues values = KnobValues.NONE;
+        for (Choices knob : knobs) {
+            values = addIfRoom(values, knob.on, search);
+        }
+        return values;
+    }
 
-/** The knobs that can be off are dealt out to the searches in turn. */
-private KnobValues partlyOff(List<Choices> knobs, int search) {
- KnobValues values = KnobValues.NONE;
- int dealt = 0;
- for (Choices knob : knobs) {
-  boolean off = false;
-  if (!knob.off.isEmpty()) { off = dealt % OFF_SEARCHES == search; dealt++; }
-  values = addIfRoom(values, off ? knob.off : knob.on, 0);
- }
- return values;
-}
+    /** The knobs that can be off are dealt out to the searches in turn. */
+    private KnobValues partlyOff(List<Choices> knobs, int search) {
+        KnobValues values = KnobValues.NONE;
+        int dealt = 0;
+        for (Choices knob : knobs) {
+            boolean off = false;
+            if (!knob.off.isEmpty()) {
+                off = dealt % OFF_SEARCHES == search;
+                dealt++;
+            }
+            values = addIfRoom(values, off ? knob.off : knob.on, 0);
+        }
+        return values;
+    }
 
-private KnobValues addIfRoom(KnobValues values, List<KnobValues> choices, int index) {
- if (choices.isEmpty()) { return values; }
- KnobValues more = values.and(choices.get(index % choices.size()));
- return more.files().size() <= room ? more : values;
-}
+    private KnobValues addIfRoom(KnobValues values, List<KnobValues> choices, int index) {
+        if (choices.isEmpty()) {
+            return values;
+        }
+        KnobValues more = values.and(choices.get(index % choices.size()));
+        return more.files().size() <= room ? more : values;
+    }
 
     /** What became of a knob, given the assignments that the searches have made. */
     String describe(Knob knob, List<String> searched) {
@@ -247,10 +267,11 @@ private KnobValues addIfRoom(KnobValues values, List<KnobValues> choices, int in
             return "read-only";
         }
         parts.add(initial(knob).matches("[\\w +-]+") ? "default " + initial(knob) : "default unknown");
-        for (KnobValues values : Stream.concat(choices.on.stream(), choices.off.stream()).toList()) {
- boolean wasSearched = searched.contains(values.assignments().get(0));
- parts.add((wasSearched ? "" : "not ") + "searched with " + values.firstValue());
-}
+        for (KnobValues values :
+                Stream.concat(choices.on.stream(), choices.off.stream()).toList()) {
+            boolean wasSearched = searched.contains(values.assignments().get(0));
+            parts.add((wasSearched ? "" : "not ") + "searched with " + values.firstValue());
+        }
         return String.join(", ", parts) + (parts.size() == 1 ? ", found no other value that it takes" : "");
     }
 }

@@ -30,9 +30,13 @@ record KnobValues(List<Setting> files, List<String> parameters) {
     }
 
     /** The value in the first of the {@link #assignments}. */
-String firstValue() { return files.isEmpty() ? parameters.get(0).split("=", 2)[1] : files.get(0).value(); }
+    String firstValue() {
+        return files.isEmpty()
+                ? parameters.get(0).split("=", 2)[1]
+                : files.get(0).value();
+    }
 
-/** What the signature of a failure gains, so that a baseline accepts it only with these values. */
+    /** What the signature of a failure gains, so that a baseline accepts it only with these values. */
     String signature() {
         return " with " + String.join(" ", assignments());
     }

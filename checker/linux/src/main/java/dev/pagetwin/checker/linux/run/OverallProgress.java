@@ -11,15 +11,15 @@ final class OverallProgress implements Progress {
     private static final long SCALE = 10_000;
 
     private final Progress shown;
-    
-/** How far the run is, from 0 to 1. */
-private double position;
 
-/** The position at which the present stage began. */
-private double from;
+    /** How far the run is, from 0 to 1. */
+    private double position;
 
-/** The part of the run that the present stage takes. */
-private double length;
+    /** The position at which the present stage began. */
+    private double from;
+
+    /** The part of the run that the present stage takes. */
+    private double length;
 
     OverallProgress(Progress shown) {
         this.shown = shown;

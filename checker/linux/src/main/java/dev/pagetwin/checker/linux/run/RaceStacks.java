@@ -30,7 +30,7 @@ final class RaceStacks {
         if (!bug.isNew() || races.isEmpty() || stop.requested()) {
             return bug;
         }
-        List<String> detail = new ArrayList<>(finding.failure().detail().lines().toList());
+        List<String> detail = new ArrayList<>();
         try {
             Recorder recorder = new Recorder(runner);
             for (int call : races) {
@@ -45,7 +45,7 @@ final class RaceStacks {
             // The failure matters more than its stacks.
             detail.add("No stack for the race: " + e.getMessage());
         }
-        Failure failure = finding.failure().withDetail(String.join("\n", detail));
+        Failure failure = finding.failure().withRaceStacks(detail);
         Finding explained = new Finding(finding.earlier(), finding.program(), failure);
         return new Bug(bug.signature(), new Judgement.New(explained, bug.isBaseCleared()), bug.count());
     }

@@ -45,7 +45,8 @@ final class Redaction {
         boolean fixes = ofBase.stream().anyMatch(finding -> withholds(finding, false));
         return transitions.stream()
                 .filter(transition -> transition.result() != Transition.Result.FAILED_PRIVATELY)
-                .filter(transition -> !fixes || transition.result() == Transition.Result.COMPARED || transition.failed())
+                .filter(transition ->
+                        !fixes || transition.result() == Transition.Result.COMPARED || transition.failed())
                 .toList();
     }
 }

@@ -10,6 +10,7 @@ import dev.pagetwin.checker.linux.search.campaign.ClusterEngine;
 import dev.pagetwin.checker.linux.setup.KernelCache;
 import dev.pagetwin.checker.linux.setup.Mirror;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -21,6 +22,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param strategies the strategies that a check runs
  * @param resume the directory of {@code --resume}, or null
  * @param cluster null to search in this process
+ * @param rerun the lines of the report that say how to run the search again
  */
 public record SearchSettings(
         KernelCache cache,
@@ -28,7 +30,8 @@ public record SearchSettings(
         boolean seeded,
         Set<Strategy> strategies,
         @Nullable Path resume,
-        @Nullable Cluster cluster) {
+        @Nullable Cluster cluster,
+        List<String> rerun) {
     /** The seed of a search without {@code --seed}, and of every index. */
     public static final long DEFAULT_SEED = 0;
 
@@ -50,6 +53,6 @@ public record SearchSettings(
 
     /** These settings without {@code --resume}. */
     SearchSettings unsaved() {
-        return new SearchSettings(cache, mirror, seeded, strategies, null, cluster);
+        return new SearchSettings(cache, mirror, seeded, strategies, null, cluster, rerun);
     }
 }

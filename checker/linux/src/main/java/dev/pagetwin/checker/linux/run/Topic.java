@@ -38,6 +38,7 @@ enum Topic {
     LEFT_OUT,
     BUILD,
     TOOLS,
+    RERUN,
     BUDGET,
 
     SEARCHED,

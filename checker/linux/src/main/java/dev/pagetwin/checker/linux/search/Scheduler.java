@@ -164,11 +164,6 @@ public final class Scheduler {
         }
     }
 
-    /** The steps of all finished jobs, and of judging their failures. */
-    public long spent() {
-        return spent;
-    }
-
     /** Returns a row for each strategy that has a share. */
     public List<Row> rows() {
         return accounts.stream()

@@ -25,7 +25,6 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Shrinks a failing program by delta debugging, keeping its failure the same. */
@@ -39,13 +38,13 @@ public final class Shrinker {
     private static final long BUDGET_IF_STALL = 12_000;
 
     /** In a program with fewer calls, an edit that loses a race is tried with {@link #RACE_SHIFTS}. */
-private static final int MAX_RETIMED_CALLS = 40;
+    private static final int MAX_RETIMED_CALLS = 40;
 
-/** How far an edit tends to move the window of a race, in instructions. */
-private static final List<Integer> RACE_SHIFTS = List.of(-250, 250, -700, 700, 1800);
+    /** How far an edit tends to move the window of a race, in instructions. */
+    private static final List<Integer> RACE_SHIFTS = List.of(-250, 250, -700, 700, 1800);
 
-/** A program with more steps first loses whole types of calls. */
-private static final int MANY_STEPS = 24;
+    /** A program with more steps first loses whole types of calls. */
+    private static final int MANY_STEPS = 24;
 
     private final Runner runner;
     private final Capabilities kernel;
@@ -131,10 +130,12 @@ private static final int MANY_STEPS = 24;
         } while (size() < before);
         // A cache that is still filling passes for a leak in a few runs.
         for (Finding candidate : failing) {
- Finding confirmed = stalls() ? candidate : candidate.repeatedOn(runner);
- if (confirmed != null) { return confirmed; }
-}
-return start;
+            Finding confirmed = stalls() ? candidate : candidate.repeatedOn(runner);
+            if (confirmed != null) {
+                return confirmed;
+            }
+        }
+        return start;
     }
 
     private boolean stalls() {
@@ -150,39 +151,57 @@ return start;
         return attempt(earlier, edited);
     }
 
-/** Runs a candidate, and goes on from it if it fails. Returns whether it has. */
-private boolean attempt(List<Program> before, Program edited) {
- if (isOutOfBudget()) { return false; }
- Finding candidate = new Finding(before, edited.defined(), failure);
- boolean unchanged = before.equals(earlier) && candidate.program().equals(program);
- if (unchanged || !canRun(candidate) || !tried.add(candidate.programs())) { return false; }
- return fails(candidate) || failsWithShiftedRace(candidate);
-}
+    /** Runs a candidate, and goes on from it if it fails. Returns whether it has. */
+    private boolean attempt(List<Program> before, Program edited) {
+        if (isOutOfBudget()) {
+            return false;
+        }
+        Finding candidate = new Finding(before, edited.defined(), failure);
+        boolean unchanged = before.equals(earlier) && candidate.program().equals(program);
+        if (unchanged || !canRun(candidate) || !tried.add(candidate.programs())) {
+            return false;
+        }
+        return fails(candidate) || failsWithShiftedRace(candidate);
+    }
 
-private boolean isOutOfBudget() {
- long spent = runner.cost() - costAtStart;
- if (stop.requested() || spent > (stalls() ? BUDGET_IF_STALL : BUDGET)) { return true; }
- return spent > BUDGET_IF_KNOWN && known.test(new Finding(earlier, program, failure));
-}
+    private boolean isOutOfBudget() {
+        long spent = runner.cost() - costAtStart;
+        if (stop.requested() || spent > (stalls() ? BUDGET_IF_STALL : BUDGET)) {
+            return true;
+        }
+        return spent > BUDGET_IF_KNOWN && known.test(new Finding(earlier, program, failure));
+    }
 
-private boolean canRun(Finding candidate) {
- Program last = candidate.program();
- Call boot = Runner.bootSettings(last.setup());
- return !last.calls().isEmpty() && kernel.lacks(last) == null && candidate.earlier().stream().allMatch(before -> Runner.bootSettings(before.setup()).equals(boot));
-}
+    private boolean canRun(Finding candidate) {
+        Program last = candidate.program();
+        Call boot = Runner.bootSettings(last.setup());
+        return !last.calls().isEmpty()
+                && kernel.lacks(last) == null
+                && candidate.earlier().stream()
+                        .allMatch(before -> Runner.bootSettings(before.setup()).equals(boot));
+    }
 
-/** An edit moves the window of a race a little. That is worth following if it shortens a program that is short already. */
-private boolean failsWithShiftedRace(Finding candidate) {
- List<Call> calls = candidate.program().calls();
- int lastRace = IntStream.range(0, calls.size()).filter(i -> calls.get(i).has(Arg.RACE)).max().orElse(-1);
- boolean shorter = calls.size() < program.calls().size() || candidate.earlier().size() < earlier.size();
- if (lastRace < 0 || calls.size() >= MAX_RETIMED_CALLS || !shorter) { return false; }
- for (int shift : RACE_SHIFTS) {
-  int delay = Math.max(0, Math.min(Arg.DELAY.max(), calls.get(lastRace).get(Arg.DELAY) + shift));
-  if (fails(candidate.with(candidate.program().with(lastRace, call -> call.with(Arg.DELAY, delay))))) { return true; }
- }
- return false;
-}
+    /** An edit moves the window of a race a little. That is worth following if it shortens a program that is short already. */
+    private boolean failsWithShiftedRace(Finding candidate) {
+        List<Call> calls = candidate.program().calls();
+        int lastRace = IntStream.range(0, calls.size())
+                .filter(i -> calls.get(i).has(Arg.RACE))
+                .max()
+                .orElse(-1);
+        boolean shorter =
+                calls.size() < program.calls().size() || candidate.earlier().size() < earlier.size();
+        if (lastRace < 0 || calls.size() >= MAX_RETIMED_CALLS || !shorter) {
+            return false;
+        }
+        for (int shift : RACE_SHIFTS) {
+            int delay =
+                    Math.max(0, Math.min(Arg.DELAY.max(), calls.get(lastRace).get(Arg.DELAY) + shift));
+            if (fails(candidate.with(candidate.program().with(lastRace, call -> call.with(Arg.DELAY, delay))))) {
+                return true;
+            }
+        }
+        return false;
+    }
 
     private boolean fails(Finding candidate) {
         Finding found = test.apply(candidate);
@@ -244,7 +263,9 @@ private boolean failsWithShiftedRace(Finding candidate) {
     private void cutAfterCause() {
         for (int passing = 0; failure.call() == 0 && program.steps().size() - passing > 1; ) {
             int middle = (passing + program.steps().size()) / 2;
-            if (!attemptSteps(program.steps().subList(0, middle))) { passing = middle; }
+            if (!attemptSteps(program.steps().subList(0, middle))) {
+                passing = middle;
+            }
         }
         if (failure.call() == 0 && !program.calls().isEmpty()) {
             attempt(ProgramSlice.of(
@@ -301,7 +322,9 @@ private boolean failsWithShiftedRace(Finding candidate) {
             for (int at = size == 1 ? 0 : 1; at < current.get().steps().size(); ) {
                 List<Step> steps = new ArrayList<>(current.get().steps());
                 steps.subList(at, Math.min(steps.size(), at + size)).clear();
-                if (!attempt.test(Program.of(current.get().setup(), steps))) { at += size; }
+                if (!attempt.test(Program.of(current.get().setup(), steps))) {
+                    at += size;
+                }
             }
         }
     }
@@ -329,30 +352,38 @@ private boolean failsWithShiftedRace(Finding candidate) {
     }
 
     private void simplify() {
-// First, since settings and mappings may matter only for the pages that reclaim happens to choose.
-replaceReclaimByPageout(); resetArguments(); tagFromTheStart(); simplifyEachCall(); trimAddressSpace(); }
+        // First, since settings and mappings may matter only for the pages that reclaim happens to choose.
+        replaceReclaimByPageout();
+        resetArguments();
+        tagFromTheStart();
+        simplifyEachCall();
+        trimAddressSpace();
+    }
 
-private void replaceReclaimByPageout() {
+    private void replaceReclaimByPageout() {
         attempt(mapped(call -> CallTable.row(call.type()).simpler() == CallType.RECLAIM
                 ? call.as(CallType.PAGEOUT).with(Arg.LEN, program.setup().get(Arg.PAGES))
                 : call));
-        }
+    }
 
-/** Resets one argument at a time, in all calls together. */
-private void resetArguments() { for (Arg arg : Arg.values()) {
+    /** Resets one argument at a time, in all calls together. */
+    private void resetArguments() {
+        for (Arg arg : Arg.values()) {
             if (arg != Arg.PAGES && arg != Arg.DELAY && program.uses(arg)) {
                 attempt(mapped(call -> reset(call, arg)));
             }
         }
-        }
+    }
 
-/** Moves {@code PROT_MTE} from mprotect to mmap. */
-private void tagFromTheStart() { attempt(mapped(call -> call.type() == CallType.MMAP || call.type() == CallType.MPROTECT
+    /** Moves {@code PROT_MTE} from mprotect to mmap. */
+    private void tagFromTheStart() {
+        attempt(mapped(call -> call.type() == CallType.MMAP || call.type() == CallType.MPROTECT
                 ? call.with(Arg.MTE, call.type() == CallType.MMAP && program.uses(Arg.MTE))
                 : call));
-        }
+    }
 
-private void simplifyEachCall() { for (int i = program.calls().size() - 1; i >= 0; i--) {
+    private void simplifyEachCall() {
+        for (int i = program.calls().size() - 1; i >= 0; i--) {
             boolean simpler = true;
             while (simpler && i < program.calls().size()) {
                 int index = i;
@@ -360,9 +391,10 @@ private void simplifyEachCall() { for (int i = program.calls().size() - 1; i >= 
                         .anyMatch(call -> attempt(program.with(index, old -> call)));
             }
         }
-        }
+    }
 
-private void trimAddressSpace() { int pages = program.calls().stream()
+    private void trimAddressSpace() {
+        int pages = program.calls().stream()
                 .mapToInt(call ->
                         Math.max(call.destination().end(), Math.max(call.va(), call.get(Arg.OFF)) + call.len()))
                 .max()

@@ -1,5 +1,4 @@
 package dev.pagetwin.checker.linux.triage;
-import org.junit.jupiter.api.Tag;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -24,6 +23,7 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -341,7 +341,8 @@ class JudgeTest {
         assertThat(reason(judge.judge(finding(patched, PROGRAM), true))).isEqualTo(Reason.BASE_FAILS_NEARBY);
     }
 
-    @Tag("slow") @Test
+    @Tag("slow")
+    @Test
     void theBaseIsNotClearedIfThereAreTooManyNearbyPrograms() {
         String patched = "warning f on mlock";
         Program program = Program.parse("setup; mmap" + "; load".repeat(100) + "; mlock");
@@ -433,5 +434,20 @@ class JudgeTest {
         assertThat(reason(judgement(late, "leak pages on mlock", "WARNING in f")))
                 .isEqualTo(Reason.BASE_FAILS_OTHERWISE);
         assertThat(judgement(late, "leak pages on mlock")).isInstanceOf(New.class);
+    }
+
+    @Test
+    void theStacksOfARaceAreNoCrash() {
+        List<String> stacks = List.of("f+0x10");
+        assertThat(finding("lost-data on read", PROGRAM)
+                        .failure()
+                        .withRaceStacks(stacks)
+                        .sensitive())
+                .isFalse();
+        assertThat(finding("lost-data on read; panic f on munmap", PROGRAM)
+                        .failure()
+                        .withRaceStacks(stacks)
+                        .crashed())
+                .isTrue();
     }
 }

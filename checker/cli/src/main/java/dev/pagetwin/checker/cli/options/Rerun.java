@@ -1,0 +1,58 @@
+package dev.pagetwin.checker.cli.options;
+
+import java.util.List;
+import java.util.stream.Collectors;
+import picocli.CommandLine;
+import picocli.CommandLine.Model.OptionSpec;
+
+/** What a report says for running its command again. */
+public final class Rerun {
+    /** The options that can change what a command on a kernel finds. The others concern only this machine, or the output. */
+    private static final List<String> OPTIONS = List.of(
+            "--linux",
+            "--patch",
+            "--config",
+            "--debug",
+            "--lockdep",
+            "--no-lockdep",
+            "--kernel",
+            "--modules",
+            "--append",
+            "--set",
+            "--run",
+            "--exhaustive",
+            "--counterexamples",
+            "--baseline",
+            "--state",
+            "--depth",
+            "--strategy",
+            "--steps",
+            "--for",
+            "--seed",
+            "--fail-fast",
+            "--fail-under",
+            "--no-functional-change");
+
+    private Rerun() {}
+
+    /** The version of pagetwin, and the command with those of its options that matter. */
+    public static List<String> lines(Command command) {
+        CommandLine.ParseResult given = command.commandLine().getParseResult();
+        StringBuilder line = new StringBuilder(given.commandSpec().qualifiedName());
+        for (String name : OPTIONS) {
+            if (given.hasMatchedOption(name)) {
+                line.append(words(name, given.matchedOption(name)));
+            }
+        }
+        return List.of(line.toString(), "with " + Pagetwin.Version.name());
+    }
+
+    private static String words(String name, OptionSpec option) {
+        if (option.typeInfo().isBoolean()) {
+            return " " + name;
+        }
+        return option.originalStringValues().stream()
+                .map(value -> KernelOptions.word(name, value))
+                .collect(Collectors.joining());
+    }
+}
