@@ -508,4 +508,16 @@ class CheckLinuxTest {
                         .content()
                         .doesNotContain("PROVE_LOCKING"));
     }
+
+    @Test
+    void aReportOfLockdepOnTheBaseIsNamedInThePass(@TempDir Path root) throws IOException {
+        Output.write(directory.resolve("series.mbox"), patch("mm: lock", "fork", "spin_lock(ptl);"));
+        try (FakeLinux warning = new FakeLinux(root, "")) {
+            Output.write(root.resolve("linux/mm/old.c"), "splat(\"warning old_inversion on soft-offline\");\n");
+            Ran ran = warning.run(
+                    directory, "check", "--patch=series.mbox", "--counterexamples=old", "--out=new", "--steps=900");
+            assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.PASS);
+            assertThat(ran.words()).contains("WARNING in old_inversion", "lock order was not checked in programs");
+        }
+    }
 }

@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.bench.kbuild;
-import dev.pagetwin.checker.linux.kbuild.DebugOptions;
 
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.linux.kbuild.Build;
+import dev.pagetwin.checker.linux.kbuild.DebugOptions;
 import dev.pagetwin.checker.linux.kbuild.KernelBuilder;
 import dev.pagetwin.checker.linux.patch.Series;
 import dev.pagetwin.checker.linux.patch.SeriesReader;

@@ -3,6 +3,7 @@ package dev.pagetwin.checker.linux.coverage;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.linux.coverage.ChangedLine.Status;
 import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.vm.GuestException;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
 import java.util.BitSet;

@@ -3,6 +3,7 @@ package dev.pagetwin.checker.linux.coverage;
 import dev.pagetwin.checker.common.csyntax.SourceFunction;
 import dev.pagetwin.checker.common.host.Checksums;
 import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.host.SetupException;
 import dev.pagetwin.checker.linux.kbuild.Build;
 import dev.pagetwin.checker.linux.setup.Toolchain;
 import dev.pagetwin.checker.linux.vm.Trace;

@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.linux.debug;
 
 import dev.pagetwin.checker.linux.vm.Hooks;
+import dev.pagetwin.checker.linux.vm.Trace;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -3,6 +3,7 @@ package dev.pagetwin.checker.linux.debug;
 import dev.pagetwin.checker.linux.oracle.KernelFunction;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.vm.Code;
+import dev.pagetwin.checker.linux.vm.GuestException;
 import dev.pagetwin.checker.linux.vm.Hooks;
 import dev.pagetwin.checker.linux.vm.Trace;
 import dev.pagetwin.spec.syscall.CallType;

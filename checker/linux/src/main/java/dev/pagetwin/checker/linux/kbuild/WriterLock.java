@@ -2,6 +2,7 @@ package dev.pagetwin.checker.linux.kbuild;
 
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.host.Subprocess;
+import dev.pagetwin.checker.common.stop.Unsupported;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

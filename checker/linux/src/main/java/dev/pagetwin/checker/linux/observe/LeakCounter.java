@@ -111,6 +111,10 @@ public record LeakCounter(String quantity, Type type, Direction direction, List<
                 && program.calls().stream().anyMatch(call -> call.type() == CallType.HWPOISON)) {
             return false;
         }
+        // Disks and loop devices fill the page cache for as long as there is memory.
+        if (quantity.equals("nr_file_pages in vmstat") && (program.uses(Arg.FILE) || program.uses(Arg.SWAP))) {
+            return false;
+        }
         // A hugetlb program has no THP, but released kernels count some of its pages as THPs of their size.
         if (setup.has(Arg.HUGETLB) && path.startsWith(CounterCatalog.THP)) {
             return false;

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.oracle;
 
+import dev.pagetwin.checker.linux.calls.Promise;
 import dev.pagetwin.checker.linux.vm.GuestException;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;

@@ -12,6 +12,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 final class Crashes {
     private static final int MAX_LINES = 60;
 
+    /** A report of lockdep has a stack for each lock in the cycle. */
+    private static final int MAX_LOCKDEP_LINES = 160;
+
+    /** The first lock that a report of lockdep names, with its usage bits. Group 1 is its class. */
+    private static final Pattern LOCK_CLASS = Pattern.compile("\\p{XDigit}{16} \\((\\S+)\\)\\{[-+.?]+}");
+
     /** The first line of a report. Group 1 is that line without its timestamp. */
     private static final Pattern REPORT = Pattern.compile(
             "^(?:\\[[^]]*] ?)*((?:WARNING:|BUG[: ]|kernel BUG|Unable to handle (?!swap)|Internal error|Kernel panic|UBSAN:|pagealloc: "
@@ -68,13 +74,17 @@ final class Crashes {
     /** Returns the failure for a report of the kernel. {@code text} is the console from its headline on. */
     private static Failure reported(String headline, String text, int call) {
         String message = headline.replaceFirst(" CPU: \\d+ PID: \\d+", "");
+        Failure.Kind kind = kind(message);
+        String lock = first(LOCK_CLASS, text);
+        boolean ofLockdep = kind == Failure.Kind.REPORT && message.startsWith("WARNING:") && !lock.isEmpty();
         String detail = text.lines()
                 .takeWhile(line -> !line.contains("[ end trace"))
                 .filter(line -> !MACHINE_STATE.matcher(line).matches())
-                .limit(MAX_LINES)
+                .limit(ofLockdep ? MAX_LOCKDEP_LINES : MAX_LINES)
                 .collect(Collectors.joining("\n"));
-        Failure.Kind kind = kind(message);
-        return new Failure(kind, subject(kind, message, text), call, message, detail, null, 0);
+
+        return new Failure(
+                kind, subject(kind, message, text) + (ofLockdep ? " at " + lock : ""), call, message, detail, null, 0);
     }
 
     private static Failure stall(Trace trace, int call, Function<long[], String> symbolize) {

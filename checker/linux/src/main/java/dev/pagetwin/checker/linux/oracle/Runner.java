@@ -329,6 +329,11 @@ public final class Runner implements AutoCloseable {
         return outcome.leaking(Leaks.of(drift.usage().counters(), vm()));
     }
 
+    /** Whether a counter no longer drifts once programs have run {@code runs} times. */
+    public boolean comesToRest(LeakCounter counter, List<Program> programs, int runs) {
+        return new LeakDetector(this, idleUsage, programs).comesToRest(counter, runs);
+    }
+
     /**
      * Returns the instructions that run in the boot, in the programs and in the deferred work after them.
      *

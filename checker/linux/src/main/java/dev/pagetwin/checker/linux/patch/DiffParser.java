@@ -41,6 +41,10 @@ final class DiffParser {
     private static final Pattern COMPARISON = Pattern.compile("(Interdiff|Range-diff)( against .*)?:\\s*$");
 
     private static final Pattern BULLET_OR_NAME = Pattern.compile("[-+] \\w|-\\p{Alpha}+\\s*$");
+
+    /** A line of a diffstat whose path is neither shortened nor renamed. */
+    private static final Pattern DIFFSTAT = Pattern.compile(" (\\w[\\w./-]*) +\\| +\\d+ [-+]+\\s*$");
+
     private static final String QUOTED = "\"([^\"\\\\]|\\\\[0-3tn\"\\\\])*+\"";
     private static final Pattern WORD = Pattern.compile(QUOTED + "|\\S+");
 
@@ -63,6 +67,10 @@ final class DiffParser {
     private final StringBuilder accepted = new StringBuilder();
     private final Set<String> paths = new TreeSet<>();
     private final List<String> strays = new ArrayList<>();
+
+    /** The files that a diffstat names. */
+    private final Set<String> announced = new TreeSet<>();
+
     private Place place = Place.MESSAGE;
     private boolean binary;
     private int position;
@@ -87,6 +95,9 @@ final class DiffParser {
                 skipProse();
             }
         }
+        // People edit a patch and leave its diffstat, so this is worth only a note.
+        announced.removeAll(paths);
+        announced.forEach(path -> strays.add("the diffstat of " + path + ", which has no diff"));
         return new Diff(binary ? original : accepted.toString(), binary, paths, strays);
     }
 
@@ -95,6 +106,13 @@ final class DiffParser {
         String header = current().stripLeading();
         String indent = current().substring(0, current().length() - header.length());
         if (indent.isEmpty() || !header.startsWith("--- ") && !header.startsWith("diff --git ")) {
+            return;
+        }
+        if (place == Place.MESSAGE
+                && lines.stream()
+                        .skip(position)
+                        .anyMatch(later -> NEW_FILE_HEADER.matcher(later).lookingAt())) {
+            // Above a diff that is not indented, this one is a quotation.
             return;
         }
         for (int i = position; i < lines.size() && (line(i).startsWith(indent) || line(i).isBlank()); i++) {
@@ -200,8 +218,20 @@ final class DiffParser {
         if (startsWith(HUNK)) {
             throw unexpected("a file header or the last line of a hunk before it");
         }
-        if (startsWith(HUNK_REMAINS) || place == Place.NEXT_TO_HUNK && text.contains("@@")) {
+        if (startsWith(HUNK_REMAINS)
+                || place == Place.NEXT_TO_HUNK && text.contains("@@")
+                || place == Place.BELOW_HUNK && text.startsWith("@@ -")) {
             throw unexpected("a hunk header such as @@ -1,3 +1,4 @@");
+        }
+        if (place != Place.MESSAGE
+                && current().startsWith("--- a/")
+                && !line(position + 1).startsWith("+++ ")) {
+            position++;
+            throw unexpected("the +++ line of a file header");
+        }
+        Matcher diffstat = DIFFSTAT.matcher(current());
+        if (diffstat.lookingAt()) {
+            announced.add(String.valueOf(diffstat.group(1)));
         }
         if (startsWith(END_OF_DIFF) && !startsWith(FILE_HEADER)) {
             place = Place.MESSAGE;
@@ -233,8 +263,12 @@ final class DiffParser {
      */
     private void judgeChangeOutsideHunk() {
         boolean prose = startsWith(BULLET_OR_NAME);
+        boolean startsReplacement =
+                current().startsWith("-") && line(position + 1).startsWith("+");
         boolean followsContext = line(position - 1).matches("(?s)[ \t]+\\S.*");
-        if (place == Place.NEXT_TO_HUNK || current().startsWith("\t", 1) || followsContext && !prose) {
+        if (place == Place.NEXT_TO_HUNK
+                || current().startsWith("\t", 1)
+                || (followsContext || startsReplacement) && !prose) {
             throw unexpected("no change outside a hunk; the hunk header above is damaged, or counts too few lines");
         }
         if (!prose) {

@@ -17,6 +17,7 @@ import dev.pagetwin.checker.linux.triage.Finding;
 import dev.pagetwin.checker.linux.triage.Regressions;
 import dev.pagetwin.checker.linux.triage.Timing;
 import dev.pagetwin.checker.linux.vm.Code;
+import dev.pagetwin.checker.linux.vm.GuestException;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;

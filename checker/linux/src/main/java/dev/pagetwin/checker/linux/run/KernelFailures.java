@@ -115,7 +115,7 @@ record KernelFailures(KernelTarget target, Capabilities kernel, RunContext conte
             // Without a base the kernel has failed in any case. With one, nothing shows that the patch is the cause.
             verdict = target.base() == null ? Verdict.FAIL : Verdict.INCONCLUSIVE;
         } else if (!bug.isBaseCleared()) {
-            note = "; the base has a bug with this title, and the budget ended before it had run all nearby programs";
+            note = "; the base has a bug with this title, and not all nearby programs and timings could be tried on it";
         }
         TestResult test = Redaction.result(name, verdict, bug, note, unreleased);
         return bug.known() ? test.asKnown() : test;

@@ -81,6 +81,7 @@ final class KernelSummary {
         if (search != null) {
             detail(Topic.SEARCHED, name + ": " + search.extent());
         }
+        further.notes.stream().filter(note -> note.topic() == Topic.KNOWN).forEach(notes::add);
         // That it has no changes does not show that anything was compared.
         if (!furtherChanges.isEmpty()) {
             compared(furtherChanges, false);

@@ -21,7 +21,8 @@ record LockChange(String path, String function) {
     /** Whole words of a name, so that {@code mlock_folio} and {@code block_size} are none. */
     private static final Pattern LOCKING = Pattern.compile(
             "(\\w*_)?((un|try|re|seq|sequn)?lock|lockdep|downgrade|(down|up|vma_start|vma_end)_(read|write)"
-                    + "|fs_reclaim|memalloc_no(fs|io)|(irq|bh)_(save|restore|enable|disable))(_\\w*)?|(scoped_)?(cond_)?guard");
+                    + "|seqcount|mmu_notifier_invalidate|fs_reclaim|memalloc_no(fs|io)|(irq|bh)_(save|restore|enable|disable))(_\\w*)?"
+                    + "|(scoped_)?(cond_)?guard|up|down(_(interruptible|killable|timeout))?");
 
     /** The first such line in C code, or null. */
     static @Nullable LockChange firstIn(List<Series.FileChange> changes) {
@@ -45,10 +46,20 @@ record LockChange(String path, String function) {
         List<String> after = code(file.after());
         List<String> lines = new ArrayList<>();
         for (Series.Hunk hunk : file.hunks()) {
-            after.stream().skip(hunk.newFirst() - 1).limit(hunk.newCount()).forEach(lines::add);
-            before.stream().skip(hunk.oldFirst() - 1).limit(hunk.oldCount()).forEach(lines::add);
+            lines.addAll(statements(after, hunk.newFirst() - 1, hunk.newCount()));
+            lines.addAll(statements(before, hunk.oldFirst() - 1, hunk.oldCount()));
         }
         return String.join("\n", lines);
+    }
+
+    /** Some lines, counted from 0, with the start of the call whose arguments they continue. */
+    private static List<String> statements(List<String> lines, int first, int count) {
+        int end = Math.min(first + count, lines.size());
+        int start = Math.min(first, end);
+        while (start > 0 && lines.get(start - 1).matches(".*[,(]\\s*")) {
+            start--;
+        }
+        return lines.subList(start, end);
     }
 
     /** The lines of a file without their comments and literals. */

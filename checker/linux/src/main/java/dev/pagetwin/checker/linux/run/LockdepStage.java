@@ -96,6 +96,11 @@ final class LockdepStage {
             if (run.regressions().isEmpty()) {
                 pair.search(run, null, SeriesResults.NONE, earlier.hits());
             }
+            if (run.reported().stream()
+                    .anyMatch(bug -> bug.known() && bug.finding().failure().crashed())) {
+                // Lockdep turns itself off at its first report, and a program ends at any report.
+                session.summary().caveat("lock order was not checked in programs on which the base warns or crashes");
+            }
         }));
         CoverageReport coverage = pair.coverage().measure(found.ran());
         session.summary().line(Topic.LOCKDEP, "ran because of " + change + "; with it, " + coverage.linesRan());

@@ -220,7 +220,8 @@ final class BaseInquiry {
                 && finding.failure().source().inKernel()) {
             return new Unconfirmed(finding, Reason.NEW_PATH_TO_KNOWN_CRASH);
         }
-        return new New(finding, decision.isReal() || !resembles);
+        boolean cleared = known.hasShown(finding) ? ruledOut : decision.isReal() || !resembles;
+        return new New(finding, cleared || !finding.failure().sensitive());
     }
 
     /**

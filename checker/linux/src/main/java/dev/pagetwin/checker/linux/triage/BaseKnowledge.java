@@ -74,11 +74,16 @@ final class BaseKnowledge {
         return isListed(finding) || isConfirmed(finding);
     }
 
+    /** Whether the base has failed with this title. */
+    boolean hasShown(Finding finding) {
+        return isConfirmed(finding) || examples.containsKey(finding.failure().title());
+    }
+
     /** Whether the base has failed with this title, or a listed bug needs at most one trait more than the program has. */
     boolean resembles(Finding finding) {
         Signature signature = finding.signature();
         return covers(finding)
-                || examples.containsKey(signature.title())
+                || hasShown(finding)
                 || baseline.stream()
                         .anyMatch(known ->
                                 known.title().equals(signature.title()) && missingTraits(known, signature) <= 1);

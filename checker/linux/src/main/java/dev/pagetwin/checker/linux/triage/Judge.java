@@ -13,8 +13,10 @@ import dev.pagetwin.checker.linux.triage.Judgement.Rule;
 import dev.pagetwin.checker.linux.triage.Judgement.Unconfirmed;
 import java.util.BitSet;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -24,6 +26,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * the initial state. Not thread-safe. The methods that run a kernel throw what {@link Runner} throws.
  */
 public final class Judge {
+    /** A slab cache that still grows after this many runs of a program has a leak. */
+    private static final int CACHE_FILLING_RUNS = 300;
+
     private final Runner tested;
     private final Capabilities kernel;
     private final @Nullable Runner base;
@@ -33,6 +38,9 @@ public final class Judge {
 
     /** The result of each {@link BaseInquiry}. Many failures shrink to one program. */
     private final Map<Finding, Judgement> inquiries = new HashMap<>();
+
+    /** The titles of the leaks that were only a cache that filled. */
+    private final Set<String> boundedCaches = new HashSet<>();
 
     private Consumer<String> watcher = activity -> {};
 
@@ -69,6 +77,9 @@ public final class Judge {
 
     /** A cheap first look, which needs no run of the kernel under test. Null if {@link #judge} has to decide. */
     public @Nullable Known alreadyKnown(Finding raw) {
+        if (boundedCaches.contains(raw.failure().title())) {
+            return new Known(raw, Rule.BOUNDED_CACHE);
+        }
         Runner unpatched = base;
         if (unpatched == null) {
             return known.listsTitle(raw.failure()) ? new Known(raw, Rule.BASELINE) : null;
@@ -97,6 +108,10 @@ public final class Judge {
         }
         Judgement judgement =
                 unpatched == null ? againstBaseline(found, shrink) : againstBase(unpatched, found, shrink);
+        if (judgement instanceof New && fillsBoundedCache(judgement.finding())) {
+            boundedCaches.add(found.failure().title());
+            return new Known(judgement.finding(), Rule.BOUNDED_CACHE);
+        }
         // Work that was cut short may have stopped before it showed the bug to be a known one.
         return judgement instanceof New && stop.requested()
                 ? new Unconfirmed(judgement.finding(), Reason.INTERRUPTED)
@@ -107,6 +122,18 @@ public final class Judge {
     private @Nullable Finding repeated(Finding raw) {
         Finding alone = raw.alone().repeatedOn(tested);
         return alone != null || raw.earlier().isEmpty() ? alone : raw.repeatedOn(tested);
+    }
+
+    /** The caches of mm's own objects are not asked: leaked tags stop growing too, when the swap slots are used again. */
+    private boolean fillsBoundedCache(Finding finding) {
+        Failure failure = finding.failure();
+        if (failure.kind() != Failure.Kind.LEAK || Timing.matters(finding)) {
+            return false;
+        }
+        return LeakCounter.named(failure.subject(), kernel.pageSize())
+                .filter(counter -> counter.slab() && !counter.primary())
+                .map(counter -> tested.comesToRest(counter, finding.programs(), CACHE_FILLING_RUNS))
+                .orElse(false);
     }
 
     private Judgement againstBaseline(Finding found, boolean shrink) {

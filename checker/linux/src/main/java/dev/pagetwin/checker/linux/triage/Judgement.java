@@ -10,7 +10,8 @@ public sealed interface Judgement {
     /**
      * The failure repeats from the initial state, and no rule makes it known.
      *
-     * @param baseCleared false if it resembles a bug of the base, and the base has not run all nearby programs. A possible security bug then stays private.
+     * @param baseCleared false for a possible security bug that resembles one of the base, if not all nearby programs and
+     *     timings were tried there. It then stays private.
      */
     record New(Finding finding, boolean baseCleared) implements Judgement {
         public New(Finding finding) {
@@ -29,6 +30,8 @@ public sealed interface Judgement {
         /** Only without a base. */
         BASELINE("the baseline lists it"),
         SAME_ON_BASE("the base fails in the same way"),
+        /** A patch may add a slab cache that holds more objects than a leak check makes runs. */
+        BOUNDED_CACHE("the slab cache stops growing when the program is repeated"),
         /** A patch may rename a function, and stale memory decides whether a value is lost or wrong. */
         BASE_FAILS_TOO("the base fails on the shrunk program too, in another way"),
         /** Any patch moves the window of a race, and may add or remove allocations. */

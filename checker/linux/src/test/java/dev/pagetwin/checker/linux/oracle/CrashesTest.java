@@ -109,4 +109,10 @@ class CrashesTest {
         assertThat(find(Traces.stalled("[<0>] __arm64_sys_demo+0x8/0x20\n")).text())
                 .isEqualTo("stall in __arm64_sys_demo at call 7: a call sleeps forever");
     }
+
+    @Test
+    void aReportOfLockdepIsNamedByItsLock() {
+        String console = "WARNING: possible demo\nffff000000001234 (&demo->lock){+.+.}-{2:2}, at: demo+0x8/0x20\n";
+        assertThat(find(Traces.printed(console)).title()).isEqualTo("WARNING: possible demo at &demo->lock");
+    }
 }

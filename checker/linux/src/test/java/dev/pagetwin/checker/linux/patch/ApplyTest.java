@@ -118,6 +118,9 @@ class ApplyTest extends SeriesFixture {
     static Stream<String> endingsThatWouldBeDropped() {
         return Stream.of(
                 "+uncounted\n",
+                "\n-10\n+ten\n",
+                "\n" + hunk(10, "ten").indent(1),
+                "--- a/mm/b.c\n",
                 "-7\n",
                 " 7\n-8\n",
                 "\n 7\n+more\n",
@@ -228,5 +231,18 @@ class ApplyTest extends SeriesFixture {
         sh("ln -s \"$PWD/mm/a.c\" mm/link.c");
         assertThat(refusal("-", FIVE.replace("a.c", "link.c")).get(0)).contains("mm/link.c is not a regular file");
         assertThat(tree.resolve("mm/a.c")).content().doesNotContain("five");
+    }
+
+    @Test
+    void aDiffThatIsQuotedAboveTheRealOneIsNotApplied() {
+        assertThat(Diff.parse("Changes since v1:\n\n" + adding("mm/new.c").indent(4) + "\n" + FIVE, 1)
+                        .text())
+                .isEqualTo(FIVE);
+    }
+
+    @Test
+    void notesAFileThatOnlyTheDiffstatHas() {
+        assertThat(Diff.parse(" mm/lost.c | 2 +-\n\n" + FIVE, 1).strays())
+                .containsExactly("the diffstat of mm/lost.c, which has no diff");
     }
 }

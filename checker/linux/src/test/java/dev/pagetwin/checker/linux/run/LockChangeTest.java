@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.linux.patch.Series;
 import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -23,6 +24,8 @@ class LockChangeTest {
                 "if (mutex_trylock (a))",
                 "pte_unmap_unlock(a, b);",
                 "down_read(a);",
+                "down(a);",
+                "write_seqcount_begin(a);",
                 "guard(mutex)(a);",
                 "vma_start_write(a);",
                 "mmap_write_downgrade(a);",
@@ -38,6 +41,7 @@ class LockChangeTest {
             strings = {
                 "mlock_folio(a);",
                 "block_size(a);",
+                "round_up(a, b);",
                 "folio_test_locked(a);",
                 "is_guard_entry(a);",
                 "/* spin_lock() */",
@@ -46,5 +50,15 @@ class LockChangeTest {
             })
     void ignoresOtherLines(String line) {
         assertThat(in("a++;", line)).isNull();
+    }
+
+    @Test
+    void findsAChangedArgumentOnALaterLine() {
+        Series.FileChange file = new Series.FileChange(
+                "mm/a.c",
+                "spin_lock_nested(a,\n1);\n",
+                "spin_lock_nested(a,\n0);\n",
+                List.of(new Series.Hunk(2, 1, 2, 1)));
+        assertThat(LockChange.firstIn(List.of(file))).hasToString("spin_lock_nested() in mm/a.c");
     }
 }

@@ -74,4 +74,22 @@ class CounterDriftTest {
                         .failures())
                 .isEmpty();
     }
+
+    @Test
+    void aLargeCacheOfThePatchIsNoLeak() {
+        assertThat(judgement("cache 64 new objects on mmap", ""))
+                .isInstanceOfSatisfying(
+                        Judgement.Known.class,
+                        known -> assertThat(known.rule()).isEqualTo(Judgement.Rule.BOUNDED_CACHE));
+    }
+
+    @Test
+    void thePageCacheMayGrowOnlyWithADisk() {
+        String kernel = "leak nr_file_pages in vmstat on mmap";
+        assertThat(failures(kernel)).hasSize(1);
+        assertThat(JudgeTest.runner(kernel)
+                        .check(Program.parse("setup file=disk; mmap"))
+                        .failures())
+                .isEmpty();
+    }
 }

@@ -450,4 +450,14 @@ class JudgeTest {
                         .crashed())
                 .isTrue();
     }
+
+    @Test
+    void aRaceWithATitleThatTheBaseHasShownFailsPrivately() {
+        String base = "wrong-data on fork, read";
+        String patched = "wrong-data on madvise.pageout race=1, read";
+        Judge judge = judge(patched, base, Stop.NEVER);
+        judge.failsOnBase(finding(base, Program.parse("setup; mmap; fork child=B; read")));
+        Judgement judgement = judge.judge(finding(patched, PROGRAM), true);
+        assertThat(judgement).isEqualTo(new New(judgement.finding(), false));
+    }
 }

@@ -1,7 +1,9 @@
 package dev.pagetwin.checker.linux.search.campaign;
 
 import dev.pagetwin.checker.common.cluster.Cluster;
+import dev.pagetwin.checker.common.host.SetupException;
 import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.search.Job;
 import dev.pagetwin.checker.linux.search.JobResult;
 import dev.pagetwin.checker.linux.search.Kernels;

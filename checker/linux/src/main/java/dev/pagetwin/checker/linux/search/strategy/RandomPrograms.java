@@ -26,6 +26,7 @@ import dev.pagetwin.checker.linux.vm.Code;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Compatibility;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
