@@ -15,7 +15,7 @@ final class Crashes {
     /** A report of lockdep has a stack for each lock in the cycle. */
     private static final int MAX_LOCKDEP_LINES = 160;
 
-    /** The first lock that a report of lockdep names, with its usage bits. Group 1 is its class. */
+    /** A lock that a report of lockdep names, with its usage bits. Group 1 is its class. */
     private static final Pattern LOCK_CLASS = Pattern.compile("\\p{XDigit}{16} \\((\\S+)\\)\\{[-+.?]+}");
 
     /** The first line of a report. Group 1 is that line without its timestamp. */
@@ -75,8 +75,8 @@ final class Crashes {
     private static Failure reported(String headline, String text, int call) {
         String message = headline.replaceFirst(" CPU: \\d+ PID: \\d+", "");
         Failure.Kind kind = kind(message);
-        String lock = first(LOCK_CLASS, text);
-        boolean ofLockdep = kind == Failure.Kind.REPORT && message.startsWith("WARNING:") && !lock.isEmpty();
+        String locks = lockClasses(text);
+        boolean ofLockdep = kind == Failure.Kind.REPORT && message.startsWith("WARNING:") && !locks.isEmpty();
         String detail = text.lines()
                 .takeWhile(line -> !line.contains("[ end trace"))
                 .filter(line -> !MACHINE_STATE.matcher(line).matches())
@@ -84,7 +84,19 @@ final class Crashes {
                 .collect(Collectors.joining("\n"));
 
         return new Failure(
-                kind, subject(kind, message, text) + (ofLockdep ? " at " + lock : ""), call, message, detail, null, 0);
+                kind, subject(kind, message, text) + (ofLockdep ? " at " + locks : ""), call, message, detail, null, 0);
+    }
+
+    /** The lock that is wanted and the one that is held. They are sorted, since either order may be the one that lockdep sees last. */
+    private static String lockClasses(String report) {
+        return LOCK_CLASS
+                .matcher(report)
+                .results()
+                .limit(2)
+                .map(match -> String.valueOf(match.group(1)).replaceFirst("#\\d+", ""))
+                .distinct()
+                .sorted()
+                .collect(Collectors.joining(" and "));
     }
 
     private static Failure stall(Trace trace, int call, Function<long[], String> symbolize) {

@@ -186,6 +186,8 @@ public record Failure(
 
     /** The title, the call and the message on one line. */
     public String text() {
-        return title() + (call > 0 ? " at call " + call : "") + ": " + message;
+        return title()
+                + (call > 0 ? " at call " + call : "")
+                + (kind == Kind.REPORT && subject.startsWith(message) ? "" : ": " + message);
     }
 }

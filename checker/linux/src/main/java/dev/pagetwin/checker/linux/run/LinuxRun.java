@@ -158,7 +158,7 @@ final class LinuxRun {
             }
             tests.before(run, pair.forUserTests(run), () -> pair.search(run, budgets.index(), earlier, List.of()));
             if (kernels.provesLocking() && run.regressions().isEmpty()) {
-                new LockOrder(run).check(run.samples());
+                new LockOrder(run).check(run.hits());
             }
         }));
     }

@@ -3,6 +3,8 @@ package dev.pagetwin.checker.linux.run;
 import dev.pagetwin.checker.linux.oracle.FeatureProbe;
 import dev.pagetwin.checker.linux.oracle.Outcome;
 import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.state.AddressSpace;
+import dev.pagetwin.checker.linux.state.State;
 import dev.pagetwin.checker.linux.triage.Bug;
 import dev.pagetwin.checker.linux.triage.Bugs;
 import dev.pagetwin.spec.syscall.Call;
@@ -10,14 +12,13 @@ import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
 
 /**
  * Runs many programs in one boot, for lockdep. It reports an inversion only when it has seen both orders, and each return to a
  * snapshot makes it forget. So the programs that reach the patch run in a row with the probes of all features.
  */
 final class LockOrder {
-    /** The most programs of a search that take part. */
+    /** The most transitions of a search that take part. */
     private static final int MAX_SAMPLES = 100;
 
     private static final Call PLAIN = Call.of(CallType.SETUP);
@@ -30,14 +31,9 @@ final class LockOrder {
         this.runner = run.runner();
     }
 
-    /** Reports what the kernel complains of while the probes and these programs run in a row. */
-    void check(List<Program> samples) {
-        List<Program> programs = Stream.concat(
-                        FeatureProbe.programs(run.features()).stream(),
-                        samples.stream().distinct().limit(MAX_SAMPLES))
-                .filter(program -> Runner.bootSettings(program.setup()).equals(PLAIN)
-                        && run.features().lacks(program) == null)
-                .toList();
+    /** Reports what the kernel complains of while the probes and these transitions run in a row. */
+    void check(List<State> hits) {
+        List<Program> programs = programs(hits);
         Bugs bugs = new Bugs(run.judge(), new Bugs.Listener() {});
         List<Program> sinceBoot = new ArrayList<>();
         runner.reset(PLAIN);
@@ -49,7 +45,10 @@ final class LockOrder {
                 sinceBoot.add(program);
                 continue;
             }
-            Bug bug = bugs.add(neededBefore(program, sinceBoot), program, outcome.failures());
+            List<Program> earlier = neededBefore(program, sinceBoot);
+            // With fewer programs, lockdep may close the cycle at other locks.
+            Bug bug = bugs.add(
+                    earlier, program, runner.run(earlier, program, false).failures());
             if (bug != null && !bug.known()) {
                 break;
             }
@@ -57,6 +56,19 @@ final class LockOrder {
             runner.run(sinceBoot, new Program(PLAIN, List.of()), false);
         }
         bugs.all().forEach(bug -> run.report(bug, "lockdep"));
+    }
+
+    /** The probes, and then the transitions with their swap-out and read-back, which may be what reaches the patch. */
+    private List<Program> programs(List<State> hits) {
+        List<Program> programs = new ArrayList<>(FeatureProbe.programs(run.features()));
+        for (State hit : hits.subList(0, Math.min(hits.size(), MAX_SAMPLES))) {
+            AddressSpace space = AddressSpace.of(run.features(), hit);
+            if (space != null) {
+                programs.add(space.program(space.readBack()));
+            }
+        }
+        programs.removeIf(program -> !Runner.bootSettings(program.setup()).equals(PLAIN));
+        return programs;
     }
 
     /** Mostly one earlier program has taken the locks in the other order. Shrinking the whole row would cost far more. */

@@ -92,7 +92,7 @@ final class LockdepStage {
 
     private List<TestResult> test(KernelPair pair, UserTests tests, SeriesResults earlier) {
         SeriesResults found = pair.test(run -> tests.before(run, pair.forUserTests(run), () -> {
-            new LockOrder(run).check(earlier.samples());
+            new LockOrder(run).check(earlier.hits());
             if (run.regressions().isEmpty()) {
                 pair.search(run, null, SeriesResults.NONE, earlier.hits());
             }

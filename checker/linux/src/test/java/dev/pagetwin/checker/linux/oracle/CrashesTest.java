@@ -110,9 +110,11 @@ class CrashesTest {
                 .isEqualTo("stall in __arm64_sys_demo at call 7: a call sleeps forever");
     }
 
-    @Test
-    void aReportOfLockdepIsNamedByItsLock() {
-        String console = "WARNING: possible demo\nffff000000001234 (&demo->lock){+.+.}-{2:2}, at: demo+0x8/0x20\n";
-        assertThat(find(Traces.printed(console)).title()).isEqualTo("WARNING: possible demo at &demo->lock");
+    @ParameterizedTest
+    @CsvSource({"&a->lock#2, b_mutex", "b_mutex, &a->lock"})
+    void aReportOfLockdepIsNamedByItsLocksInEitherOrder(String wanted, String held) {
+        String lock = "ffff000000001234 (%s){+.+.}-{2:2}, at: demo+0x8/0x20\n";
+        String console = "WARNING: possible demo\n" + lock.formatted(wanted) + lock.formatted(held);
+        assertThat(find(Traces.printed(console)).title()).isEqualTo("WARNING: possible demo at &a->lock and b_mutex");
     }
 }
