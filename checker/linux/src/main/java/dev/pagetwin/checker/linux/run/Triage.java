@@ -32,6 +32,7 @@ final class Triage implements Scheduler.Listener {
     private final Predicate<BitSet> incomplete;
     private final InterimFiles files;
     private final Bugs bugs;
+    private final TriageAllowance allowance;
     private final Extension extension = new Extension();
     private final Map<Finding, String> foundBy = new HashMap<>();
     private final Map<String, Finding> ofBase = new LinkedHashMap<>();
@@ -44,6 +45,7 @@ final class Triage implements Scheduler.Listener {
         this.run = run;
         this.context = run.context();
         this.failFast = failFast;
+        this.allowance = new TriageAllowance(context.budget());
         this.incomplete = incomplete;
         this.files = new InterimFiles(run.failures());
         this.bugs = new Bugs(run.judge(), files);
@@ -99,7 +101,7 @@ final class Triage implements Scheduler.Listener {
     @Override
     public long take(Strategy strategy, JobResult result) {
         extension.add(result);
-        return judge(strategy.toString(), result.failures());
+        return allowance.charge(judge(strategy.toString(), result.failures()), failed);
     }
 
     /** Judges the failures of a job, and returns the steps that this has cost. */
