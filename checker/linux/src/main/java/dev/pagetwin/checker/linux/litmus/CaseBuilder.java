@@ -31,13 +31,13 @@ final class CaseBuilder {
     /** How many calls before an undefined call its cause is looked for. */
     private static final int REMEDY_DISTANCE = 20;
 
-    private final List<Word> setupLine;
-    private final List<List<Word>> callLines;
+    private final List<LitmusWord> setupLine;
+    private final List<List<LitmusWord>> callLines;
     private final Map<String, String> values;
     private final Set<String> usedVariables = new HashSet<>();
 
     /** {@code setupLine} is empty if the test has none. {@code values} has the value of each variable. */
-    CaseBuilder(List<Word> setupLine, List<List<Word>> callLines, Map<String, String> values) {
+    CaseBuilder(List<LitmusWord> setupLine, List<List<LitmusWord>> callLines, Map<String, String> values) {
         this.setupLine = setupLine;
         this.callLines = callLines;
         this.values = values;
@@ -113,7 +113,7 @@ final class CaseBuilder {
     }
 
     private void checkArguments(Call call, int index, Memory memory) {
-        Word line = lineOf(index);
+        LitmusWord line = lineOf(index);
         line.expect(call.type() != CallType.SETUP, "a call such as mmap");
         line.expect(memory.alive(call.mm()), "a process that exists; fork child=B creates B");
         line.expect(pagesNeeded(call) <= memory.pages(), "pages within the setup's pages=" + memory.pages());
@@ -171,7 +171,7 @@ final class CaseBuilder {
             int end = first + step.calls().size();
             for (int i = first; i < end; i++) {
                 Call call = program.calls().get(i);
-                Word line = lineOf(i);
+                LitmusWord line = lineOf(i);
                 boolean inSecondThread = i > first;
                 line.expect(!step.race() || call.type() != CallType.OBSERVE, "it before or after the race");
                 line.expect(!call.has(Arg.RESUME) || inSecondThread, "resume= on a call of the second thread");
@@ -193,7 +193,7 @@ final class CaseBuilder {
     private int sweptCall(Arg arg) {
         int found = Litmus.NO_CALL;
         for (int i = 0; i < callLines.size(); i++) {
-            for (Word word : callLines.get(i)) {
+            for (LitmusWord word : callLines.get(i)) {
                 if (substituted(word).equals(arg.text() + "=*")) {
                     word.expect(found == Litmus.NO_CALL, "it in only one call");
                     found = i;
@@ -204,13 +204,13 @@ final class CaseBuilder {
     }
 
     /** Parses a call word by word, so that a mistake has its column. */
-    private Call parseCall(List<Word> words) {
+    private Call parseCall(List<LitmusWord> words) {
         String name = substituted(words.get(0));
         if (!CALL_NAMES.contains(name)) {
             throw BadInput.unknown(words.get(0).place(), name, "a call", CALL_NAMES, "list calls");
         }
         StringBuilder text = new StringBuilder(name);
-        for (Word word : words.subList(1, words.size())) {
+        for (LitmusWord word : words.subList(1, words.size())) {
             text.append(" " + substituted(word).replaceFirst("^(delay|fail-nth)=\\*$", "$1=1"));
             word.parse(() -> Call.parse(text.toString()));
         }
@@ -220,7 +220,7 @@ final class CaseBuilder {
         return wouldSample ? call.with(Arg.VIEW, "each") : call;
     }
 
-    private String substituted(Word word) {
+    private String substituted(LitmusWord word) {
         return VARIABLE.matcher(word.text()).replaceAll(found -> {
             String variable = found.group().substring(1);
             String value = values.get(variable);
@@ -232,7 +232,7 @@ final class CaseBuilder {
         });
     }
 
-    private Word lineOf(int call) {
-        return Word.join(callLines.get(call));
+    private LitmusWord lineOf(int call) {
+        return LitmusWord.join(callLines.get(call));
     }
 }

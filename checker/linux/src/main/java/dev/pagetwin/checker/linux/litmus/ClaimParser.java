@@ -22,27 +22,27 @@ record ClaimParser(Map<String, List<String>> variables, List<String> labels, Lis
     private static final Pattern TERM = Pattern.compile("(?<call>\\w+):(?<not>!)?(?<fact>[\\w-]+)(=(?<values>.+))?");
 
     /** Parses the words of a line, the first of which names its kind. Throws {@link BadInput} at the first mistake. */
-    Claim parse(Claim.Kind kind, List<Word> words) {
+    Claim parse(Claim.Kind kind, List<LitmusWord> words) {
         Map<String, List<String>> limits = new HashMap<>();
-        List<Word> termWords = new ArrayList<>();
-        for (Word word : words.subList(1, words.size())) {
+        List<LitmusWord> termWords = new ArrayList<>();
+        for (LitmusWord word : words.subList(1, words.size())) {
             if (word.text().contains(":")) {
                 termWords.add(word);
             } else {
                 addLimit(word, limits);
             }
         }
-        Word.at(words, words.size()).expect(!termWords.isEmpty(), "CALL:FACT such as 5:tag=1");
+        LitmusWord.at(words, words.size()).expect(!termWords.isEmpty(), "CALL:FACT such as 5:tag=1");
 
         List<Litmus.Case> covered =
                 cases.stream().filter(testCase -> testCase.isWithin(limits)).toList();
         List<Claim.Term> terms =
                 termWords.stream().map(word -> term(word, covered)).toList();
-        Word line = Word.join(words);
+        LitmusWord line = LitmusWord.join(words);
         return new Claim(line.line(), line.text(), kind, limits, terms);
     }
 
-    private void addLimit(Word word, Map<String, List<String>> limits) {
+    private void addLimit(LitmusWord word, Map<String, List<String>> limits) {
         String[] sides = word.text().split("=", 2);
         String variable = sides[0];
         List<String> declared = variables.get(variable);
@@ -54,7 +54,7 @@ record ClaimParser(Map<String, List<String>> variables, List<String> labels, Lis
         limits.put(variable, chosen);
     }
 
-    private Claim.Term term(Word word, List<Litmus.Case> covered) {
+    private Claim.Term term(LitmusWord word, List<Litmus.Case> covered) {
         Matcher parts = TERM.matcher(word.text());
         word.expect(parts.matches(), "CALL:FACT such as 5:tag=1 or 5:!cont");
         int call = labels.indexOf(String.valueOf(parts.group("call")));
@@ -68,7 +68,7 @@ record ClaimParser(Map<String, List<String>> variables, List<String> labels, Lis
         return new Claim.Term(fact, parts.group("not") != null, values);
     }
 
-    private static void checkShown(Word word, Fact fact, Program program) {
+    private static void checkShown(LitmusWord word, Fact fact, Program program) {
         Call call = program.calls().get(fact.call());
         List<String> shown = Answer.names(call);
         word.expect(!shown.isEmpty(), "a call that is not killed");

@@ -19,15 +19,15 @@ final class LitmusParser {
     /** The index of the values among the words of {@code for NAME in VALUES}. */
     private static final int FOR_VALUES = 3;
 
-    private record ClaimLine(Claim.Kind kind, List<Word> words) {}
+    private record ClaimLine(Claim.Kind kind, List<LitmusWord> words) {}
 
     private final String name;
     private final Map<String, List<String>> variables = new LinkedHashMap<>();
-    private final List<Word> declarations = new ArrayList<>();
+    private final List<LitmusWord> declarations = new ArrayList<>();
     private final List<String> labels = new ArrayList<>();
-    private final List<List<Word>> calls = new ArrayList<>();
+    private final List<List<LitmusWord>> calls = new ArrayList<>();
     private final List<ClaimLine> claimLines = new ArrayList<>();
-    private List<Word> setup = List.of();
+    private List<LitmusWord> setup = List.of();
     private List<Map<String, String>> combinations = List.of(Map.of());
 
     LitmusParser(String name) {
@@ -37,12 +37,13 @@ final class LitmusParser {
     Litmus parse(String text) {
         List<String> lines = text.lines().toList();
         for (int i = 0; i < lines.size(); i++) {
-            List<Word> words = Word.split(name, i + 1, lines.get(i));
+            List<LitmusWord> words = LitmusWord.split(name, i + 1, lines.get(i));
             if (!words.isEmpty()) {
                 addLine(words);
             }
         }
-        new Word(name, lines.size() + 1, 1, "the end of the file").expect(!calls.isEmpty(), "a call such as mmap");
+        new LitmusWord(name, lines.size() + 1, 1, "the end of the file")
+                .expect(!calls.isEmpty(), "a call such as mmap");
 
         List<Litmus.Case> cases = buildCases();
         ClaimParser claimParser = new ClaimParser(variables, labels, cases);
@@ -50,7 +51,7 @@ final class LitmusParser {
                 .map(line -> claimParser.parse(line.kind, line.words))
                 .toList();
         List<String> callTexts =
-                calls.stream().map(call -> Word.join(call).text()).toList();
+                calls.stream().map(call -> LitmusWord.join(call).text()).toList();
         return new Litmus(name, question(lines), labels, callTexts, cases, claims);
     }
 
@@ -63,8 +64,8 @@ final class LitmusParser {
                 .collect(Collectors.joining(" "));
     }
 
-    private void addLine(List<Word> words) {
-        Word first = words.get(0);
+    private void addLine(List<LitmusWord> words) {
+        LitmusWord first = words.get(0);
         Claim.Kind claim = Claim.Kind.named(first.text());
         if (claim != null) {
             claimLines.add(new ClaimLine(claim, words));
@@ -78,31 +79,31 @@ final class LitmusParser {
         }
     }
 
-    private void addCall(List<Word> words) {
-        Word first = words.get(0);
+    private void addCall(List<LitmusWord> words) {
+        LitmusWord first = words.get(0);
         first.expect(!first.text().equals("cex"), "calls with no header; pagetwin replay runs a counterexample");
         boolean labelled = first.text().matches("\\d+|\\w+:");
         String label = labelled ? first.text().replace(":", "") : Integer.toString(calls.size() + 1);
         if (labels.contains(label)) {
             throw first.mistake("found a second call " + label + ", expected another name, as in a: read");
         }
-        Word.at(words, 1).expect(!labelled || words.size() > 1, "a call such as mmap");
+        LitmusWord.at(words, 1).expect(!labelled || words.size() > 1, "a call such as mmap");
         first.expect(calls.size() < MAX_CALLS, "at most " + Phrases.count(MAX_CALLS, "call"));
         labels.add(label);
         calls.add(labelled ? words.subList(1, words.size()) : words);
     }
 
-    private void addVariable(List<Word> words) {
-        Word variable = Word.at(words, 1);
+    private void addVariable(List<LitmusWord> words) {
+        LitmusWord variable = LitmusWord.at(words, 1);
         variable.expect(
                 variable.text().matches("[A-Za-z]\\w*") && !variables.containsKey(variable.text()),
                 "a new name, as in for n in 1..4");
-        Word in = Word.at(words, 2);
+        LitmusWord in = LitmusWord.at(words, 2);
         in.expect(in.text().equals("in"), "in");
 
-        Word list = words.size() > FOR_VALUES
-                ? Word.join(words.subList(FOR_VALUES, words.size()))
-                : Word.at(words, FOR_VALUES);
+        LitmusWord list = words.size() > FOR_VALUES
+                ? LitmusWord.join(words.subList(FOR_VALUES, words.size()))
+                : LitmusWord.at(words, FOR_VALUES);
         List<String> values = list.parse(() -> Ranges.expand(list.text().replace(", ", ","))).stream()
                 .distinct()
                 .toList();
@@ -134,7 +135,7 @@ final class LitmusParser {
             cases.add(builder.build());
             used.addAll(builder.usedVariables());
         }
-        for (Word variable : declarations) {
+        for (LitmusWord variable : declarations) {
             variable.expect(used.contains(variable.text()), "a variable that a call uses, as $" + variable.text());
         }
         return cases;

@@ -7,34 +7,34 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** A word of a litmus test with its place, from which error messages are made. Lines and columns count from 1. */
-record Word(String file, int line, int column, String text) {
+record LitmusWord(String file, int line, int column, String text) {
     private static final Pattern WORD = Pattern.compile("\\S+");
 
     /** Splits a line into words, without its comment. */
-    static List<Word> split(String file, int line, String text) {
+    static List<LitmusWord> split(String file, int line, String text) {
         return WORD.matcher(text.split("#", -1)[0])
                 .results()
-                .map(found -> new Word(file, line, found.start() + 1, found.group()))
+                .map(found -> new LitmusWord(file, line, found.start() + 1, found.group()))
                 .toList();
     }
 
     /** A word of a line, or the end of the line if that is too short. */
-    static Word at(List<Word> words, int index) {
+    static LitmusWord at(List<LitmusWord> words, int index) {
         if (index < words.size()) {
             return words.get(index);
         }
-        Word last = words.get(words.size() - 1);
+        LitmusWord last = words.get(words.size() - 1);
         return last.part(last.text.length(), "the end of the line");
     }
 
     /** Several words as one, at the place of the first. */
-    static Word join(List<Word> words) {
-        return words.get(0).part(0, words.stream().map(Word::text).collect(Collectors.joining(" ")));
+    static LitmusWord join(List<LitmusWord> words) {
+        return words.get(0).part(0, words.stream().map(LitmusWord::text).collect(Collectors.joining(" ")));
     }
 
     /** Another text, at an offset from this word's column. */
-    Word part(int offset, String otherText) {
-        return new Word(file, line, column + offset, otherText);
+    LitmusWord part(int offset, String otherText) {
+        return new LitmusWord(file, line, column + offset, otherText);
     }
 
     /** Throws {@link BadInput} with this word and what was expected in its place, unless a condition holds. */
