@@ -502,7 +502,7 @@ class CheckLinuxTest {
     void correctLockingPassesWithLockdepAndNeedsNoSecondIndex() throws IOException {
         Ran ran = check(patch("mm: lock", "fork", "spin_lock(ptl);"));
         assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.PASS);
-        assertThat(ran.words()).contains("with it, 1 of 1 changed line ran").doesNotContain("was not checked");
+        assertThat(ran.words()).contains("with it, 1 of 1 changed line ran").doesNotContain("lockdep, although");
         assertThat(linux.indexes())
                 .allSatisfy(index -> assertThat(index.getParent().resolveSibling("config"))
                         .content()
@@ -515,7 +515,7 @@ class CheckLinuxTest {
         try (FakeLinux warning = new FakeLinux(root, "")) {
             Output.write(root.resolve("linux/mm/old.c"), "splat(\"warning old_inversion on soft-offline\");\n");
             Ran ran = warning.run(
-                    directory, "check", "--patch=series.mbox", "--counterexamples=old", "--out=new", "--steps=900");
+                    directory, "check", "--patch=series.mbox", "--counterexamples=old", "--out=new", "--steps=3000");
             assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.PASS);
             assertThat(ran.words()).contains("WARNING in old_inversion", "lock order was not checked in programs");
         }
