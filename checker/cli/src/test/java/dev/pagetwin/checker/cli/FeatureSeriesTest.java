@@ -67,7 +67,7 @@ class FeatureSeriesTest {
 
     /** The two searches for deleted lines get a sixth of the steps each. */
     private Ran check(String diff) {
-        return check(diff, 4800);
+        return check(diff, 9000);
     }
 
     private Ran check(String diff, int steps) {

@@ -23,6 +23,7 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** Runs one transition again on both kernels, with each of {@link Disturbance#FEW}, to tell its differences from {@link Noise}. */
 final class Reruns {
@@ -128,8 +129,10 @@ final class Reruns {
     }
 
     private boolean isReal(Function<Disturbance, Noise.Sighting> shownOnBase, Predicate<Disturbance> repeats) {
-        return Noise.decide(Disturbance.FEW.stream(), shownOnBase, repeats, Disturbance.FEW.size(), kernels.stop())
-                .isReal();
+        // The difference must repeat in every variant, so the first that explains it spares the runs of the others.
+        return Disturbance.FEW.stream()
+                .allMatch(variant -> Noise.decide(Stream.of(variant), shownOnBase, repeats, 1, kernels.stop())
+                        .isReal());
     }
 
     /** The number of the transition's call in a rerun, from 1. The disturbance adds a sleep. */

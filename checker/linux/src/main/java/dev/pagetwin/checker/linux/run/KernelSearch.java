@@ -131,7 +131,11 @@ final class KernelSearch {
                 : Set.of();
         List<String> changedFiles = tree == null ? List.of() : tree.kernels.changedFiles();
         SearchPlan plan = new SearchPlan(corpus, starts, seedTransitions(tree, index), inputs, dice);
-        Scheduler scheduler = new Scheduler(corpus, plan.forCheck(chosen, redundant, changedFiles));
+        List<Scheduler.Share> shares = new ArrayList<>(plan.forCheck(chosen, redundant, changedFiles));
+        if (tree != null && !tree.firstTransitions.isEmpty()) {
+            shares.add(plan.forGiven(seedTransitions(tree, null)));
+        }
+        Scheduler scheduler = new Scheduler(corpus, shares);
 
         Triage triage = new Triage(run, target.failFast(), tree == null ? ran -> false : tree.incomplete);
         if (index != null) {

@@ -77,6 +77,12 @@ public record SearchPlan(
         return shares.stream().filter(share -> runs(share.strategy(), chosen)).toList();
     }
 
+    /** The source of the transitions that a further search is made for. It gets half of the steps until they have all run. */
+    public Share forGiven(List<State> transitions) {
+        return new Share(
+                Strategy.DIRECTED, 100, new SeedTransitions(new VisitPlanner(corpus, dice.split()), transitions));
+    }
+
     /** The sources that build the index of a base, which needs only the code that each call runs. */
     public List<Share> forIndex() {
         VisitPlanner visits = new VisitPlanner(corpus, dice.split());
