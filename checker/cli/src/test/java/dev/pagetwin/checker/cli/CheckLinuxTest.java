@@ -514,8 +514,9 @@ class CheckLinuxTest {
         Output.write(directory.resolve("series.mbox"), patch("mm: lock", "fork", "spin_lock(ptl);"));
         try (FakeLinux warning = new FakeLinux(root, "")) {
             Output.write(root.resolve("linux/mm/old.c"), "splat(\"warning old_inversion on soft-offline\");\n");
+            // The search with lockdep gets a third of the steps, and shrinking the base's report takes 600 of them.
             Ran ran = warning.run(
-                    directory, "check", "--patch=series.mbox", "--counterexamples=old", "--out=new", "--steps=3000");
+                    directory, "check", "--patch=series.mbox", "--counterexamples=old", "--out=new", "--steps=6000");
             assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.PASS);
             assertThat(ran.words()).contains("WARNING in old_inversion", "lock order was not checked in programs");
         }
