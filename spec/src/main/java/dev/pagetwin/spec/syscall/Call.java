@@ -144,9 +144,13 @@ public final class Call {
 
     @Override
     public String toString() {
-        return type.args().stream()
-                .filter(arg -> has(arg) || ALWAYS_SHOWN.contains(arg))
+        return shownArgs().stream()
                 .map(arg -> " " + arg.text() + "=" + arg.text(get(arg)))
                 .collect(Collectors.joining("", type.text(), ""));
+    }
+
+    /** The arguments that the text of this call names, in order. */
+    public List<Arg> shownArgs() {
+        return type.args().stream().filter(arg -> has(arg) || ALWAYS_SHOWN.contains(arg)).toList();
     }
 }

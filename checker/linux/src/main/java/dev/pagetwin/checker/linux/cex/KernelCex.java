@@ -16,7 +16,6 @@ import dev.pagetwin.spec.syscall.Violation;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.StringJoiner;
 import java.util.function.IntUnaryOperator;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -90,7 +89,7 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
                     + value.granule() + " found=" + value.found() + " allowed="
                     + value.allowed().stream().map(String::valueOf).collect(Collectors.joining(",")));
         }
-        failure.detail().lines().forEach(line -> lines.add("| " + line));
+        failure.fullDetail().lines().forEach(line -> lines.add("| " + line));
         return String.join("\n", lines) + "\n";
     }
 
@@ -215,12 +214,15 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
             String message = field("message");
             int amount = source == Failure.Source.LEAK ? number("amount", 999_999_999) : 0;
             Violation.Mismatch mismatch = call > 0 && peek().startsWith("value") ? mismatch(field("value")) : null;
-            StringJoiner detail = new StringJoiner("\n");
+            List<String> quoted = new ArrayList<>();
             while (line < lines.size()) {
-                detail.add(peek().replaceFirst("^\\| ?", ""));
+                quoted.add(peek().replaceFirst("^\\| ?", ""));
                 field("|");
             }
-            return new Failure(titled.kind(), titled.subject(), call, message, detail.toString(), mismatch, amount);
+            int heading = quoted.indexOf(Failure.RACE_SECTION);
+            String detail = String.join("\n", heading < 0 ? quoted : quoted.subList(0, heading));
+            List<String> raceStacks = heading < 0 ? List.of() : List.copyOf(quoted.subList(heading + 1, quoted.size()));
+            return new Failure(titled.kind(), titled.subject(), call, message, detail, mismatch, amount, raceStacks);
         }
 
         private static Violation.Mismatch mismatch(String text) {

@@ -59,7 +59,7 @@ public final class KernelCexText {
         }
         lines.add("");
         lines.addAll(wrap(failure.kind() == Failure.Kind.CHANGE ? "" : "FAIL: ", failure.text()));
-        failure.detail().lines().forEach(line -> lines.addAll(wrap("      ", line)));
+        failure.fullDetail().lines().forEach(line -> lines.addAll(wrap("      ", line)));
         lines.addAll(List.of("", "Legend:"));
         legend(program).forEach((term, meaning) -> lines.addAll(wrap(pad("  " + term + " ", 16), meaning)));
         if (failure.sensitive()) {
@@ -72,7 +72,13 @@ public final class KernelCexText {
 
     /** The calls and arguments that a program uses, with their meanings. */
     public static Map<String, String> legend(Program program) {
-        Set<String> used = new HashSet<>(List.of(program.toString().split("(?<==)\\S+\\s*|\\s+")));
+        List<Call> calls = new ArrayList<>(program.calls());
+        calls.add(program.setup());
+        Set<String> used = new HashSet<>();
+        for (Call call : calls) {
+            used.add(call.type().text());
+            call.shownArgs().forEach(arg -> used.add(arg.text() + "="));
+        }
         Map<String, String> legend = new LinkedHashMap<>();
         CallTable.rows().forEach(row -> legend.put(row.type().text(), row.meaning()));
         Stream.of(Arg.values()).forEach(arg -> legend.put(arg.text() + "=", arg.meaning()));

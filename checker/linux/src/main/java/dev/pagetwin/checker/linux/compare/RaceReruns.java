@@ -64,7 +64,7 @@ final class RaceReruns {
         undecided = expected.isEmpty();
         outcome(worker.tested(), race).forEach((observable, value) -> {
             if (!value.equals(expected.get(observable))) {
-                unexplained.add(new Difference(observable, value, expected.getOrDefault(observable, "0")));
+                unexplained.add(new Difference(observable, value, expected.getOrDefault(observable, "0"), 0));
             }
         });
         // A patch that makes the second call sleep lets the first go on. On the base that takes the other order.

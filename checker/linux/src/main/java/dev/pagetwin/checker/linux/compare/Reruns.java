@@ -21,14 +21,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Runs one transition again on both kernels, with each of {@link Disturbance#FEW}, to tell its differences from {@link Noise}. */
 final class Reruns {
-    private static final Pattern NUMBER = Pattern.compile("[+-]?\\d{1,18}");
-
     private final Comparer kernels;
     private final Transition transition;
     private final Program program;
@@ -72,35 +68,20 @@ final class Reruns {
 
     private boolean repeats(Difference difference, Disturbance variant) {
         Subject.Observed seen = patched(variant);
-        Observable observable = difference.observable();
-        return seen.outcome().failure() == null
-                && differsAlike(
-                        difference,
-                        seen.behaviour().value(observable),
-                        base(variant).behaviour().value(observable));
+        if (seen.outcome().failure() != null) {
+            return false;
+        }
+        Difference again = seen.behaviour().differenceFrom(base(variant).behaviour(), difference.observable());
+        return again != null && differsAlike(difference, again);
     }
 
     /** A disturbance moves counters on both kernels, so only the direction of their difference must stay. Anything else must not take the base's value. */
-    static boolean differsAlike(Difference first, String patched, String base) {
-        if (patched.equals(base)) {
-            return false;
-        }
-        return isCounter(first)
-                ? direction(patched, base) == direction(first.now(), first.was())
-                : !patched.equals(first.was());
+    static boolean differsAlike(Difference first, Difference again) {
+        return isCounter(first) ? again.direction() == first.direction() : !again.now().equals(first.was());
     }
 
     private static boolean isCounter(Difference difference) {
         return difference.observable().category() == Observable.Category.COUNTER;
-    }
-
-    /** The sign of the difference of two values; 0 unless both start with a number. */
-    private static int direction(String now, String was) {
-        Matcher first = NUMBER.matcher(now);
-        Matcher second = NUMBER.matcher(was);
-        return first.lookingAt() && second.lookingAt()
-                ? Long.compare(Long.parseLong(first.group()), Long.parseLong(second.group()))
-                : 0;
     }
 
     /** Whether only the patch makes the transition need an exemption from the TLB rules. */

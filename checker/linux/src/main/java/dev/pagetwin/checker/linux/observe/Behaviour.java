@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.linux.observe;
 
+import org.checkerframework.checker.nullness.qual.Nullable;
+import java.util.HashMap;
 import dev.pagetwin.checker.common.host.Resource;
 import dev.pagetwin.checker.linux.calls.CallRow;
 import dev.pagetwin.checker.linux.calls.CallTable;
@@ -44,14 +46,22 @@ public final class Behaviour {
     private static final Observable END = new Observable(Category.RESULT, "end of the program", "");
 
     private final Map<Observable, String> values = new LinkedHashMap<>();
+    /** The values of the observables that are counters, as numbers. */
+    private final Map<Observable, Long> amounts = new HashMap<>();
+
     private final Map<String, Long> counters = new LinkedHashMap<>();
     private final List<PageState> pages = new ArrayList<>();
 
     /** Whether a call works on all memory, so that the counters of the whole machine cannot be compared. */
     private final boolean machineWide;
 
-    /** An observable with its value on the kernel under test, and on the base. */
-    public record Difference(Observable observable, String now, String was) {
+    /**
+     * An observable with its value on the kernel under test, and on the base.
+     *
+     * @param direction 1 for a counter that is higher than on the base, -1 for one that is lower; 0 for other observables, and
+     *     after a race
+     */
+    public record Difference(Observable observable, String now, String was, int direction) {
         @Override
         public String toString() {
             return observable + " is " + now + ", was " + was;
@@ -124,13 +134,23 @@ public final class Behaviour {
         observables.addAll(base.values.keySet());
         List<Difference> differences = new ArrayList<>();
         for (Observable observable : observables) {
-            String now = value(observable);
-            String was = base.value(observable);
-            if (!now.equals(was)) {
-                differences.add(new Difference(observable, now, was));
+            Difference difference = differenceFrom(base, observable);
+            if (difference != null) {
+                differences.add(difference);
             }
         }
         return differences;
+    }
+
+    /** Returns how one observable differs from the base's, or null if it has the same value. */
+    public @Nullable Difference differenceFrom(Behaviour base, Observable observable) {
+        String now = value(observable);
+        String was = base.value(observable);
+        if (now.equals(was)) {
+            return null;
+        }
+        int direction = Long.compare(amounts.getOrDefault(observable, 0L), base.amounts.getOrDefault(observable, 0L));
+        return new Difference(observable, now, was, direction);
     }
 
     /** The page states and the holes of the file. Unlike counters, they have few values that a race may leave. */
@@ -209,7 +229,7 @@ public final class Behaviour {
                     Smaps.parse(range, body).forEach((name, value) -> put(Category.PROCESS, name, process, value));
                 case "status" ->
                     body.forEach(line -> put(Category.PROCESS, key(line) + " in status", process, rest(line)));
-                case "file" -> body.forEach(line -> put(Category.COUNTER, key(line), "of the file", rest(line)));
+                case "file" -> body.forEach(line -> putCounter(key(line), "of the file", CounterFiles.number(rest(line)), rest(line)));
                 default -> body.forEach(line -> addCounter(file, line, start));
             }
         }
@@ -222,8 +242,13 @@ public final class Behaviour {
         long change = value - start.getOrDefault(name, 0L);
         counters.put(name, value);
         if (change != 0 && !(machineWide && MACHINE_WIDE_FILES.matcher(file).matches())) {
-            put(Category.COUNTER, name, "", (change > 0 ? "+" : "") + change + (line.endsWith("kB") ? " kB" : ""));
+            putCounter(name, "", change, (change > 0 ? "+" : "") + change + (line.endsWith("kB") ? " kB" : ""));
         }
+    }
+
+    private void putCounter(String name, String where, long amount, String text) {
+        amounts.put(new Observable(Category.COUNTER, name, where), amount);
+        put(Category.COUNTER, name, where, text);
     }
 
     private void put(Category category, String name, String where, String value) {

@@ -15,6 +15,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param detail the kernel's report with its stack, or empty
  * @param mismatch the wrong value, if a process observed one
  * @param amount how far each run moves a leak counter, in its unit and never negative; 0 for other failures
+ * @param raceStacks the lines that say where the threads of the program's races switch; empty unless they were recorded
  */
 public record Failure(
         Kind kind,
@@ -23,9 +24,15 @@ public record Failure(
         String message,
         String detail,
         Violation.@Nullable Mismatch mismatch,
-        long amount) {
-    /** In the detail, and so in a counterexample file, the kernel's report ends at this heading. */
-    private static final String RACE_SECTION = "Where the threads switch:";
+        long amount,
+        List<String> raceStacks) {
+    /** The heading of the {@link #raceStacks} in reports and counterexample files. */
+    public static final String RACE_SECTION = "Where the threads switch:";
+
+    /** A failure without the stacks of its races. */
+    public Failure(Kind kind, String subject, int call, String message, String detail, Violation.@Nullable Mismatch mismatch, long amount) {
+        this(kind, subject, call, message, detail, mismatch, amount, List.of());
+    }
 
     /** The oracle that noticed. */
     public enum Source {
@@ -156,7 +163,7 @@ public record Failure(
 
     /** Whether the kernel has reported something or broken a TLB rule, as this failure or after it. */
     public boolean crashed() {
-        return kind.source.inKernel() || !detail.isEmpty() && !detail.startsWith(RACE_SECTION);
+        return kind.source.inKernel() || !detail.isEmpty();
     }
 
     /** This failure of a repetition, as one of the first run. */
@@ -166,7 +173,7 @@ public record Failure(
 
     /** This failure at another call, counted from 1. */
     public Failure at(int other) {
-        return new Failure(kind, subject, other, message, detail, mismatch, amount);
+        return new Failure(kind, subject, other, message, detail, mismatch, amount, raceStacks);
     }
 
     Failure followedBy(Failure crash) {
@@ -175,13 +182,21 @@ public record Failure(
 
     /** This failure with another report of the kernel. */
     public Failure withDetail(String text) {
-        return new Failure(kind, subject, call, message, text, mismatch, amount);
+        return new Failure(kind, subject, call, message, text, mismatch, amount, raceStacks);
     }
 
-    /** This failure with a last section in its detail, which says where the threads of its races switch. */
+    /** This failure with other {@link #raceStacks}. */
     public Failure withRaceStacks(List<String> lines) {
-        return withDetail((detail.isEmpty() ? "" : detail.stripTrailing() + "\n") + RACE_SECTION + "\n"
-                + String.join("\n", lines));
+        return new Failure(kind, subject, call, message, detail, mismatch, amount, List.copyOf(lines));
+    }
+
+    /** The kernel's report, and then the stacks of the races. */
+    public String fullDetail() {
+        if (raceStacks.isEmpty()) {
+            return detail;
+        }
+        String report = detail.isEmpty() ? "" : detail.stripTrailing() + "\n";
+        return report + RACE_SECTION + "\n" + String.join("\n", raceStacks);
     }
 
     /** The title, the call and the message on one line. */

@@ -68,8 +68,8 @@ public final class KernelCexPage {
                 .toList();
         model.put("hasEvents", !events.isEmpty());
         model.put("events", events);
-        model.put("hasStack", !failure.detail().isEmpty());
-        model.put("stack", failure.detail().replace('\t', ' ').lines().toList());
+        model.put("hasStack", !failure.fullDetail().isEmpty());
+        model.put("stack", failure.fullDetail().replace('\t', ' ').lines().toList());
         List<LegendEntry> legend = new ArrayList<>();
         KernelCexText.legend(program).forEach((term, meaning) -> legend.add(new LegendEntry(term, meaning)));
         model.put("legend", legend);

@@ -89,10 +89,9 @@ final class Blame {
     private TestResult explainProgram(TestResult test, Finding finding, KernelRun run, BaseKernel base) {
         BuiltSeries kernels = session.kernels();
         Failure failure = finding.failure();
-        Finding withLines = new Finding(
-                finding.earlier(),
-                finding.program(),
-                failure.withDetail(kernels.stacks().withLines(failure.detail())));
+        Failure located = failure.withDetail(kernels.stacks().withLines(failure.detail()))
+                .withRaceStacks(kernels.stacks().withLines(String.join("\n", failure.raceStacks())).lines().toList());
+        Finding withLines = new Finding(finding.earlier(), finding.program(), located);
         Path file = test.counterexample();
         KernelCex cex = run.failures().cex(withLines, file == null ? Path.of(test.name()) : file);
         ProgramBuilder builder = new ProgramBuilder(

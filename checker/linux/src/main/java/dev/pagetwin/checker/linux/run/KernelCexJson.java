@@ -62,7 +62,7 @@ public record KernelCexJson(
                     failure.call(),
                     failure.message(),
                     mismatch == null ? null : MismatchJson.of(mismatch),
-                    failure.detail().lines().toList());
+                    failure.fullDetail().lines().toList());
         }
     }
 

@@ -303,7 +303,7 @@ final class KernelSummary {
             if (result.verdict() == Verdict.SKIP) {
                 unreplayed++;
                 skipped.computeIfAbsent(
-                                result.message().replaceAll("step \\d+ \\(.*?\\)", "a step"), any -> new ArrayList<>())
+                                result.message(), any -> new ArrayList<>())
                         .add(Directories.name(Path.of(result.name())));
             }
         }

@@ -19,7 +19,7 @@ public sealed interface WholeKernel extends Target permits KernelTarget, LinuxTa
         return replay(files, DebugRequest.NONE, context);
     }
 
-    /** Searches the kernel's page states breadth-first, and compares it with its base if it has one. */
+    /** Searches the kernel's page states up to a depth, and compares it with its base if it has one. */
     RunResult explore(ExploreRequest request, RunContext context);
 
     /** Runs the user's tests and nothing else. */

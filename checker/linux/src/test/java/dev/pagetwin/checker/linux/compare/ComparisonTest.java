@@ -121,9 +121,10 @@ class ComparisonTest {
 
     @Test
     void aCounterMustKeepItsDirection() {
-        Difference first = new Difference(new Observable(Observable.Category.COUNTER, "made_up", ""), "+9", "+8");
-        assertThat(Reruns.differsAlike(first, "+12 kB", "0")).isTrue();
-        assertThat(Reruns.differsAlike(first, "+9", "+10")).isFalse();
+        Observable counter = new Observable(Observable.Category.COUNTER, "made_up", "");
+        Difference first = new Difference(counter, "+9", "+8", 1);
+        assertThat(Reruns.differsAlike(first, new Difference(counter, "+12 kB", "0", 1))).isTrue();
+        assertThat(Reruns.differsAlike(first, new Difference(counter, "+9", "+10", -1))).isFalse();
     }
 
     @Test

@@ -171,9 +171,9 @@ class KernelSummaryTest {
         KernelSummary summary = new KernelSummary();
         summary.replayed(List.of(
                 new JobResult.Replayed("x/a.cex", Verdict.SKIP, "step 1 (pin) races", Code.NONE),
-                new JobResult.Replayed("y/b.cex", Verdict.SKIP, "step 2 (fork) races", Code.NONE)));
+                new JobResult.Replayed("y/b.cex", Verdict.SKIP, "step 1 (pin) races", Code.NONE)));
         summary.report(List.of(PASSED), context(), "").written(context(), false);
-        assertThat(out.resolve("pagetwin-report.txt")).content().contains("SKIP 2 (a step races): a.cex, b.cex");
+        assertThat(out.resolve("pagetwin-report.txt")).content().contains("SKIP 2 (step 1 (pin) races): a.cex, b.cex");
     }
 
     @Test
