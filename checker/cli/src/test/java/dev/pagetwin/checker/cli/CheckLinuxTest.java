@@ -109,6 +109,21 @@ class CheckLinuxTest {
     }
 
     @Test
+    void theReportDoesNotDependOnThePathOfTheCache(@TempDir Path root) throws IOException {
+        Output.write(directory.resolve("series.mbox"), patch("mm: warn", "fork", seed("warning new_bug on fork")));
+        Path report = directory.resolve("new/pagetwin-report.txt");
+        try (FakeLinux moving = new FakeLinux(root, "")) {
+            Ran first = moving.run(directory, "check", withUsual("--fail-fast"));
+            assertThat(first.code()).as("%s", first).isEqualTo(ExitCode.FAIL);
+            String firstReport = Files.readString(report);
+
+            moving.startNewCache("another/cache");
+            assertThat(moving.run(directory, "check", withUsual("--fail-fast")).out()).isEqualTo(first.out());
+            assertThat(report).hasContent(firstReport);
+        }
+    }
+
+    @Test
     void oneIndexServesEverySeedAndTheSeedDecidesTheStartStates() throws IOException {
         Output.write(directory.resolve("series.mbox"), patch("mm: count forks", "fork", HARMLESS));
         String byDefault = checkAgain("--verbose").words();

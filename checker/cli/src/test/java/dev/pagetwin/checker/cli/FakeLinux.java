@@ -56,7 +56,8 @@ final class FakeLinux implements AutoCloseable {
             """;
 
     private final Path root;
-    private final FakeVmServer server;
+    private Path cache;
+    private FakeVmServer server;
 
     /**
      * The tree has {@code mm/mmap.c}, {@code munmap.c} and {@code fork.c}, which run in the calls of those names, and
@@ -76,10 +77,21 @@ final class FakeLinux implements AutoCloseable {
                     SOURCE.formatted(FakeVm.firstInstruction(call), call.text()));
         }
         installTools(Files.createDirectory(root.resolve("bin")));
+        createCache("cache");
+    }
+
+    /** From now on, commands use an empty cache at this path below the root. */
+    void startNewCache(String path) throws IOException {
+        server.close();
+        createCache(path);
+    }
+
+    private void createCache(String path) throws IOException {
+        cache = root.resolve(path);
         // Nothing is to be fetched for a C reproducer.
-        Files.createDirectories(root.resolve("cache/libc"));
-        server = new FakeVmServer(root.resolve("cache"));
-        FakeCache.addExecutor(root.resolve("cache"), root.resolve("bin/aarch64-linux-gnu-gcc"));
+        Files.createDirectories(cache.resolve("libc"));
+        server = new FakeVmServer(cache);
+        FakeCache.addExecutor(cache, root.resolve("bin/aarch64-linux-gnu-gcc"));
     }
 
     private static void installTools(Path bin) throws IOException {
@@ -132,7 +144,7 @@ final class FakeLinux implements AutoCloseable {
 
     /** The cached indexes of the base. */
     List<Path> indexes() throws IOException {
-        try (Stream<Path> files = Files.walk(root.resolve("cache"))) {
+        try (Stream<Path> files = Files.walk(cache)) {
             return files.filter(file -> file.getFileName().toString().startsWith("index-"))
                     .toList();
         }
@@ -145,7 +157,7 @@ final class FakeLinux implements AutoCloseable {
 
     private List<String> line(Path directory, String command, Object... arguments) {
         List<String> line = new ArrayList<>(List.of(
-                command, "--linux=" + root.resolve("linux"), "--cache=" + root.resolve("cache"), "--no-sandbox"));
+                command, "--linux=" + root.resolve("linux"), "--cache=" + cache, "--no-sandbox"));
         for (Object argument : arguments) {
             Matcher file = FILE_OPTION.matcher(argument.toString());
             line.add(file.matches() ? file.group(1) + directory.resolve(file.group(2)) : argument.toString());

@@ -149,6 +149,24 @@ class FeatureSeriesTest {
         assertThat(ran.words()).contains("while booting with --set '" + KNOB + "=1'");
     }
 
+    @Test
+    void lockdepAlsoRunsWithTheOtherValueOfAKnob() {
+        String code = """
+                static int eager = 0; /* the default */
+                struct ctl_table table[] = { { .procname = "eager", .data = &eager } }; /* no code */
+                /* instruction %d */
+                void work(void)
+                {
+                %s
+                spin_lock(ptl); splat("if %s=1 warning inversion on mmap map=shared");
+                }
+                """.formatted(MMAP, seed("file " + KNOB + " 0"), KNOB);
+        Ran ran = check("--- /dev/null\n+++ b/mm/knob.c\n@@ -0,0 +1,8 @@\n" + code.replaceAll("(?m)^", "+"), 6000);
+
+        assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.FAIL);
+        assertThat(ran.words()).contains("WARNING in inversion", "--lockdep", "--set '" + KNOB + "=1'");
+    }
+
     private Ran checkDeletion(String file) {
         return check("--- a/mm/%1$s.c\n+++ b/mm/%1$s.c\n@@ -6,2 +6 @@\n-repair();\n }\n".formatted(file));
     }

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.run;
 
+import dev.pagetwin.checker.linux.triage.BaseFailures;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.linux.coverage.CoverageReport;
@@ -86,8 +87,9 @@ record CoverageStage(KernelPair pair) {
         List<State> hits = new ArrayList<>();
         try (Guests guests = new Guests()) {
             Runner runner = guests.runner(vm);
-            further.run(vm, runner, base, run -> hits.addAll(new KernelSearch(run).check(tree)));
-            return new SeriesResults(List.of(), new BitSet(), runner.coverage(), List.of(), hits);
+            KernelRun ended = further.run(vm, runner, base, run -> hits.addAll(new KernelSearch(run).check(tree)));
+            BaseFailures failures = ended == null ? BaseFailures.NONE : ended.judge().baseFailures();
+            return new SeriesResults(List.of(), new BitSet(), runner.coverage(), List.of(), hits, failures, List.of());
         }
     }
 

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.run;
 
+import dev.pagetwin.checker.linux.run.Redaction.Exposure;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Output;
@@ -21,11 +22,11 @@ import java.util.Locale;
 /**
  * Turns a kernel's failures into files and test results.
  *
- * @param unreleased whether the failures are known to come from the patch under test, so that nothing is withheld
+ * @param exposure decides which failures are withheld
  */
-record KernelFailures(KernelTarget target, Capabilities kernel, RunContext context, boolean unreleased) {
+record KernelFailures(KernelTarget target, Capabilities kernel, RunContext context, Exposure exposure) {
     boolean withheld(Finding finding) {
-        return Redaction.withholds(finding, unreleased);
+        return exposure.withholds(finding);
     }
 
     /** A name that differs between programs and reveals nothing about them. */
@@ -70,7 +71,14 @@ record KernelFailures(KernelTarget target, Capabilities kernel, RunContext conte
 
     /** The rules for this bug: one that is confirmed, and that the base does not have, is in no released kernel. */
     KernelFailures of(Bug bug) {
-        return new KernelFailures(target, kernel, context, target.base() != null && bug.isBaseCleared());
+        return new KernelFailures(target, kernel, context, exposureOf(bug));
+    }
+
+    private Exposure exposureOf(Bug bug) {
+        if (bug.harmsBase()) {
+            return Exposure.BUG_OF_BASE;
+        }
+        return target.base() != null && bug.isBaseCleared() ? Exposure.NONE : Exposure.SAME_FAILURE;
     }
 
     TestResult replayed(String name, Bug bug) {
@@ -109,15 +117,16 @@ record KernelFailures(KernelTarget target, Capabilities kernel, RunContext conte
         if (bug.judgement() instanceof Judgement.Known known) {
             note = "; known by rule " + known.rule().text();
         } else if (bug.judgement() instanceof Judgement.Unconfirmed unconfirmed) {
-
             note = "; not confirmed" + (target.base() == null ? "" : " as new") + ": "
                     + unconfirmed.why().text();
             // Without a base the kernel has failed in any case. With one, nothing shows that the patch is the cause.
             verdict = target.base() == null ? Verdict.FAIL : Verdict.INCONCLUSIVE;
+        } else if (bug.harmsBase()) {
+            note = "; the base has another bug on this program";
         } else if (!bug.isBaseCleared()) {
             note = "; the base has a bug with this title, and not all nearby programs and timings could be tried on it";
         }
-        TestResult test = Redaction.result(name, verdict, bug, note, unreleased);
+        TestResult test = Redaction.result(name, verdict, bug, note, exposure);
         return bug.known() ? test.asKnown() : test;
     }
 }

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.run;
 
+import java.util.function.BiConsumer;
 import dev.pagetwin.checker.common.result.Budget;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
@@ -73,7 +74,7 @@ record KernelPair(
         }
         return run == null
                 ? SeriesResults.NONE.withTests(tests).plusRan(ran)
-                : new SeriesResults(tests, ran, run.ranOnBase(), run.samples(), run.hits());
+                : new SeriesResults(tests, ran, run.ranOnBase(), run.samples(), run.hits(), run.judge().baseFailures(), List.of(session.knobs()));
     }
 
     /**
@@ -94,10 +95,18 @@ record KernelPair(
 
     /** Boots the patched kernel anew for a further session, and searches it against the same base. */
     SeriesResults searchAgain(Session further, SearchBudget index, SeriesResults earlier, List<State> seeds) {
+        return testAgain(further, earlier, (pair, run) -> pair.search(run, index, earlier, seeds));
+    }
+
+    /** Boots the patched kernel anew for a further session, and runs a command against the same base. */
+    SeriesResults testAgain(Session further, SeriesResults earlier, BiConsumer<KernelPair, KernelRun> command) {
         try (Guests guests = new Guests()) {
             VmConfig furtherVm = further.vm(further.kernels().patched()).withChangedCode(vm.changedCode());
             KernelPair pair = new KernelPair(further, coverage, furtherVm, guests.runner(furtherVm), base);
-            return pair.test(run -> pair.search(run, index, earlier, seeds));
+            return pair.test(run -> {
+                run.judge().learn(earlier.ofBase());
+                command.accept(pair, run);
+            });
         }
     }
 

@@ -101,7 +101,7 @@ final class KernelReplay {
     private String listing(KernelInput input, List<Finding> ofBase, Debugger debugger) {
         Failure recorded = input.recordedFailure();
         boolean sensitiveElsewhere = base == null && recorded != null && recorded.sensitive();
-        if (sensitiveElsewhere || ofBase.stream().anyMatch(finding -> Redaction.withholds(finding, false))) {
+        if (sensitiveElsewhere || ofBase.stream().anyMatch(finding -> Redaction.withholds(finding))) {
             debugger.noteWithheld();
             return "";
         }
@@ -115,7 +115,7 @@ final class KernelReplay {
     private Finding addFailures(KernelInput input, Replayer.Result result, Debugger debugger) {
         for (Finding finding : result.failures()) {
             Judgement judgement = run.judge().judge(finding, false);
-            Bug bug = RaceStacks.addTo(new Bug(judgement.finding().signature(), judgement, 1), runner, context.stop());
+            Bug bug = RaceStacks.addTo(bug(judgement.finding(), judgement), runner, context.stop());
             TestResult test = debugger.annotate(run.failures().replayed(input.name(), bug), bug);
             boolean varied = input instanceof KernelInput.Calls calls
                     && !calls.cex().finding().programs().containsAll(finding.programs());
@@ -128,6 +128,10 @@ final class KernelReplay {
             }
         }
         return result.failures().get(0);
+    }
+
+    private Bug bug(Finding shown, Judgement judgement) {
+        return new Bug(shown.signature(), judgement, 1, run.judge().harmsBase(shown));
     }
 
     /** Reports whether the two kernels still differ in what a file has recorded. */
@@ -203,7 +207,7 @@ final class KernelReplay {
     }
 
     private void writeShrunk(Finding start, Finding shrunk, Judgement judgement, Path input) {
-        KernelFailures rules = run.failures().of(new Bug(shrunk.signature(), judgement, 1));
+        KernelFailures rules = run.failures().of(bug(shrunk, judgement));
         boolean fromStdin = input.toString().equals("-");
         String name =
                 fromStdin ? KernelFailures.name(shrunk) + Counterexamples.ENDING : String.valueOf(input.getFileName());

@@ -145,7 +145,7 @@ record KernelRun(
     }
 
     KernelFailures failures() {
-        return new KernelFailures(target, features, context, false);
+        return new KernelFailures(target, features, context, Redaction.Exposure.SAME_FAILURE);
     }
 
     /** The work of the judge so far; see {@link Runner#cost}. */
@@ -184,7 +184,7 @@ record KernelRun(
     void add(Bug bug, TestResult test) {
         summary.add(test);
         reported.add(bug);
-        if (failures().of(bug).unreleased() && !context.baseline().accepts(test.signature())) {
+        if (failures().of(bug).exposure() == Redaction.Exposure.NONE && !context.baseline().accepts(test.signature())) {
             regressions.put(test.name(), bug.finding());
             samples.add(0, bug.finding().program());
         }

@@ -105,7 +105,7 @@ final class KnobStage {
                 .toList();
         session.summary().addFurther(further.summary(), "with" + values.options(), changes);
         return found.withTests(found.problems().stream()
-                        .map(test -> naming(values, test))
+                        .map(test -> values.name(test, session.context().baseline()))
                         .toList())
                 .plusTests(changes);
     }
@@ -122,13 +122,6 @@ final class KnobStage {
     private static boolean skips(SeriesResults results, Feature feature) {
         return results.tests().stream()
                 .anyMatch(test -> test.verdict() == Verdict.SKIP && test.name().equals(feature.text()));
-    }
-
-    /** Adds the values to a result. A baseline that accepts the failure with any values goes on accepting it. */
-    private TestResult naming(KnobValues values, TestResult test) {
-        TestResult named = test.withDetail("with" + values.options() + "\n" + test.detail());
-        boolean accepted = session.context().baseline().signatures().contains(test.signature());
-        return accepted ? named : named.withSignature(test.signature() + values.signature());
     }
 
     private void describe(List<Knob> unset, List<String> searched) {

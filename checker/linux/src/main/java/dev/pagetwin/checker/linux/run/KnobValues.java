@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.run;
 
+import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Baseline;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.linux.vm.Setting;
@@ -39,6 +40,16 @@ record KnobValues(List<Setting> files, List<String> parameters) {
     /** What the signature of a failure gains, so that a baseline accepts it only with these values. */
     String signature() {
         return " with " + String.join(" ", assignments());
+    }
+
+    /** Adds these values to a result. A baseline that accepts the failure with any values goes on accepting it. */
+    TestResult name(TestResult test, Baseline baseline) {
+        if (isEmpty()) {
+            return test;
+        }
+        TestResult named = test.withDetail("with" + options() + "\n" + test.detail());
+        boolean accepted = baseline.signatures().contains(test.signature());
+        return accepted ? named : named.withSignature(test.signature() + signature());
     }
 
     /** The baseline as a search with these values sees it. */

@@ -64,7 +64,7 @@ final class LinuxRun {
         results = knobs.finish(results, budgets);
         results = lines.runSamplesOnBase(results);
         results = lines.searchDeletedLines(results, budgets);
-        results = lockdep.run(results, tests, budgets);
+        results = lockdep.run(results, coverage.measure(results.ran()), tests, budgets);
         return report(results.tests(), lines.measure(results), PASSED);
     }
 

@@ -1,5 +1,9 @@
 package dev.pagetwin.checker.linux.run;
 
+import dev.pagetwin.checker.common.result.Budget;
+import dev.pagetwin.checker.linux.coverage.ChangedLine.Status;
+import dev.pagetwin.checker.common.text.Phrases;
+import java.util.stream.Stream;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.TestResult;
@@ -44,13 +48,19 @@ final class LockdepStage {
         }
     }
 
-    /** Builds both kernels with lockdep, and adds the failures of the user's tests and of a short search. */
-    SeriesResults run(SeriesResults earlier, UserTests tests, Budgets budgets) {
+    /**
+     * Builds both kernels with lockdep, and adds the failures of the user's tests and of a short search.
+     *
+     * @param covered the changed lines that have run without lockdep
+     */
+    SeriesResults run(SeriesResults earlier, CoverageReport covered, UserTests tests, Budgets budgets) {
         if (!isPlanned() || !session.isUndecided(earlier)) {
             skip(earlier, "--no-lockdep was given");
             return earlier;
         }
-        Session further = session.further(NAME, budgets.forKnownCode(Budgets.Purpose.LOCKDEP, 1));
+        List<KnobValues> knobs = Stream.concat(Stream.of(KnobValues.NONE), earlier.knobs().stream()).distinct().toList();
+        Budget budget = budgets.forKnownCode(Budgets.Purpose.LOCKDEP, knobs.size());
+        Session further = session.further(NAME, budget);
         LinuxTarget target = session.kernels().target().withLockdep();
         try (KernelBuilder builder = target.builder(further.context());
                 Guests guests = new Guests()) {
@@ -58,12 +68,18 @@ final class LockdepStage {
             if (kernels == null) {
                 return earlier;
             }
-            KernelPair pair = KernelPair.bootForSearch(further.withKernels(kernels), kernels.coverage(), guests);
+            KernelPair pair = KernelPair.boot(further.withKernels(kernels), kernels.coverage(), guests);
             if (pair.base() == null) {
                 skip(earlier, "the base does not boot with it");
                 return earlier;
             }
-            return earlier.plusTests(test(pair, tests, earlier));
+            SeriesResults found = test(pair, tests, earlier, knobs, budget);
+            if (session.isUndecided(found)) {
+                describe(pair.coverage().measure(found.ran()), covered);
+            } else {
+                session.summary().line(Topic.LOCKDEP, "ran because of " + change);
+            }
+            return earlier.plusTests(found.tests());
         } catch (CompileError e) {
             return earlier.plusTests(
                     List.of(TestResult.of("lockdep", Verdict.FAIL, "does not build with CONFIG_PROVE_LOCKING")
@@ -90,23 +106,43 @@ final class LockdepStage {
         return new BuiltSeries(target, series, builder, base, builder.build(series, series.patched()));
     }
 
-    private List<TestResult> test(KernelPair pair, UserTests tests, SeriesResults earlier) {
-        SeriesResults found = pair.test(run -> tests.before(run, pair.forUserTests(run), () -> {
-            new LockOrder(run).check(earlier.hits());
-            if (run.regressions().isEmpty()) {
-                pair.search(run, null, SeriesResults.NONE, earlier.hits());
+    /** Tests with each set of knob values that was searched without lockdep: the changed locking may be behind a knob. */
+    private SeriesResults test(KernelPair pair, UserTests tests, SeriesResults earlier, List<KnobValues> knobs, Budget budget) {
+        SeriesResults results = SeriesResults.NONE;
+        for (KnobValues values : knobs) {
+            if (!session.isUndecided(results)) {
+                break;
             }
-            if (run.reported().stream()
-                    .anyMatch(bug -> bug.known() && bug.finding().failure().crashed())) {
-                // Lockdep turns itself off at its first report, and a program ends at any report.
-                session.summary().caveat("lock order was not checked in programs on which the base warns or crashes");
-            }
-        }));
-        CoverageReport coverage = pair.coverage().measure(found.ran());
-        session.summary().line(Topic.LOCKDEP, "ran because of " + change + "; with it, " + coverage.linesRan());
-        session.summary().addFurther(pair.session().summary(), NAME, List.of());
-        return found.problems().stream()
-                .map(test -> test.withDetail("with --lockdep\n" + test.detail()))
-                .toList();
+            Session further = session.further(NAME, budget).withKernels(pair.session().kernels()).withKnobs(values);
+            SeriesResults found = pair.testAgain(further, earlier, (locked, run) -> tests.before(
+                    run, locked.forUserTests(run), () -> search(locked, run, earlier)));
+            session.summary().addFurther(further.summary(), NAME + values.options(), List.of());
+            results = results.plus(found.withTests(found.problems().stream()
+                    .map(test -> test.withDetail("with --lockdep\n" + test.detail()))
+                    .map(test -> values.name(test, session.context().baseline()))
+                    .toList()));
+        }
+        return results;
+    }
+
+    private void search(KernelPair pair, KernelRun run, SeriesResults earlier) {
+        new LockOrder(run).check(earlier.hits());
+        if (run.regressions().isEmpty()) {
+            pair.search(run, null, SeriesResults.NONE, earlier.hits());
+        }
+        if (run.reported().stream()
+                .anyMatch(bug -> bug.known() && bug.finding().failure().crashed())) {
+            // Lockdep turns itself off at its first report, and a program ends at any report.
+            session.summary().caveat("lock order was not checked in programs on which the base warns or crashes");
+        }
+    }
+
+    /** Says how much of the patch has run with lockdep, and whether that is less than without it. */
+    private void describe(CoverageReport withLockdep, CoverageReport without) {
+        session.summary().line(Topic.LOCKDEP, "ran because of " + change + "; with it, " + withLockdep.linesRan());
+        long unchecked = withLockdep.count(Status.NEVER_RAN) - without.count(Status.NEVER_RAN);
+        if (unchecked > 0) {
+            session.summary().caveat("lock order was not checked in " + Phrases.count(unchecked, "changed line"));
+        }
     }
 }

@@ -23,7 +23,7 @@ final class RaceStacks {
 
     private RaceStacks() {}
 
-    /** Returns a new bug with the stacks in its failure's detail, and any other bug as it is. */
+    /** Returns a new bug with the stacks in its failure, and any other bug as it is. */
     static Bug addTo(Bug bug, Runner runner, Stop stop) {
         Finding finding = bug.finding();
         List<Integer> races = firstCalls(finding.program());
@@ -47,7 +47,7 @@ final class RaceStacks {
         }
         Failure failure = finding.failure().withRaceStacks(detail);
         Finding explained = new Finding(finding.earlier(), finding.program(), failure);
-        return new Bug(bug.signature(), new Judgement.New(explained, bug.isBaseCleared()), bug.count());
+        return new Bug(bug.signature(), new Judgement.New(explained, bug.isBaseCleared()), bug.count(), bug.harmsBase());
     }
 
     /** The first calls of a program's last races, counted from 1. */

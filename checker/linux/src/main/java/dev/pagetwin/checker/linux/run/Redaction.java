@@ -16,33 +16,47 @@ final class Redaction {
 
     private Redaction() {}
 
-    /** A failure is {@code unreleased} if the series under test is shown to cause it. */
-    static boolean withholds(Finding finding, boolean unreleased) {
-        return !unreleased && finding.failure().sensitive();
+    /** What a failure may show of a released kernel. */
+    enum Exposure {
+        /** The series under test is shown to cause it. */
+        NONE,
+        /** A released kernel may fail in the same way. */
+        SAME_FAILURE,
+        /** The program may show a security bug of the base, however harmless the failure with the patch is. */
+        BUG_OF_BASE;
+
+        boolean withholds(Finding finding) {
+            return this == BUG_OF_BASE || this == SAME_FAILURE && finding.failure().sensitive();
+        }
+    }
+
+    /** Whether a failure of the base, or of a kernel without one, may be a security bug. */
+    static boolean withholds(Finding ofReleased) {
+        return Exposure.SAME_FAILURE.withholds(ofReleased);
     }
 
     /** The result of a failure. {@code note} follows its message. */
-    static TestResult result(String name, Verdict verdict, Bug bug, String note, boolean unreleased) {
+    static TestResult result(String name, Verdict verdict, Bug bug, String note, Exposure exposure) {
         Failure failure = bug.finding().failure();
-        return withholds(bug.finding(), unreleased)
+        return exposure.withholds(bug.finding())
                 ? TestResult.of(name, verdict, failure.title() + note)
                         .withSignature(bug.signature().title())
                         .withDetail(ADVICE)
                 : TestResult.of(name, verdict, failure.text() + note)
                         .withSignature(bug.signature().toString())
-                        .withDetail(String.join("\n", KernelCex.listing(bug.finding())) + "\n" + failure.detail());
+                        .withDetail(String.join("\n", KernelCex.listing(bug.finding())) + "\n" + failure.fullDetail());
     }
 
     /** The name of a failure of the base. A signature lists the calls that it needs. */
     static String name(Finding ofBase) {
-        return withholds(ofBase, false)
+        return withholds(ofBase)
                 ? ofBase.failure().title()
                 : ofBase.signature().toString();
     }
 
     /** The transitions that a report may show. If the series fixes such a bug, any program that the base has not run may show it. */
     static List<Transition> transitions(List<Transition> transitions, List<Finding> ofBase) {
-        boolean fixes = ofBase.stream().anyMatch(finding -> withholds(finding, false));
+        boolean fixes = ofBase.stream().anyMatch(finding -> withholds(finding));
         return transitions.stream()
                 .filter(transition -> transition.result() != Transition.Result.FAILED_PRIVATELY)
                 .filter(transition ->

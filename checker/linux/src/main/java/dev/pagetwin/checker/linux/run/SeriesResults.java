@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.run;
 
+import dev.pagetwin.checker.linux.triage.BaseFailures;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.linux.state.State;
@@ -15,9 +16,11 @@ import java.util.List;
  * @param ranOnBase the instructions that the base has run; never modified
  * @param samples programs that stand for the searches: the failing ones, and a few for each path through the patch
  * @param hits the transitions that ran changed code, from which another search can start
+ * @param ofBase the failures that the base has shown
+ * @param knobs the values of the new knobs in each session that has booted
  */
-record SeriesResults(List<TestResult> tests, BitSet ran, BitSet ranOnBase, List<Program> samples, List<State> hits) {
-    static final SeriesResults NONE = new SeriesResults(List.of(), new BitSet(), new BitSet(), List.of(), List.of());
+record SeriesResults(List<TestResult> tests, BitSet ran, BitSet ranOnBase, List<Program> samples, List<State> hits, BaseFailures ofBase, List<KnobValues> knobs) {
+    static final SeriesResults NONE = new SeriesResults(List.of(), new BitSet(), new BitSet(), List.of(), List.of(), BaseFailures.NONE, List.of());
 
     SeriesResults plus(SeriesResults more) {
         return new SeriesResults(
@@ -25,11 +28,11 @@ record SeriesResults(List<TestResult> tests, BitSet ran, BitSet ranOnBase, List<
                 union(ran, more.ran),
                 union(ranOnBase, more.ranOnBase),
                 concat(samples, more.samples),
-                concat(hits, more.hits));
+                concat(hits, more.hits), ofBase.plus(more.ofBase), concat(knobs, more.knobs));
     }
 
     SeriesResults withTests(List<TestResult> others) {
-        return new SeriesResults(others, ran, ranOnBase, samples, hits);
+        return new SeriesResults(others, ran, ranOnBase, samples, hits, ofBase, knobs);
     }
 
     SeriesResults plusTests(List<TestResult> more) {
@@ -37,11 +40,11 @@ record SeriesResults(List<TestResult> tests, BitSet ran, BitSet ranOnBase, List<
     }
 
     SeriesResults plusRan(BitSet more) {
-        return new SeriesResults(tests, union(ran, more), ranOnBase, samples, hits);
+        return new SeriesResults(tests, union(ran, more), ranOnBase, samples, hits, ofBase, knobs);
     }
 
     SeriesResults plusRanOnBase(BitSet more) {
-        return new SeriesResults(tests, ran, union(ranOnBase, more), samples, hits);
+        return new SeriesResults(tests, ran, union(ranOnBase, more), samples, hits, ofBase, knobs);
     }
 
     /** The tests that can change a verdict: new failures, and inconclusive ones. */

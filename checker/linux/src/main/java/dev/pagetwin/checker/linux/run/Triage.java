@@ -159,7 +159,7 @@ final class Triage implements Scheduler.Listener {
     /** Whether a failure of either kernel may be a security bug of a released one. */
     boolean withholdsAny() {
         return bugs.all().stream().anyMatch(bug -> run.failures().of(bug).withheld(bug.finding()))
-                || ofBase().stream().anyMatch(finding -> Redaction.withholds(finding, false));
+                || ofBase().stream().anyMatch(finding -> Redaction.withholds(finding));
     }
 
     boolean allKnown() {

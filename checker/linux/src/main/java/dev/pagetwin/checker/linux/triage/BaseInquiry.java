@@ -90,7 +90,7 @@ final class BaseInquiry {
         if (onBase == null) {
             return Optional.empty();
         }
-        if (baseLacksACall()) {
+        if (known.lacksACall(base, finding)) {
             return Optional.of(new New(finding));
         }
         if (onBase.crashed() || explains(onBase, finding.failure())) {
@@ -100,12 +100,6 @@ final class BaseInquiry {
         return onBase.source() == finding.failure().source()
                 ? Optional.empty()
                 : unconfirmed(Reason.BASE_FAILS_OTHERWISE);
-    }
-
-    /** A base that does not have a call fails on it, which says nothing about the patch that adds it. */
-    private boolean baseLacksACall() {
-        Capabilities features = known.features(base);
-        return finding.programs().stream().anyMatch(program -> features.lacks(program) != null);
     }
 
     /** The base may leak the same objects from another slab cache: a patch can rename a cache, add one, or resize an object. */
@@ -220,8 +214,7 @@ final class BaseInquiry {
                 && finding.failure().source().inKernel()) {
             return new Unconfirmed(finding, Reason.NEW_PATH_TO_KNOWN_CRASH);
         }
-        boolean cleared = known.hasShown(finding) ? ruledOut : decision.isReal() || !resembles;
-        return new New(finding, cleared || !finding.failure().sensitive());
+        return new New(finding, ruledOut || !resembles || !finding.failure().sensitive());
     }
 
     /**

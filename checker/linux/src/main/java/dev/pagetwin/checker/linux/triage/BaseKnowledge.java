@@ -1,12 +1,11 @@
 package dev.pagetwin.checker.linux.triage;
 
+import java.util.TreeMap;
 import dev.pagetwin.checker.linux.calls.Capabilities;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.FeatureProbe;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.spec.syscall.Program;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -19,7 +18,7 @@ final class BaseKnowledge {
     private final Set<Signature> confirmed = new HashSet<>();
 
     /** The shortest program with which the base has failed, by the title of the failure. */
-    private final Map<String, Program> examples = new HashMap<>();
+    private final Map<String, Finding> examples = new TreeMap<>();
 
     private @Nullable Capabilities features;
 
@@ -27,8 +26,18 @@ final class BaseKnowledge {
         this.baseline = baseline;
     }
 
+    BaseFailures failures() {
+        return new BaseFailures(List.copyOf(confirmed), List.copyOf(examples.values()));
+    }
+
+    /** Whether the base does not have a call of these programs. It then fails on them, which says nothing about the patch. */
+    boolean lacksACall(Runner base, Finding finding) {
+        Capabilities ofBase = features(base);
+        return finding.programs().stream().anyMatch(program -> ofBase.lacks(program) != null);
+    }
+
     /** The features of the base, which is probed at the first call. */
-    Capabilities features(Runner base) {
+    private Capabilities features(Runner base) {
         Capabilities probed = features;
         if (probed == null) {
             probed = FeatureProbe.features(base);
@@ -44,16 +53,16 @@ final class BaseKnowledge {
 
     /** Records a program with which the base has failed. */
     void addExample(Finding finding) {
-        examples.merge(
-                finding.failure().title(),
-                finding.program(),
-                (old, added) -> added.calls().size() < old.calls().size() ? added : old);
+        Finding old = examples.get(finding.failure().title());
+        if (old == null || finding.program().calls().size() < old.program().calls().size()) {
+            examples.put(finding.failure().title(), finding);
+        }
     }
 
     /** The calls of a program with which the base has this failure; empty if none is known. */
     List<Call> exampleCalls(Failure failure) {
-        Program example = examples.get(failure.title());
-        return example == null ? List.of() : example.calls();
+        Finding example = examples.get(failure.title());
+        return example == null ? List.of() : example.program().calls();
     }
 
     /** Whether the baseline accepts this title with any program. */
@@ -74,16 +83,11 @@ final class BaseKnowledge {
         return isListed(finding) || isConfirmed(finding);
     }
 
-    /** Whether the base has failed with this title. */
-    boolean hasShown(Finding finding) {
-        return isConfirmed(finding) || examples.containsKey(finding.failure().title());
-    }
-
     /** Whether the base has failed with this title, or a listed bug needs at most one trait more than the program has. */
     boolean resembles(Finding finding) {
         Signature signature = finding.signature();
         return covers(finding)
-                || hasShown(finding)
+                || examples.containsKey(finding.failure().title())
                 || baseline.stream()
                         .anyMatch(known ->
                                 known.title().equals(signature.title()) && missingTraits(known, signature) <= 1);

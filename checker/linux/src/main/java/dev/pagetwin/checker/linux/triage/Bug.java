@@ -5,8 +5,9 @@ package dev.pagetwin.checker.linux.triage;
  *
  * @param judgement the judgement of the first failure
  * @param count how many failures it covers
+ * @param harmsBase whether the program of the first failure may show a security bug of the base, whatever it shows with the patch
  */
-public record Bug(Signature signature, Judgement judgement, int count) {
+public record Bug(Signature signature, Judgement judgement, int count, boolean harmsBase) {
     public Finding finding() {
         return judgement.finding();
     }
@@ -21,18 +22,22 @@ public record Bug(Signature signature, Judgement judgement, int count) {
 
     /** Whether the bug is new, and nothing suggests that the base has it. */
     public boolean isBaseCleared() {
-        return judgement instanceof Judgement.New blamed && blamed.baseCleared();
+        return judgement instanceof Judgement.New blamed && blamed.baseCleared() && !harmsBase;
     }
 
     /** Whether another bug needs no report beside this one. */
     public boolean covers(Bug other) {
-        if (known() != other.known() || other.isNew() && !isNew()) {
+        return covers(other.signature, other.judgement);
+    }
+
+    boolean covers(Signature otherSignature, Judgement other) {
+        if (known() != other instanceof Judgement.Known || other instanceof Judgement.New && !isNew()) {
             return false;
         }
-        return signature.covers(other.signature);
+        return signature.covers(otherSignature);
     }
 
     public Bug seenAgain(int times) {
-        return new Bug(signature, judgement, count + times);
+        return new Bug(signature, judgement, count + times, harmsBase);
     }
 }

@@ -70,7 +70,7 @@ public final class Bugs {
         Judgement.Known known = judge.alreadyKnown(raw);
         if (known != null) {
             // Its program is not shrunk, so its traits mean nothing.
-            return merged(new Bug(Signature.of(raw.failure()), known, 1));
+            return merged(Signature.of(raw.failure()), known);
         }
         List<Bug> alike = bugs.stream()
                 .filter(bug -> bug.isNew() && bug.finding().failure().sameAs(raw.failure()))
@@ -81,7 +81,7 @@ public final class Bugs {
         }
         Runnable discard = listener.save(raw);
         Judgement judgement = judge.judge(raw, true);
-        Bug bug = merged(new Bug(judgement.finding().signature(), judgement, 1));
+        Bug bug = merged(judgement.finding().signature(), judgement);
         if (bug.known() || bug.count() > 1) {
             discard.run();
         }
@@ -100,12 +100,13 @@ public final class Bugs {
                 && doubted.add(raw.signature());
     }
 
-    private Bug merged(Bug bug) {
+    private Bug merged(Signature signature, Judgement judgement) {
         for (Bug old : bugs) {
-            if (old.covers(bug)) {
+            if (old.covers(signature, judgement)) {
                 return seenAgain(old);
             }
         }
+        Bug bug = new Bug(signature, judgement, 1, judge.harmsBase(judgement.finding()));
         bugs.add(bug);
         listener.found(bug);
         return bug;

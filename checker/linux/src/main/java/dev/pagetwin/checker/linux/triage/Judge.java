@@ -39,7 +39,7 @@ public final class Judge {
     /** The result of each {@link BaseInquiry}. Many failures shrink to one program. */
     private final Map<Finding, Judgement> inquiries = new HashMap<>();
 
-    /** The titles of the leaks that were only a cache that filled. */
+    /** The titles of the slab caches that hold a bounded pool. Another program can still leak from them. */
     private final Set<String> boundedCaches = new HashSet<>();
 
     private Consumer<String> watcher = activity -> {};
@@ -75,9 +75,37 @@ public final class Judge {
         known.addExample(finding);
     }
 
-    /** A cheap first look, which needs no run of the kernel under test. Null if {@link #judge} has to decide. */
+    /** What the base has shown so far, for the judge of a further search. */
+    public BaseFailures baseFailures() {
+        return known.failures();
+    }
+
+    /** Notes what the base has shown in earlier searches. */
+    public void learn(BaseFailures earlier) {
+        earlier.confirmed().forEach(known::confirm);
+        earlier.examples().forEach(known::addExample);
+    }
+
+    /**
+     * Whether the programs of a finding may show a security bug of the base. A patch can turn a crash into a harmless failure, so
+     * the failure on the patched kernel does not tell.
+     */
+    public boolean harmsBase(Finding finding) {
+        Runner unpatched = base;
+        if (unpatched == null) {
+            return false;
+        }
+        Failure onBase = finding.runOn(unpatched, Runner.FEW_LEAK_READINGS).failure();
+        if (onBase == null || onBase.kind() == Failure.Kind.LEAK) {
+            return false;
+        }
+        // After a call that the base does not have, any value can be wrong.
+        return onBase.crashed() || onBase.sensitive() && !known.lacksACall(unpatched, finding);
+    }
+
+    /** A first look, which does not shrink. Null if {@link #judge} has to decide. */
     public @Nullable Known alreadyKnown(Finding raw) {
-        if (boundedCaches.contains(raw.failure().title())) {
+        if (boundedCaches.contains(raw.failure().title()) && comesToRest(raw)) {
             return new Known(raw, Rule.BOUNDED_CACHE);
         }
         Runner unpatched = base;
@@ -106,11 +134,14 @@ public final class Judge {
                     ? new Known(raw, unpatched == null ? Rule.BASELINE : Rule.KNOWN_AND_UNREPEATABLE)
                     : new Unconfirmed(raw, Reason.DOES_NOT_REPEAT);
         }
-        Judgement judgement =
-                unpatched == null ? againstBaseline(found, shrink) : againstBase(unpatched, found, shrink);
-        if (judgement instanceof New && fillsBoundedCache(judgement.finding())) {
+        Judgement judgement = blame(found, shrink);
+        if (judgement instanceof New && !Timing.matters(judgement.finding()) && comesToRest(judgement.finding())) {
             boundedCaches.add(found.failure().title());
-            return new Known(judgement.finding(), Rule.BOUNDED_CACHE);
+            if (found.equals(judgement.finding()) || comesToRest(found)) {
+                return new Known(judgement.finding(), Rule.BOUNDED_CACHE);
+            }
+            // Shrinking has slipped from a leak into the filling of the same cache.
+            judgement = blame(found, false);
         }
         // Work that was cut short may have stopped before it showed the bug to be a known one.
         return judgement instanceof New && stop.requested()
@@ -124,10 +155,18 @@ public final class Judge {
         return alone != null || raw.earlier().isEmpty() ? alone : raw.repeatedOn(tested);
     }
 
-    /** The caches of mm's own objects are not asked: leaked tags stop growing too, when the swap slots are used again. */
-    private boolean fillsBoundedCache(Finding finding) {
+    private Judgement blame(Finding found, boolean shrink) {
+        Runner unpatched = base;
+        return unpatched == null ? againstBaseline(found, shrink) : againstBase(unpatched, found, shrink);
+    }
+
+    /**
+     * Whether a leak is of a slab cache that stops growing. The caches of mm's own objects are not asked: leaked tags stop growing
+     * too, when the swap slots are used again.
+     */
+    private boolean comesToRest(Finding finding) {
         Failure failure = finding.failure();
-        if (failure.kind() != Failure.Kind.LEAK || Timing.matters(finding)) {
+        if (failure.kind() != Failure.Kind.LEAK) {
             return false;
         }
         return LeakCounter.named(failure.subject(), kernel.pageSize())

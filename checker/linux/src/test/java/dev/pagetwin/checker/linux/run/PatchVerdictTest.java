@@ -117,12 +117,25 @@ class PatchVerdictTest {
     @Test
     void aShrunkFailureIsOnDiskUntilTheFinalOnesAreWritten() {
         InterimFiles files = new InterimFiles(failures());
-        Bug bug = new Bug(crash().signature(), new Judgement.New(crash()), 1);
+        Bug bug = new Bug(crash().signature(), new Judgement.New(crash()), 1, false);
         files.found(bug);
         assertThat(Directories.files(temp.resolve("out"))).hasSize(1);
         Path written = failures().found(bug).counterexample();
         files.end(true);
         assertThat(Directories.files(temp.resolve("out"))).containsExactly(written);
+    }
+
+    @Test
+    void aHarmlessFailureStaysPrivateIfItsProgramCrashesTheBase() {
+        Finding loss = new Finding(Program.parse("setup; mmap"), Failure.of(Failure.Kind.LOST_DATA, 1, "made up"));
+        Judgement known = new Judgement.Known(loss, Judgement.Rule.BASE_FAILS_TOO);
+        assertThat(failures().found(new Bug(loss.signature(), known, 1, false)).detail()).contains("mmap");
+        assertThat(failures().found(new Bug(loss.signature(), known, 1, true)).detail()).doesNotContain("mmap");
+
+        TestResult blamed = failures().found(new Bug(loss.signature(), new Judgement.New(loss), 1, true));
+        assertThat(blamed.verdict()).isEqualTo(Verdict.FAIL);
+        assertThat(blamed.detail()).doesNotContain("mmap");
+        assertThat(temp.resolve("out")).doesNotExist();
     }
 
     private static Finding crash() {
@@ -135,7 +148,7 @@ class PatchVerdictTest {
                 ? new Judgement.New(crash())
                 : new Judgement.Unconfirmed(crash(), Judgement.Reason.DOES_NOT_REPEAT);
         Judgement judgement = known ? new Judgement.Known(crash(), Judgement.Rule.SAME_ON_BASE) : unknown;
-        return failures().found(new Bug(crash().signature(), judgement, 1));
+        return failures().found(new Bug(crash().signature(), judgement, 1, false));
     }
 
     private KernelFailures failures() {
@@ -167,7 +180,7 @@ class PatchVerdictTest {
                         Stop.NEVER,
                         Baseline.NONE,
                         line -> {}),
-                false);
+                Redaction.Exposure.SAME_FAILURE);
     }
 
     @Test

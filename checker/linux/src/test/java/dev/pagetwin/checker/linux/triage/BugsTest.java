@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.linux.triage;
 
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.ParameterizedTest;
 import static dev.pagetwin.checker.linux.triage.JudgeTest.finding;
 import static dev.pagetwin.checker.linux.triage.JudgeTest.judge;
 import static dev.pagetwin.checker.linux.triage.JudgeTest.runner;
@@ -75,11 +77,49 @@ class BugsTest implements Bugs.Listener {
     @Test
     void anUnconfirmedFailureDoesNotAbsorbANewOne() {
         Finding finding = finding("warning f on mlock", LOCKS);
-        Bug blamed = new Bug(finding.signature(), new Judgement.New(finding), 1);
+        Bug blamed = new Bug(finding.signature(), new Judgement.New(finding), 1, false);
         Bug unconfirmed =
-                new Bug(finding.signature(), new Judgement.Unconfirmed(finding, Judgement.Reason.INTERRUPTED), 1);
+                new Bug(finding.signature(), new Judgement.Unconfirmed(finding, Judgement.Reason.INTERRUPTED), 1, false);
         assertThat(unconfirmed.covers(blamed)).isFalse();
         assertThat(unconfirmed.covers(unconfirmed)).isTrue();
         assertThat(blamed.covers(unconfirmed)).isTrue();
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @CsvSource(delimiter = '|', textBlock = """
+            a crash becomes a loss     | panic f on mlock                           | true
+            stale data becomes a loss  | wrong-data on mlock, read                  | true
+            a crash after the loss     | lost-data on mlock, read; panic f on read  | true
+            the same loss              | lost-data on mlock, read                   | false
+            only a leak                | leak pages on mlock                        | false
+            no bug                     | ''                                         | false
+            """)
+    void asksTheBaseWhetherAHarmlessFailureMayBeShown(String scenario, String base, boolean harmsBase) {
+        String patched = "lost-data on mlock, read";
+        Bug bug = new Bugs(judge(patched, base, Stop.NEVER), this).add(finding(patched, LOCKS));
+        assertThat(bug.harmsBase()).isEqualTo(harmsBase);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"panic f on mlock, false", "'', true"})
+    void aCallThatTheBaseLacksDoesNotClearABaseThatCrashes(String baseBug, boolean cleared) {
+        String patched = "warning g on madvise.guard-install, mlock";
+        String base = "wrong-result on madvise.guard-install; " + baseBug;
+        Program program = Program.parse("setup pages=2; mmap len=2; madvise.guard-install va=1; mlock");
+        Bug bug = new Bugs(judge(patched, base, Stop.NEVER), this).add(finding(patched, program));
+        assertThat(bug.isNew()).isTrue();
+        assertThat(bug.isBaseCleared()).isEqualTo(cleared);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"munlock", "munlock fail-nth=2"})
+    void aBoundedCacheHidesNoLeakFromIt(String call) {
+        String patched = "cache 64 new objects on mmap; leak new objects on " + call;
+        Bugs bugs = new Bugs(judge(patched, "", Stop.NEVER), this);
+        assertThat(bugs.add(finding(patched, LOCKS)).known()).isTrue();
+        assertThat(bugs.add(finding(patched, FORKS)).known()).isTrue();
+        Bug leak = bugs.add(finding(patched, Program.parse("setup; mmap; " + call)));
+        assertThat(leak.isNew()).isTrue();
+        assertThat(leak.finding().program().toString()).contains("munlock");
     }
 }

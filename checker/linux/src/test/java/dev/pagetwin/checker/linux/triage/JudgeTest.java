@@ -460,4 +460,21 @@ class JudgeTest {
         Judgement judgement = judge.judge(finding(patched, PROGRAM), true);
         assertThat(judgement).isEqualTo(new New(judgement.finding(), false));
     }
+
+    @Test
+    void aRaceWithAListedTitleFailsPrivately() {
+        Judgement judgement = judgement("wrong-data on madvise.pageout race=1, read", "", "wrong data");
+        assertThat(judgement).isEqualTo(new New(judgement.finding(), false));
+    }
+
+    @Test
+    void theJudgeOfAFurtherSearchKnowsWhatTheBaseHasShown() {
+        String base = "warning f on fork";
+        String patched = base + "; warning f on madvise.pageout race=1";
+        Judge first = judge(patched, base, Stop.NEVER);
+        first.alreadyKnown(finding(base, Program.parse("setup; fork child=B")));
+        Judge further = judge(patched, base, Stop.NEVER);
+        further.learn(first.baseFailures());
+        assertThat(reason(further.judge(finding(patched, PROGRAM), true))).isEqualTo(Reason.NEW_PATH_TO_KNOWN_CRASH);
+    }
 }

@@ -1,0 +1,22 @@
+package dev.pagetwin.checker.linux.triage;
+
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * The failures that the base has shown. One search hands them to the next, which might else blame the patch for one of them.
+ *
+ * @param confirmed the bugs that a judge has seen on the base
+ * @param examples programs with which the base has failed
+ */
+public record BaseFailures(List<Signature> confirmed, List<Finding> examples) {
+    public static final BaseFailures NONE = new BaseFailures(List.of(), List.of());
+
+    public BaseFailures plus(BaseFailures more) {
+        return new BaseFailures(union(confirmed, more.confirmed), union(examples, more.examples));
+    }
+
+    private static <T> List<T> union(List<T> first, List<T> second) {
+        return Stream.concat(first.stream(), second.stream()).distinct().toList();
+    }
+}
