@@ -111,16 +111,18 @@ final class LeakDetector {
         return suspects;
     }
 
-    /** Whether a counter no longer drifts once the programs have run {@code runs} times from the initial state. */
-    boolean comesToRest(LeakCounter counter, int runs) {
+    /** Whether a counter still drifts once the programs have run {@code runs} times from the initial state. */
+    Growth growthAfter(LeakCounter counter, int runs) {
         runner.reset(programs.get(0).setup());
         Reading filled = repeatAndRead(0, runs);
         if (filled.crash() != null) {
-            return false;
+            return Growth.UNKNOWN;
         }
         Reading later = repeatAndRead(runs, RUNS_PER_LATE_READING);
-        return later.crash() == null
-                && !later.usage().driftSince(filled.usage()).containsKey(counter);
+        if (later.crash() != null) {
+            return Growth.UNKNOWN;
+        }
+        return later.usage().driftSince(filled.usage()).containsKey(counter) ? Growth.CONTINUES : Growth.STOPS;
     }
 
     /** Runs the programs from the initial state. Returns their crash, or null. */

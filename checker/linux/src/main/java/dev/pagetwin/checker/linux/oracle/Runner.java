@@ -329,9 +329,14 @@ public final class Runner implements AutoCloseable {
         return outcome.leaking(Leaks.of(drift.usage().counters(), vm()));
     }
 
-    /** Whether a counter no longer drifts once programs have run {@code runs} times. */
-    public boolean comesToRest(LeakCounter counter, List<Program> programs, int runs) {
-        return new LeakDetector(this, idleUsage, programs).comesToRest(counter, runs);
+    /**
+     * Whether a counter still drifts once programs have run {@code runs} times.
+     *
+     * @throws Crash if the kernel crashes before any call
+     * @throws GuestException if QEMU fails
+     */
+    public Growth growthAfter(LeakCounter counter, List<Program> programs, int runs) {
+        return new LeakDetector(this, idleUsage, programs).growthAfter(counter, runs);
     }
 
     /**

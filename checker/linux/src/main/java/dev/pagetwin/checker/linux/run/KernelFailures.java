@@ -78,7 +78,12 @@ record KernelFailures(KernelTarget target, Capabilities kernel, RunContext conte
         if (bug.harmsBase()) {
             return Exposure.BUG_OF_BASE;
         }
-        return target.base() != null && bug.isBaseCleared() ? Exposure.NONE : Exposure.SAME_FAILURE;
+        return isOfPatch(bug) || bug.isBoundedCache() ? Exposure.NONE : Exposure.SAME_FAILURE;
+    }
+
+    /** Whether the patch under test is shown to cause a bug. */
+    boolean isOfPatch(Bug bug) {
+        return target.base() != null && bug.isBaseCleared();
     }
 
     TestResult replayed(String name, Bug bug) {
@@ -124,7 +129,7 @@ record KernelFailures(KernelTarget target, Capabilities kernel, RunContext conte
         } else if (bug.harmsBase()) {
             note = "; the base has another bug on this program";
         } else if (!bug.isBaseCleared()) {
-            note = "; the base has a bug with this title, and not all nearby programs and timings could be tried on it";
+            note = "; the base or a release has a bug with this title, and not all nearby programs and timings could be tried";
         }
         TestResult test = Redaction.result(name, verdict, bug, note, exposure);
         return bug.known() ? test.asKnown() : test;

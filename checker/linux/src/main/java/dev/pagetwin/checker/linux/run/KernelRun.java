@@ -184,7 +184,7 @@ record KernelRun(
     void add(Bug bug, TestResult test) {
         summary.add(test);
         reported.add(bug);
-        if (failures().of(bug).exposure() == Redaction.Exposure.NONE && !context.baseline().accepts(test.signature())) {
+        if (failures().isOfPatch(bug) && !context.baseline().accepts(test.signature())) {
             regressions.put(test.name(), bug.finding());
             samples.add(0, bug.finding().program());
         }

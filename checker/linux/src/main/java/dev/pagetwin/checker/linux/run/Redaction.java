@@ -18,7 +18,7 @@ final class Redaction {
 
     /** What a failure may show of a released kernel. */
     enum Exposure {
-        /** The series under test is shown to cause it. */
+        /** The series under test is shown to cause it, or it is no bug. */
         NONE,
         /** A released kernel may fail in the same way. */
         SAME_FAILURE,

@@ -25,6 +25,11 @@ public record Bug(Signature signature, Judgement judgement, int count, boolean h
         return judgement instanceof Judgement.New blamed && blamed.baseCleared() && !harmsBase;
     }
 
+    /** Whether the failure was only a cache that filled, which is no bug of any kernel. */
+    public boolean isBoundedCache() {
+        return judgement instanceof Judgement.Known known && known.rule() == Judgement.Rule.BOUNDED_CACHE;
+    }
+
     /** Whether another bug needs no report beside this one. */
     public boolean covers(Bug other) {
         return covers(other.signature, other.judgement);

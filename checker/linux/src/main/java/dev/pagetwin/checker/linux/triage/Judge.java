@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.triage;
 
+import dev.pagetwin.checker.linux.oracle.Growth;
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.linux.calls.Capabilities;
@@ -105,7 +106,7 @@ public final class Judge {
 
     /** A first look, which does not shrink. Null if {@link #judge} has to decide. */
     public @Nullable Known alreadyKnown(Finding raw) {
-        if (boundedCaches.contains(raw.failure().title()) && comesToRest(raw)) {
+        if (boundedCaches.contains(raw.failure().title()) && growth(raw) != Growth.CONTINUES) {
             return new Known(raw, Rule.BOUNDED_CACHE);
         }
         Runner unpatched = base;
@@ -135,12 +136,14 @@ public final class Judge {
                     : new Unconfirmed(raw, Reason.DOES_NOT_REPEAT);
         }
         Judgement judgement = blame(found, shrink);
-        if (judgement instanceof New && !Timing.matters(judgement.finding()) && comesToRest(judgement.finding())) {
+        // A leak in a race or on an error path stops too, once the repetitions miss it. A cache must fill without them.
+        Finding untimed = Timing.removed(judgement.finding());
+        if (judgement instanceof New && fillsBoundedCache(untimed)) {
             boundedCaches.add(found.failure().title());
-            if (found.equals(judgement.finding()) || comesToRest(found)) {
+            if (found.equals(untimed) || growth(found) != Growth.CONTINUES) {
                 return new Known(judgement.finding(), Rule.BOUNDED_CACHE);
             }
-            // Shrinking has slipped from a leak into the filling of the same cache.
+            // The smaller program only fills the cache, from which the whole one leaks.
             judgement = blame(found, false);
         }
         // Work that was cut short may have stopped before it showed the bug to be a known one.
@@ -160,19 +163,23 @@ public final class Judge {
         return unpatched == null ? againstBaseline(found, shrink) : againstBase(unpatched, found, shrink);
     }
 
+    private boolean fillsBoundedCache(Finding finding) {
+        return growth(finding) == Growth.STOPS && finding.repeatedOn(tested) != null;
+    }
+
     /**
-     * Whether a leak is of a slab cache that stops growing. The caches of mm's own objects are not asked: leaked tags stop growing
-     * too, when the swap slots are used again.
+     * Whether the slab cache of a leak stops growing. The caches of mm's own objects are not asked: leaked tags stop growing too,
+     * when the swap slots are used again.
      */
-    private boolean comesToRest(Finding finding) {
+    private Growth growth(Finding finding) {
         Failure failure = finding.failure();
         if (failure.kind() != Failure.Kind.LEAK) {
-            return false;
+            return Growth.UNKNOWN;
         }
         return LeakCounter.named(failure.subject(), kernel.pageSize())
                 .filter(counter -> counter.slab() && !counter.primary())
-                .map(counter -> tested.comesToRest(counter, finding.programs(), CACHE_FILLING_RUNS))
-                .orElse(false);
+                .map(counter -> tested.growthAfter(counter, finding.programs(), CACHE_FILLING_RUNS))
+                .orElse(Growth.UNKNOWN);
     }
 
     private Judgement againstBaseline(Finding found, boolean shrink) {

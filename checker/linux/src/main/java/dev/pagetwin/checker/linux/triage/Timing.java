@@ -97,6 +97,21 @@ public final class Timing {
                 .anyMatch(Timing::isTimed);
     }
 
+    /** The programs of a finding without their races, signals and injected failures. */
+    static Finding removed(Finding finding) {
+        List<Program> earlier = finding.earlier().stream().map(Timing::removed).toList();
+        return new Finding(earlier, removed(finding.program()), finding.failure());
+    }
+
+    private static Program removed(Program program) {
+        return program.map(call -> call.with(Arg.RACE, 0)
+                        .with(Arg.KILL, 0)
+                        .with(Arg.DELAY, 0)
+                        .with(Arg.RESUME, 0)
+                        .with(Arg.FAIL_NTH, 0))
+                .defined();
+    }
+
     private static boolean isTimed(Call call) {
         return call.has(Arg.FAIL_NTH) || call.has(Arg.DELAY) || call.has(Arg.RESUME);
     }

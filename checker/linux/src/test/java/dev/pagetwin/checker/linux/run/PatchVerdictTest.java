@@ -138,6 +138,16 @@ class PatchVerdictTest {
         assertThat(temp.resolve("out")).doesNotExist();
     }
 
+    @Test
+    void aBoundedCacheIsNoSecurityBug() {
+        Finding growth = new Finding(
+                Program.parse("setup; mmap"), new Failure(Failure.Kind.LEAK, "new objects", 0, "made up", "", null, 1));
+        Judgement cache = new Judgement.Known(growth, Judgement.Rule.BOUNDED_CACHE);
+        assertThat(failures().found(new Bug(growth.signature(), cache, 1, false)).detail())
+                .contains("mmap")
+                .doesNotContain("security");
+    }
+
     private static Finding crash() {
         return new Finding(
                 Program.parse("setup\nmmap"), new Failure(Failure.Kind.WARNING, "example", 1, "made up", "", null, 0));

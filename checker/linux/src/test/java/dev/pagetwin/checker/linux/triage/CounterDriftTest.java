@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.triage;
 
+import org.junit.jupiter.params.provider.CsvSource;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.stop.Stop;
@@ -81,6 +82,22 @@ class CounterDriftTest {
                 .isInstanceOfSatisfying(
                         Judgement.Known.class,
                         known -> assertThat(known.rule()).isEqualTo(Judgement.Rule.BOUNDED_CACHE));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"mmap, Known", "munmap fail-nth=2, New"})
+    void aGrowthThatStopsIsACacheUnlessItNeedsTheInjectedFailure(String call, String expected) {
+        String patched = "cache 64 new objects on " + call;
+        Finding timed = JudgeTest.finding(patched, Program.parse("setup; mmap; munmap fail-nth=2"));
+        Judgement judgement = JudgeTest.judge(patched, "", Stop.NEVER).judge(timed, false);
+        assertThat(judgement.getClass().getSimpleName()).isEqualTo(expected);
+    }
+
+    @Test
+    void aProgramThatCannotBeRepeatedOftenDoesNotMakeACacheALeak() {
+        String patched = "cache 64 new objects on mmap; late-warning 100 f on munmap";
+        Judgement judgement = JudgeTest.judge(patched, "", Stop.NEVER).judge(JudgeTest.finding(patched, PROGRAM), true);
+        assertThat(judgement).isEqualTo(new Judgement.Known(judgement.finding(), Judgement.Rule.BOUNDED_CACHE));
     }
 
     @Test

@@ -1,0 +1,9 @@
+package dev.pagetwin.checker.linux.oracle;
+
+/** What a counter does after many runs of the programs that raise it. */
+public enum Growth {
+    STOPS,
+    CONTINUES,
+    /** The kernel has crashed or stalled before the last run. */
+    UNKNOWN
+}
