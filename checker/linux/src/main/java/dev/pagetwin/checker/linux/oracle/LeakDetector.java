@@ -112,17 +112,17 @@ final class LeakDetector {
     }
 
     /** Whether a counter still drifts once the programs have run {@code runs} times from the initial state. */
-    Growth growthAfter(LeakCounter counter, int runs) {
+    CacheGrowth growthAfter(LeakCounter counter, int runs) {
         runner.reset(programs.get(0).setup());
         Reading filled = repeatAndRead(0, runs);
         if (filled.crash() != null) {
-            return Growth.UNKNOWN;
+            return CacheGrowth.UNKNOWN;
         }
         Reading later = repeatAndRead(runs, RUNS_PER_LATE_READING);
         if (later.crash() != null) {
-            return Growth.UNKNOWN;
+            return CacheGrowth.UNKNOWN;
         }
-        return later.usage().driftSince(filled.usage()).containsKey(counter) ? Growth.CONTINUES : Growth.STOPS;
+        return later.usage().driftSince(filled.usage()).containsKey(counter) ? CacheGrowth.CONTINUES : CacheGrowth.STOPS;
     }
 
     /** Runs the programs from the initial state. Returns their crash, or null. */

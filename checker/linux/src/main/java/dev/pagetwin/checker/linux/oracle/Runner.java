@@ -335,7 +335,7 @@ public final class Runner implements AutoCloseable {
      * @throws Crash if the kernel crashes before any call
      * @throws GuestException if QEMU fails
      */
-    public Growth growthAfter(LeakCounter counter, List<Program> programs, int runs) {
+    public CacheGrowth growthAfter(LeakCounter counter, List<Program> programs, int runs) {
         return new LeakDetector(this, idleUsage, programs).growthAfter(counter, runs);
     }
 

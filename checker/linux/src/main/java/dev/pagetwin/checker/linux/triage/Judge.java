@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.linux.triage;
 
-import dev.pagetwin.checker.linux.oracle.Growth;
+import dev.pagetwin.checker.linux.oracle.CacheGrowth;
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.linux.calls.Capabilities;
@@ -106,7 +106,7 @@ public final class Judge {
 
     /** A first look, which does not shrink. Null if {@link #judge} has to decide. */
     public @Nullable Known alreadyKnown(Finding raw) {
-        if (boundedCaches.contains(raw.failure().title()) && growth(raw) != Growth.CONTINUES) {
+        if (boundedCaches.contains(raw.failure().title()) && growth(raw) != CacheGrowth.CONTINUES) {
             return new Known(raw, Rule.BOUNDED_CACHE);
         }
         Runner unpatched = base;
@@ -140,7 +140,7 @@ public final class Judge {
         Finding untimed = Timing.removed(judgement.finding());
         if (judgement instanceof New && fillsBoundedCache(untimed)) {
             boundedCaches.add(found.failure().title());
-            if (found.equals(untimed) || growth(found) != Growth.CONTINUES) {
+            if (found.equals(untimed) || growth(found) != CacheGrowth.CONTINUES) {
                 return new Known(judgement.finding(), Rule.BOUNDED_CACHE);
             }
             // The smaller program only fills the cache, from which the whole one leaks.
@@ -164,22 +164,22 @@ public final class Judge {
     }
 
     private boolean fillsBoundedCache(Finding finding) {
-        return growth(finding) == Growth.STOPS && finding.repeatedOn(tested) != null;
+        return growth(finding) == CacheGrowth.STOPS && finding.repeatedOn(tested) != null;
     }
 
     /**
      * Whether the slab cache of a leak stops growing. The caches of mm's own objects are not asked: leaked tags stop growing too,
      * when the swap slots are used again.
      */
-    private Growth growth(Finding finding) {
+    private CacheGrowth growth(Finding finding) {
         Failure failure = finding.failure();
         if (failure.kind() != Failure.Kind.LEAK) {
-            return Growth.UNKNOWN;
+            return CacheGrowth.UNKNOWN;
         }
         return LeakCounter.named(failure.subject(), kernel.pageSize())
                 .filter(counter -> counter.slab() && !counter.primary())
                 .map(counter -> tested.growthAfter(counter, finding.programs(), CACHE_FILLING_RUNS))
-                .orElse(Growth.UNKNOWN);
+                .orElse(CacheGrowth.UNKNOWN);
     }
 
     private Judgement againstBaseline(Finding found, boolean shrink) {

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.linux.oracle;
 
 /** What a counter does after many runs of the programs that raise it. */
-public enum Growth {
+public enum CacheGrowth {
     STOPS,
     CONTINUES,
     /** The kernel has crashed or stalled before the last run. */
