@@ -1,5 +1,9 @@
 package dev.pagetwin.checker.linux.triage;
 
+import dev.pagetwin.checker.linux.oracle.Outcome;
+import dev.pagetwin.spec.syscall.Violation;
+import java.util.EnumSet;
+import java.util.Set;
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.linux.calls.Capabilities;
 import dev.pagetwin.checker.linux.observe.LeakCounter;
@@ -31,6 +35,9 @@ final class BaseInquiry {
 
     /** The same limit for any other failure. The search may not have met a bug of the base yet. */
     private static final int SHORT_NEARBY_BUDGET = 12_000;
+
+    private static final Set<Failure.Kind> CORRUPTIONS = EnumSet.of(
+            Failure.Kind.LOST_DATA, Failure.Kind.LOST_TAGS, Failure.Kind.WRONG_DATA, Failure.Kind.WRONG_TAGS);
 
     private final Runner tested;
     private final Runner base;
@@ -202,7 +209,7 @@ final class BaseInquiry {
         Stream<Program> programs = NearbyPrograms.of(cut.program(), known.exampleCalls(finding.failure()), kernel);
         Noise.Decision<Program> decision = Noise.decide(
                 programs,
-                program -> base.cost() < limit ? Noise.Sighting.of(isSameBugOnBase(program)) : Noise.Sighting.UNKNOWN,
+                program -> base.cost() < limit ? Noise.Sighting.of(hasBugOfBase(program)) : Noise.Sighting.UNKNOWN,
                 stop);
         if (decision.cause() == Noise.Cause.BASE) {
             return new Unconfirmed(finding, Reason.BASE_FAILS_NEARBY);
@@ -215,6 +222,37 @@ final class BaseInquiry {
             return new Unconfirmed(finding, Reason.NEW_PATH_TO_KNOWN_CRASH);
         }
         return new New(finding, ruledOut || !resembles || !finding.failure().sensitive());
+    }
+
+    private boolean hasBugOfBase(Program nearby) {
+        return isSameBugOnBase(nearby) || corruptsSamePageWithFewerCalls(nearby);
+    }
+
+    /**
+     * The title of a wrong value depends on what the specification allowed before. After {@code MADV_FREE}, a lost tag reads as a
+     * discarded page, and the data that is still there as wrong. So any wrong value counts if the base needs no call but the
+     * program's own.
+     */
+    private boolean corruptsSamePageWithFewerCalls(Program nearby) {
+        Violation.Mismatch withPatch = finding.failure().mismatch();
+        if (withPatch == null
+                || !CORRUPTIONS.contains(finding.failure().kind())
+                || nearby.calls().size() >= cut.program().calls().size()) {
+            return false;
+        }
+        Outcome outcome = cut.with(nearby).runOn(base, 0);
+        Failure onBase = outcome.failure();
+        if (onBase == null || !outcome.program().equals(nearby) || !CORRUPTIONS.contains(onBase.kind())) {
+            return false;
+        }
+        Violation.Mismatch withoutPatch = onBase.mismatch();
+        return withoutPatch != null && page(nearby, onBase, withoutPatch) == page(cut.program(), finding.failure(), withPatch);
+    }
+
+    /** The page of a wrong value, counted from the start of the address space. */
+    private static int page(Program program, Failure failure, Violation.Mismatch value) {
+        Call read = program.calls().get(failure.call() - 1);
+        return read.va() + read.get(Arg.OFF) + value.page();
     }
 
     /**

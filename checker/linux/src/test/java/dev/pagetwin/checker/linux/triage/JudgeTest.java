@@ -477,4 +477,15 @@ class JudgeTest {
         further.learn(first.baseFailures());
         assertThat(reason(further.judge(finding(patched, PROGRAM), true))).isEqualTo(Reason.NEW_PATH_TO_KNOWN_CRASH);
     }
+
+    @ParameterizedTest
+    @CsvSource({"0, Unconfirmed", "1, New"})
+    void aCallThatOnlyRenamesTheBasesCorruptionOfAPageIsNotBlamed(int pageOfBase, String expected) {
+        String base = "lost-data on mlock, load unless munlock";
+        String patched = "wrong-data on mlock, munlock, load, read";
+        Program program = Program.parse(
+                "setup pages=2; mmap len=2; store len=2 data=7; mlock; munlock; load va=" + pageOfBase + "; read");
+        Judgement judgement = judge(patched, base, Stop.NEVER).judge(finding(patched, program), false);
+        assertThat(judgement.getClass().getSimpleName()).isEqualTo(expected);
+    }
 }
