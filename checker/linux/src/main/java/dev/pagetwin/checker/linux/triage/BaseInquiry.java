@@ -225,7 +225,7 @@ final class BaseInquiry {
     }
 
     private boolean hasBugOfBase(Program nearby) {
-        return isSameBugOnBase(nearby) || corruptsSamePageWithFewerCalls(nearby);
+        return isSameBugOnBase(nearby) || corruptsSamePageWithOwnCalls(nearby);
     }
 
     /**
@@ -233,11 +233,11 @@ final class BaseInquiry {
      * discarded page, and the data that is still there as wrong. So any wrong value counts if the base needs no call but the
      * program's own.
      */
-    private boolean corruptsSamePageWithFewerCalls(Program nearby) {
+    private boolean corruptsSamePageWithOwnCalls(Program nearby) {
         Violation.Mismatch withPatch = finding.failure().mismatch();
         if (withPatch == null
                 || !CORRUPTIONS.contains(finding.failure().kind())
-                || nearby.calls().size() >= cut.program().calls().size()) {
+                || nearby.calls().size() > cut.program().calls().size()) {
             return false;
         }
         Outcome outcome = cut.with(nearby).runOn(base, 0);

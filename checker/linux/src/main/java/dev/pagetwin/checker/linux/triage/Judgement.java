@@ -71,7 +71,7 @@ public sealed interface Judgement {
         BASE_FAILS_LATER("the base is known to have such a bug, and fails later in this program"),
         MORE_ERROR_PATHS("the base has it too, but for fewer values of fail-nth"),
         /** The patch may only make a bug of the base easier to reach, or add a very similar one. */
-        BASE_FAILS_NEARBY("the base fails too with one call added, dropped or moved"),
+        BASE_FAILS_NEARBY("the base fails too with one call added, dropped or moved, or given half of its range"),
         /** Nearby programs could not rule the base's crash out: they are too costly, or depend on timing. */
         NEW_PATH_TO_KNOWN_CRASH("the base has this crash too, but not on this program");
 

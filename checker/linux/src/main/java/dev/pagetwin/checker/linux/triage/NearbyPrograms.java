@@ -17,7 +17,7 @@ import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** The programs that differ from one program by a call that is dropped, moved or added. A race counts as one call. */
+/** The programs that differ from one program by a call that is dropped, narrowed, moved or added. A race counts as one call. */
 final class NearbyPrograms {
     /** What an added call stores. Shrunk programs store 1. */
     private static final int STORED_VALUE = 2;
@@ -39,6 +39,7 @@ final class NearbyPrograms {
         NearbyPrograms nearby = new NearbyPrograms(program);
         List<Supplier<List<Program>>> edits = new ArrayList<>();
         edits.add(nearby::dropped);
+        edits.add(nearby::narrowed);
         suspects.forEach(call -> edits.add(() -> nearby.added(call)));
         edits.add(nearby::moved);
         nearby.callsToAdd().forEach(call -> edits.add(() -> nearby.added(call)));
@@ -55,6 +56,20 @@ final class NearbyPrograms {
             List<Step> edited = new ArrayList<>(steps);
             edited.remove(index);
             programs.add(Program.of(program.setup(), edited));
+        }
+        return programs;
+    }
+
+    /** A patch can make a call treat its range in parts, as the base does only when it is given one of them. */
+    private List<Program> narrowed() {
+        List<Program> programs = new ArrayList<>();
+        for (int index = 0; index < program.calls().size(); index++) {
+            int length = program.calls().get(index).get(Arg.LEN);
+            int half = length / 2;
+            if (half > 0) {
+                programs.add(program.with(index, call -> call.with(Arg.LEN, half)));
+                programs.add(program.with(index, call -> call.with(Arg.VA, call.va() + half).with(Arg.LEN, length - half)));
+            }
         }
         return programs;
     }

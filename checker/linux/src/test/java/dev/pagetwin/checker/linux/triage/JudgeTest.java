@@ -488,4 +488,14 @@ class JudgeTest {
         Judgement judgement = judge(patched, base, Stop.NEVER).judge(finding(patched, program), false);
         assertThat(judgement.getClass().getSimpleName()).isEqualTo(expected);
     }
+
+    @ParameterizedTest
+    @CsvSource({"madvise.cold len=2", "madvise.cold va=2 len=2"})
+    void aPatchThatTreatsARangeInPartsIsNotBlamedForTheBasesBugOnOne(String part) {
+        String base = "lost-data on " + part + ", read";
+        String patched = base + "; wrong-data on madvise.cold len=4, read";
+        Program program = Program.parse("setup pages=4; mmap len=4; store len=4 data=7; madvise.cold len=4; read");
+        assertThat(reason(judge(patched, base, Stop.NEVER).judge(finding(patched, program), false)))
+                .isEqualTo(Reason.BASE_FAILS_NEARBY);
+    }
 }
