@@ -176,9 +176,10 @@ static inline void pt_unlock(void)
 	if (--pt_locks < 0)
 		pt_wrong("releases a lock that is not held");
 }
+HOST(own_lock) void pt_own_lock(void);
 #define DEFINE_SPINLOCK(name) spinlock_t name
 #define spin_lock_init(lock) ((void)(lock))
-#define spin_lock(lock) ((void)(lock), pt_lock())
+#define spin_lock(lock) ((void)(lock), pt_own_lock(), pt_lock())
 #define spin_unlock(lock) ((void)(lock), pt_unlock())
 #define spin_lock_irq(lock) spin_lock(lock)
 #define spin_unlock_irq(lock) spin_unlock(lock)
@@ -397,7 +398,7 @@ struct xa_state {
 #define XA_STATE(name, array, index) struct xa_state name = { array, index }
 #define xa_init(xa) ((void)((xa)->first = NULL))
 #define xa_empty(xa) (!(xa)->first)
-#define xa_lock(xa) ((void)(xa), pt_lock())
+#define xa_lock(xa) ((void)(xa), pt_own_lock(), pt_lock())
 #define xa_unlock(xa) ((void)(xa), pt_unlock())
 #define xa_mk_value(n) ((void *)((unsigned long)(n) << 1 | 1))
 #define xa_to_value(entry) ((unsigned long)(entry) >> 1)
@@ -492,8 +493,11 @@ static inline bool test_bit(int bit, const unsigned long *flags)
 }
 static inline bool test_and_set_bit(int bit, unsigned long *flags)
 {
-	bool was = test_bit(bit, flags);
+	bool was;
 
+	/* The operation is atomic, so it never sees an old value. */
+	pt_own_lock();
+	was = test_bit(bit, flags);
 	if ((unsigned long)flags >= PT_MEM_MAP && bit == PG_mte_tagged)
 		pt_set_tagged(PT_PFN_OF(flags));
 	else

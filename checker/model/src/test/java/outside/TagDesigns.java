@@ -20,6 +20,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.IntSupplier;
 
 /** Designs of tag hooks as a user would write them. They are outside pagetwin's packages, so that they are loaded like a user's. */
@@ -514,6 +515,96 @@ public final class TagDesigns {
         @Override
         public boolean prepareToSwap(int pfn, int slot) {
             return tables.folioPages(pfn) > 0 && super.prepareToSwap(pfn, slot);
+        }
+    }
+
+    /** Trusts a test of the flag. */
+    public static class NoTagLock extends Plain {
+        @Override
+        public void clearTags(int pfn) {
+            if (!env().tagged(pfn)) {
+                env().zeroTags(pfn);
+                env().setTagged(pfn);
+            }
+        }
+    }
+
+    /** Takes its lock after the test. */
+    public static class LocksTooLate extends Plain {
+        @Override
+        public void clearTags(int pfn) {
+            if (!env().tagged(pfn)) {
+                synchronized (this) {
+                    env().zeroTags(pfn);
+                    env().setTagged(pfn);
+                }
+            }
+        }
+    }
+
+    /** Tests the flag under its monitor. */
+    public static class MonitorLock extends NoTagLock {
+        @Override
+        public synchronized void clearTags(int pfn) {
+            super.clearTags(pfn);
+        }
+    }
+
+    /** Tests the flag under a lock of the JDK. */
+    public static class JdkLock extends NoTagLock {
+        private final ReentrantLock lock = new ReentrantLock();
+
+        @Override
+        public void clearTags(int pfn) {
+            lock.lock();
+            try {
+                super.clearTags(pfn);
+            } finally {
+                lock.unlock();
+            }
+        }
+    }
+
+    /** Tests the flag under a bit lock for each page. */
+    public static class BitLock extends NoTagLock {
+        private final BitSet locked = new BitSet();
+
+        @Override
+        public void clearTags(int pfn) {
+            locked.set(pfn);
+            super.clearTags(pfn);
+            locked.clear(pfn);
+        }
+    }
+
+    /** Only says where a kernel would lock. */
+    public static class DeclaredLock extends NoTagLock {
+        @Override
+        public void clearTags(int pfn) {
+            env().ownLockTaken();
+            super.clearTags(pfn);
+        }
+    }
+
+    /** Has a lock that stays set like PG_mte_lock. The loser polls the flag. */
+    public static class PollsFlag extends NoTagLock {
+        private final BitSet claimed = new BitSet();
+
+        @Override
+        public void clearTags(int pfn) {
+            if (!claimed.get(pfn)) {
+                claimed.set(pfn);
+                super.clearTags(pfn);
+            }
+            while (!env().tagged(pfn)) {
+                Thread.onSpinWait();
+            }
+        }
+
+        @Override
+        public void freePagesPrepare(int pfn) {
+            claimed.clear(pfn);
+            super.freePagesPrepare(pfn);
         }
     }
 }

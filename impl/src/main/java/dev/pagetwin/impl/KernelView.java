@@ -189,6 +189,11 @@ public final class KernelView {
         return k.frames.moved(pfn);
     }
 
+    /** Whether the folio has a migration destination to which nothing was copied yet. */
+    public boolean awaitsCopy(@PfnNo int pfn) {
+        return k.frames.awaitsCopy(pfn);
+    }
+
     public boolean dirty(@PfnNo int pfn) {
         return k.frames.dirty(pfn);
     }

@@ -169,7 +169,7 @@ public record Renaming(List<Integer> mms, List<Integer> pages, List<Integer> slo
     }
 
     private Folio folio(Folio f) {
-        Destination to = f.to() == null ? null : new Destination(page(f.destination()), f.moved());
+        Destination to = f.to() == null ? null : new Destination(page(f.destination()), f.moved(), f.awaitsCopy());
         return new Folio(
                 f.order(), f.lock(), to, f.dirty(), f.writeback(), slotOrNone(f.slot()), f.lazyFree(), f.ksm());
     }
@@ -199,7 +199,7 @@ public record Renaming(List<Integer> mms, List<Integer> pages, List<Integer> slo
             return new Call.Collapsing(c.va(), c.order(), page(c.to()), c.copied());
         }
         if (call instanceof Call.Reserving c) {
-            return new Call.Reserving(c.va(), page(c.page()), page(c.next()), c.tries());
+            return new Call.Reserving(c.va(), page(c.page()), page(c.next()), c.tries(), c.allocating());
         }
         if (call instanceof Call.Zapping || call instanceof Call.Protecting || call instanceof Call.Moving) {
             return call;

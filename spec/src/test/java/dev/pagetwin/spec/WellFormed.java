@@ -69,7 +69,7 @@ final class WellFormed {
         expect(!folio.writeback() || folio.cached(), "written outside the swap cache", page);
         expect(!folio.writeback() || !folio.locked(), "isolated while it is written", page);
         expect(folio.to() == null || folio.lock() == FolioLock.MIGRATION, "a destination without migration", page);
-        expect(folio.to() == null || mapped(page) == 0, "copied, but mapped", page);
+        expect(folio.to() == null || folio.awaitsCopy() || mapped(page) == 0, "copied, but mapped", page);
         SlotId slot = folio.slot();
         boolean row = slot == null
                 || Bounds.aligned(slot.index(), folio.order(), m.bounds().slots());

@@ -29,7 +29,7 @@ public interface ArchEnv {
 
     // ---- the page flags for tags
 
-    /** Whether {@code PG_mte_tagged} is set, meaning that the tags are valid. */
+    /** Whether {@code PG_mte_tagged} is set, meaning that the tags are valid. Without a lock, false may be out of date. */
     boolean tagged(@PfnNo int pfn);
 
     /** Sets {@code PG_mte_tagged}, releasing waiters on {@code PG_mte_lock}. Write the tags first. */
@@ -40,6 +40,12 @@ public interface ArchEnv {
 
     /** Takes {@code PG_mte_lock}. Returns false if it is held or the page is already tagged. */
     boolean tryTagLock(@PfnNo int pfn);
+
+    /**
+     * Says that the hook has taken another lock than {@code PG_mte_lock}, so that {@link #tagged} is current from here on. Not needed for
+     * {@code synchronized}, or for a lock in the design's fields.
+     */
+    void ownLockTaken();
 
     /** Clears {@code PG_mte_tagged} and {@code PG_mte_lock}. */
     void clearTagFlags(@PfnNo int pfn);

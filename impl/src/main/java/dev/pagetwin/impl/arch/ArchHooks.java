@@ -223,7 +223,7 @@ public interface ArchHooks extends DesignHooks {
     /**
      * The first half of tag initialisation, from {@code change_pte_range}: takes {@code PG_mte_lock} and zeroes the
      * tags. {@link #setPte} then sets {@code PG_mte_tagged}. Under the page table lock but not the folio lock, so it
-     * can race with another address space.
+     * can race with another address space, which may have tagged the page by now.
      */
     default void clearTags(@PfnNo int pfn) {}
 

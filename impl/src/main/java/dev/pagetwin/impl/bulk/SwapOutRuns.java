@@ -120,7 +120,7 @@ final class SwapOutRuns extends PteRuns {
 
     /** Whether reclaim may unmap pages of the address space: no call in progress holds a page table lock. */
     boolean permitsReclaim(int mm) {
-        return !k.calls.is(mm, CallKind.COLLAPSING) && !k.calls.clearing(mm);
+        return !k.calls.is(mm, CallKind.COLLAPSING) && !k.calls.clearing(mm) && !k.calls.sawUntagged(mm);
     }
 
     /**

@@ -16,6 +16,10 @@ public final class Calls {
     /** The maximum number of attempts to reserve a tag storage block. */
     public static final int MAX_TRIES = 3;
 
+    // The values of an mprotect's flag.
+    private static final byte CLEARING = 1;
+    private static final byte SAW_UNTAGGED = 2;
+
     private static final CallKind[] KINDS = CallKind.values();
     private static final ZapReason[] REASONS = ZapReason.values();
     private static final @PfnNo int UNUSED_PFN = Ids.pfn(0);
@@ -81,7 +85,12 @@ public final class Calls {
     public void protect(int mm, @VpnNo int next, @VpnNo int lastVa, boolean clearing) {
         begin(mm, CallKind.PROTECTING, next);
         last[mm] = lastVa;
-        flag[mm] = (byte) (clearing ? 1 : 0);
+        flag[mm] = clearing ? CLEARING : 0;
+    }
+
+    /** Records that an mprotect has found its next page untagged. */
+    public void setSawUntagged(int mm) {
+        flag[mm] = SAW_UNTAGGED;
     }
 
     /**
@@ -114,12 +123,23 @@ public final class Calls {
         page[mm] = held;
     }
 
-    /** Records a tag storage reservation: the held page, the next block and its failed attempts. */
-    public void reserve(int mm, @VpnNo int at, @PfnNo int held, @PfnNo int block, int tries) {
+    /** Records a tag storage reservation: the held page, its first block, and whether the folio is new. */
+    public void reserve(int mm, @VpnNo int at, @PfnNo int held, @PfnNo int block, boolean allocating) {
         begin(mm, CallKind.RESERVING, at);
         page[mm] = held;
         from[mm] = block;
+        flag[mm] = (byte) (allocating ? 1 : 0);
+    }
+
+    /** Advances a tag storage reservation to a block, with the attempts that have failed there. */
+    public void reserveNext(int mm, @PfnNo int block, int tries) {
+        from[mm] = block;
         len[mm] = tries;
+    }
+
+    /** Whether a tag storage reservation is for a new folio, which is not mapped yet. */
+    public boolean allocating(int mm) {
+        return is(mm, CallKind.RESERVING) && flag[mm] != 0;
     }
 
     /** The first PFN of the tag storage block being reserved. */
@@ -236,7 +256,12 @@ public final class Calls {
 
     /** Whether an mprotect is clearing tags under the page table lock. */
     public boolean clearing(int mm) {
-        return is(mm, CallKind.PROTECTING) && flag[mm] != 0;
+        return is(mm, CallKind.PROTECTING) && flag[mm] == CLEARING;
+    }
+
+    /** Whether an mprotect has found its next page untagged, and holds only the page table lock so far. */
+    public boolean sawUntagged(int mm) {
+        return is(mm, CallKind.PROTECTING) && flag[mm] == SAW_UNTAGGED;
     }
 
     /** Whether a THP collapse has copied its source pages. */
@@ -299,7 +324,7 @@ public final class Calls {
     /** Whether a call in progress holds the page table lock of this PTE. */
     public boolean pteLocked(int mm, @VpnNo int at) {
         boolean collapsing = is(mm, CallKind.COLLAPSING) && at >= va[mm] && at <= last[mm];
-        return collapsing || (clearing(mm) && va[mm] == at);
+        return collapsing || ((clearing(mm) || sawUntagged(mm)) && va[mm] == at);
     }
 
     // ---- representation invariant
@@ -313,7 +338,7 @@ public final class Calls {
         boolean inside = in(va[mm], g.vas())
                 && in(last[mm] + 1, g.vas() + 1)
                 && in(child[mm], g.mms())
-                && in(flag[mm], 2)
+                && (in(flag[mm], 2) || sawUntagged(mm))
                 && in(from[mm], g.frames())
                 && in(page[mm] + 1, g.frames() + 1)
                 && in(slot[mm], g.slots())
@@ -338,8 +363,7 @@ public final class Calls {
             case SWAPPING_IN -> last[mm] == 0 && noReason(mm) && noChild(mm) && from[mm] == 0;
             case INSTALLING ->
                 last[mm] == 0 && noReason(mm) && noChild(mm) && noFlag(mm) && from[mm] == 0 && page[mm] >= 0;
-            case RESERVING ->
-                last[mm] == 0 && noReason(mm) && noChild(mm) && noFlag(mm) && slot[mm] == 0 && page[mm] >= 0;
+            case RESERVING -> last[mm] == 0 && noReason(mm) && noChild(mm) && slot[mm] == 0 && page[mm] >= 0;
             case POKING ->
                 last[mm] == 0
                         && noReason(mm)

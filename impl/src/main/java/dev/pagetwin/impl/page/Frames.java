@@ -24,6 +24,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public final class Frames {
     private static final int ALLOCATED = FrameWord.ALLOCATED;
     private static final int MOVED = FrameWord.MOVED;
+
+    /** Only a migration destination is empty and only a source has moved, so the two flags share a bit. */
+    private static final int EMPTY = MOVED;
+
     private static final int DIRTY = FrameWord.DIRTY;
     private static final int WRITEBACK = FrameWord.WRITEBACK;
     private static final int MTE_TAGGED = FrameWord.MTE_TAGGED;
@@ -301,7 +305,18 @@ public final class Frames {
 
     /** Whether the migration destination has replaced the folio. */
     public boolean moved(@PfnNo int pfn) {
-        return has(head(pfn), MOVED);
+        return has(head(pfn), MOVED) && lock(pfn) != FolioLock.DESTINATION;
+    }
+
+    /** Whether the folio has a migration destination to which nothing was copied yet. */
+    public boolean awaitsCopy(@PfnNo int pfn) {
+        @PfnNo int to = migrationTo(head(pfn));
+        return to != Ids.NO_PFN && has(to, EMPTY);
+    }
+
+    /** Marks the head page of a migration destination as awaiting its copy. Clear the mark before unlocking it. */
+    public void setEmpty(@PfnNo int to, boolean value) {
+        set(to, EMPTY, value);
     }
 
     /** Sets the head page of the folio's migration destination. */

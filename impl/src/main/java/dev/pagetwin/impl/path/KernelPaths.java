@@ -63,6 +63,9 @@ public class KernelPaths {
     public final LargeSwapIn largeSwapIn;
     public final TagRange tagRange;
     public final SwapInFree swapInFree;
+    public final MigrateAlloc migrateAlloc;
+    public final TaggedAlloc taggedAlloc;
+    public final TagInit tagInit;
 
     protected KernelPaths(Geometry geometry, Tuning tuning, ArchHooks design, Paths paths) {
         core = new Core(geometry, tuning, design, paths);
@@ -117,5 +120,8 @@ public class KernelPaths {
         largeSwapIn = paths.make(LargeSwapIn.class, core, LargeSwapIn::new);
         tagRange = paths.make(TagRange.class, core, TagRange::new);
         swapInFree = paths.make(SwapInFree.class, core, k -> new SwapInFree(k, swapIn));
+        migrateAlloc = paths.make(MigrateAlloc.class, core, k -> new MigrateAlloc(k, migrate));
+        taggedAlloc = paths.make(TaggedAlloc.class, core, TaggedAlloc::new);
+        tagInit = paths.make(TagInit.class, core, k -> new TagInit(k, mprotect));
     }
 }

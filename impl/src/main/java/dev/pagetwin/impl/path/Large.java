@@ -2,11 +2,9 @@ package dev.pagetwin.impl.path;
 
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.ResultCode;
-import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.impl.mm.VmaFlags;
 import dev.pagetwin.spec.id.Errno;
 import dev.pagetwin.spec.id.PfnNo;
-import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.id.VpnNo;
 
@@ -34,12 +32,7 @@ public class Large extends KernelPath {
         boolean mte = VmaFlags.mte(k.mms.vma(mm, va));
         // vma_alloc_folio: for a tagged VMA the tags of each page are zeroed with the data.
         k.pages.alloc(pfn, order, true, mte);
-        for (int i = 0; i < 1 << order; i++) {
-            if (i > 0) {
-                k.frames.get(pfn);
-            }
-        }
-        k.mapping.mapNew(mm, va, PteCodec.present(pfn, Prot.RW, mte, true), 1 << order);
+        k.mapping.mapNewFolio(mm, va, pfn, mte);
         return ResultCode.OK;
     }
 

@@ -56,6 +56,20 @@ public class Mapping extends KernelPath {
         mapAll(mm, va, pte, pages);
     }
 
+    /** Maps a new folio for a write fault. The first PTE inherits the allocation's reference. */
+    public void mapNewFolio(int mm, @VpnNo int va, @PfnNo int head, boolean mte) {
+        int pages = k.frames.pages(head);
+        long pte = PteCodec.present(head, Prot.RW, mte, true);
+        for (int i = 1; i < pages; i++) {
+            k.frames.get(head);
+        }
+        if (pages == 1) {
+            mapNew(mm, va, pte);
+        } else {
+            mapNew(mm, va, pte, pages);
+        }
+    }
+
     /** Maps consecutive pages at empty PTEs. Each mapping inherits one of the caller's references. */
     public void mapAll(int mm, @VpnNo int va, long pte, int pages) {
         long first = withStorageCheck(pte);

@@ -26,8 +26,8 @@ public class Migrate extends KernelPath {
         return k.guards.isolated(pfn, FolioLock.MIGRATION);
     }
 
-    /** Requires an isolated page that has been copied but not yet replaced. */
-    private @Nullable Rejection copied(@PfnNo int pfn) {
+    /** Requires an isolated page whose destination has not replaced it. */
+    private @Nullable Rejection uncommitted(@PfnNo int pfn) {
         Rejection no = isolated(pfn);
         if (no != null) {
             return no;
@@ -38,7 +38,7 @@ public class Migrate extends KernelPath {
         return copyUncommitted(pfn) ? null : Rejection.NOT_COPIED;
     }
 
-    /** Whether there is a copy that has not replaced the page. */
+    /** Whether there is a destination that has not replaced the page. */
     private boolean copyUncommitted(@PfnNo int pfn) {
         return k.frames.migrationTo(pfn) != Ids.NO_PFN && !k.frames.moved(pfn);
     }
@@ -134,7 +134,7 @@ public class Migrate extends KernelPath {
 
     // ---- copy
 
-    /** {@code folio_mc_copy} to a new folio, or to the same destination after a failed move. Can fail with ENOMEM. */
+    /** {@code folio_mc_copy} to a new folio, or to the destination that the page has. Can fail with ENOMEM. */
     public long copy(@PfnNo int page, @PfnNo int to) {
         @PfnNo int pfn = k.frames.head(page);
         Rejection no = copyGuard(pfn, to);
@@ -145,12 +145,19 @@ public class Migrate extends KernelPath {
             return ResultCode.failed(Errno.ENOMEM);
         }
         if (k.frames.migrationTo(pfn) == Ids.NO_PFN) {
-            k.pages.alloc(to, k.frames.order(pfn), false, tagged(pfn));
-            k.frames.setLock(to, FolioLock.DESTINATION);
-            k.frames.setMigrationTo(pfn, to, false);
+            allocDestination(pfn, to);
         }
+        k.frames.setEmpty(to, false);
         copyPages(to, pfn);
         return ResultCode.OK;
+    }
+
+    /** {@code get_new_folio}: allocates and locks an empty destination. */
+    void allocDestination(@PfnNo int pfn, @PfnNo int to) {
+        k.pages.alloc(to, k.frames.order(pfn), false, tagged(pfn));
+        k.frames.setLock(to, FolioLock.DESTINATION);
+        k.frames.setMigrationTo(pfn, to, false);
+        k.frames.setEmpty(to, true);
     }
 
     private @Nullable Rejection copyGuard(@PfnNo int pfn, @PfnNo int to) {
@@ -170,19 +177,20 @@ public class Migrate extends KernelPath {
         return k.guards.allocates(to, k.frames.order(pfn), tagged(pfn));
     }
 
-    /** Whether the destination must support tags, given the folio's state and the VMAs of its migration entries. */
+    /** Whether the destination must support tags, given the folio's state and the VMAs of its PTEs and migration entries. */
     protected boolean tagged(@PfnNo int pfn) {
-        return k.storage.wanted(pfn) || (k.storage.managed() && remapsTagged(pfn));
+        return k.storage.wanted(pfn) || (k.storage.managed() && inTaggedVma(pfn));
     }
 
-    private boolean remapsTagged(@PfnNo int pfn) {
+    private boolean inTaggedVma(@PfnNo int pfn) {
         for (int mm = 0; mm < k.geometry.mms(); mm++) {
             for (int i = 0; k.mms.alive(mm) && i < k.geometry.vas(); i++) {
                 @VpnNo int va = Ids.vpn(i);
                 long pte = k.mms.pte(mm, va);
                 boolean back =
                         PteCodec.isMigration(pte) && k.frames.head(PteCodec.migrationPfn(pte)) == k.frames.head(pfn);
-                if (back && VmaFlags.mte(k.mms.vma(mm, va))) {
+                boolean maps = PteCodec.isPresent(pte) && k.frames.head(PteCodec.pfn(pte)) == k.frames.head(pfn);
+                if ((back || maps) && VmaFlags.mte(k.mms.vma(mm, va))) {
                     return true;
                 }
             }
@@ -216,9 +224,12 @@ public class Migrate extends KernelPath {
      */
     public long move(@PfnNo int page, boolean busy) {
         @PfnNo int pfn = k.frames.head(page);
-        Rejection no = copied(pfn);
+        Rejection no = uncommitted(pfn);
         if (no != null) {
             return ResultCode.rejected(no);
+        }
+        if (k.frames.awaitsCopy(pfn)) {
+            return ResultCode.rejected(Rejection.NOT_COPIED);
         }
         if (held(pfn, busy)) {
             return ResultCode.failed(Errno.EAGAIN);
@@ -268,12 +279,13 @@ public class Migrate extends KernelPath {
     /** {@code migrate_folio_undo_dst}: frees the destination, so that the source is remapped. */
     public long undo(@PfnNo int page) {
         @PfnNo int pfn = k.frames.head(page);
-        Rejection no = copied(pfn);
+        Rejection no = uncommitted(pfn);
         if (no != null) {
             return ResultCode.rejected(no);
         }
         @PfnNo int to = k.frames.migrationTo(pfn);
         k.frames.setMigrationTo(pfn, Ids.NO_PFN, false);
+        k.frames.setEmpty(to, false);
         putDestination(to);
         return ResultCode.OK;
     }

@@ -105,26 +105,33 @@ public class Mprotect extends KernelPath {
 
     // ---- tag initialisation
 
-    public long clearTags(int mm) {
+    /** Checks the preconditions for initialising the tags of the next page. */
+    @Nullable
+    Rejection canClearTags(int mm) {
         Rejection no = k.guards.inCall(mm, CallKind.PROTECTING);
         if (no != null) {
-            return ResultCode.rejected(no);
+            return no;
         }
         long target = target(mm);
         if (target == PteCodec.NONE) {
-            return ResultCode.rejected(Rejection.NOT_PRESENT);
+            return Rejection.NOT_PRESENT;
         }
         if (k.mms.leaf(mm, k.calls.va(mm))) {
-            return ResultCode.rejected(Rejection.PMD_MAPPED);
+            return Rejection.PMD_MAPPED;
         }
         if (k.calls.clearing(mm) || !needsTagInit(target)) {
-            return ResultCode.rejected(Rejection.TAGS_VALID);
+            return Rejection.TAGS_VALID;
         }
-        if (k.mapping.waitsForTags(target)) {
-            return ResultCode.rejected(Rejection.TAGS_LOCKED);
+        return k.mapping.waitsForTags(target) ? Rejection.TAGS_LOCKED : null;
+    }
+
+    public long clearTags(int mm) {
+        Rejection no = canClearTags(mm);
+        if (no != null) {
+            return ResultCode.rejected(no);
         }
         // Takes PG_mte_lock and zeroes the tags.
-        k.arch.clearTags(PteCodec.pfn(target));
+        k.arch.clearTags(PteCodec.pfn(target(mm)));
         k.calls.protect(mm, k.calls.va(mm), k.calls.last(mm), true);
         return ResultCode.OK;
     }
@@ -162,7 +169,9 @@ public class Mprotect extends KernelPath {
         }
         long target = target(mm);
         boolean cleared = k.calls.clearing(mm);
-        if (target != PteCodec.NONE) {
+        if (k.calls.sawUntagged(mm)) {
+            resumeTagInit(mm, va, target);
+        } else if (target != PteCodec.NONE) {
             install(mm, va, target, cleared);
         } else if (PteCodec.isMigration(k.mms.pte(mm, va))) {
             changeMigration(mm, va);
@@ -171,6 +180,12 @@ public class Mprotect extends KernelPath {
         }
         proceed(mm, va + 1, k.calls.last(mm));
         return ResultCode.OK;
+    }
+
+    /** Another task has initialised the tags since this one saw the page untagged. Only a lock tells the hooks so. */
+    private void resumeTagInit(int mm, @VpnNo int va, long pte) {
+        @PfnNo int pfn = PteCodec.pfn(pte);
+        k.tagAccess.staleFlags().resume(pfn, () -> k.arch.clearTags(pfn), () -> install(mm, va, pte, true));
     }
 
     /** {@code change_huge_pmd}: changes the PMD and initialises its pages' tags in one step. */

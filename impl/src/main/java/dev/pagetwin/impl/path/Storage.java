@@ -78,7 +78,7 @@ public class Storage extends KernelPath {
         @PfnNo int pfn = PteCodec.pfn(k.mms.pte(mm, va));
         k.frames.get(pfn);
         k.storage.claim(pfn);
-        k.calls.reserve(mm, va, pfn, k.storage.nextBlock(pfn, Ids.NO_PFN), 0);
+        k.calls.reserve(mm, va, pfn, k.storage.nextBlock(pfn, Ids.NO_PFN), false);
         return ResultCode.OK;
     }
 
@@ -107,7 +107,7 @@ public class Storage extends KernelPath {
         if (claimedByAnother()) {
             return Rejection.STORAGE_LOCKED;
         }
-        return k.frames.locked(pfn) ? Rejection.FOLIO_LOCKED : null;
+        return k.frames.locked(pfn) && !k.frames.awaitsCopy(pfn) ? Rejection.FOLIO_LOCKED : null;
     }
 
     /** Whether the tag storage mutex is held. */
@@ -130,12 +130,16 @@ public class Storage extends KernelPath {
         @PfnNo int pfn = k.calls.page(mm);
         @PfnNo int next = k.storage.nextBlock(pfn, block);
         if (next != Ids.NO_PFN) {
-            k.calls.reserve(mm, k.calls.va(mm), pfn, next, 0);
+            k.calls.reserveNext(mm, next, 0);
             return ResultCode.OK;
         }
         k.storage.finish(pfn);
+        if (k.calls.allocating(mm)) {
+            k.mapping.mapNewFolio(mm, k.calls.va(mm), pfn, true);
+        } else {
+            k.release.put(pfn);
+        }
         k.calls.end(mm);
-        k.release.put(pfn);
         return ResultCode.OK;
     }
 
@@ -157,17 +161,27 @@ public class Storage extends KernelPath {
         }
         @PfnNo int pfn = k.calls.page(mm);
         if (why == BUSY && shouldRetry(k.calls.tries(mm) + 1)) {
-            k.calls.reserve(mm, k.calls.va(mm), pfn, block, Math.min(k.calls.tries(mm) + 1, Calls.MAX_TRIES - 1));
+            k.calls.reserveNext(mm, block, Math.min(k.calls.tries(mm) + 1, Calls.MAX_TRIES - 1));
             return ResultCode.failed(Errno.EAGAIN);
         }
         abort(pfn, why);
+        boolean allocating = k.calls.allocating(mm);
         k.calls.end(mm);
+        if (allocating) {
+            freeNewFolio(pfn);
+            return ResultCode.failed(why == SIGNAL ? Errno.EINTR : Errno.ENOMEM);
+        }
         boolean alive = k.frames.refcount(pfn) > 1;
         k.release.put(pfn);
         if (why != BUSY) {
             return ResultCode.failed(why == SIGNAL ? Errno.EINTR : Errno.ENOMEM);
         }
         return alive ? isolateForMigration(pfn) : ResultCode.failed(Errno.EAGAIN);
+    }
+
+    /** Gives back the folio of a tagged allocation that has failed. */
+    protected void freeNewFolio(@PfnNo int pfn) {
+        k.release.put(pfn);
     }
 
     protected boolean shouldRetry(int tries) {

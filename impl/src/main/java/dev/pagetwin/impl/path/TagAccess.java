@@ -33,6 +33,7 @@ public final class TagAccess implements ArchEnv {
     private final AddressSpaces mms;
     private final PageCache cache;
     private final TagStorage storage;
+    private final StaleTagFlags staleFlags = new StaleTagFlags();
     private final Set<byte[]> taken = Collections.newSetFromMap(new IdentityHashMap<>());
     /** The number of leaked tag buffers: counted in a snapshot, but not reallocated when it was loaded. */
     private int leakedBuffers;
@@ -84,6 +85,7 @@ public final class TagAccess implements ArchEnv {
 
     @Override
     public void writeTags(@PfnNo int pfn, byte[] packed) {
+        staleFlags.end();
         if (hasRoom(pfn)) {
             frames.writeTags(pfn, packed);
         } else {
@@ -93,6 +95,7 @@ public final class TagAccess implements ArchEnv {
 
     @Override
     public void zeroTags(@PfnNo int pfn) {
+        staleFlags.end();
         if (hasRoom(pfn)) {
             frames.zeroTags(pfn);
         } else {
@@ -102,6 +105,7 @@ public final class TagAccess implements ArchEnv {
 
     @Override
     public void copyTags(@PfnNo int to, @PfnNo int from) {
+        staleFlags.end();
         if (storage.isParked(from) || !hasRoom(to)) {
             byte[] packed = new byte[geometry.tagBytes()];
             readTags(from, packed);
@@ -113,11 +117,12 @@ public final class TagAccess implements ArchEnv {
 
     @Override
     public boolean tagged(@PfnNo int pfn) {
-        return storage.tagged(pfn);
+        return storage.tagged(pfn) && !staleFlags.readsStale(pfn);
     }
 
     @Override
     public void setTagged(@PfnNo int pfn) {
+        staleFlags.end();
         if (hasRoom(pfn)) {
             frames.setTagged(pfn);
         }
@@ -130,12 +135,24 @@ public final class TagAccess implements ArchEnv {
 
     @Override
     public boolean tryTagLock(@PfnNo int pfn) {
+        staleFlags.end();
         return hasRoom(pfn) ? frames.tryTagLock(pfn) : !storage.isParked(pfn);
     }
 
     @Override
     public void clearTagFlags(@PfnNo int pfn) {
+        staleFlags.end();
         frames.clearTagFlags(pfn);
+    }
+
+    @Override
+    public void ownLockTaken() {
+        staleFlags.end();
+    }
+
+    /** The flags as a hook sees them that has lost the race to initialise a page's tags. */
+    public StaleTagFlags staleFlags() {
+        return staleFlags;
     }
 
     @Override

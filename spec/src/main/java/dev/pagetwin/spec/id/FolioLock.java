@@ -13,7 +13,7 @@ package dev.pagetwin.spec.id;
  * <tr><td>PAGEOUT</td><td>NONE</td><td>a writepage that fails, or {@code pageout.putback}</td></tr>
  * <tr><td>NONE</td><td>MIGRATION</td><td>{@code migrate.isolate}</td></tr>
  * <tr><td>MIGRATION</td><td>NONE</td><td>{@code migrate.finish}</td></tr>
- * <tr><td>a new folio</td><td>DESTINATION</td><td>{@code migrate.copy}</td></tr>
+ * <tr><td>a new folio</td><td>DESTINATION</td><td>{@code migrate-alloc}, {@code migrate.copy}</td></tr>
  * <tr><td>MIGRATION, moved</td><td>OFFLINE</td><td>{@code soft-offline}</td></tr>
  * <tr><td>DESTINATION</td><td>NONE</td><td>{@code migrate.finish} of the source, or {@code migrate.undo}</td></tr>
  * <tr><td>NONE</td><td>COLLAPSE</td><td>{@code collapse}</td></tr>

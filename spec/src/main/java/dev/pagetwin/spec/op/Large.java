@@ -98,13 +98,20 @@ public final class Large {
             }
             Vma vma = m.mm(mm).vmas().at(va);
             Machine out = TagStorageUse.allocated(m, page, Folio.of(order), vma.mte());
-            for (int i = 0; i < 1 << order; i++) {
-                Pte.Present entry = new Pte.Present(page.plus(i), Prot.RW, vma.mte(), true);
-                out = dev.pagetwin.spec.op.Fault.zeroed(out, page.plus(i), vma.mte())
-                        .withPte(mm, va.plus(i), TagStorageUse.withStorageCheck(out, entry));
-            }
-            return Outcome.ok(out);
+            return Outcome.ok(mapZeroed(out, mm, va, page));
         }
+    }
+
+    /** Zeroes a new folio of any order, and maps it for a write. */
+    static Machine mapZeroed(Machine m, MmId mm, Va va, Pfn head) {
+        boolean mte = m.mm(mm).vmas().at(va).mte();
+        Machine out = m;
+        for (int i = 0; i < m.folio(head).pages(); i++) {
+            Pte.Present entry = new Pte.Present(head.plus(i), Prot.RW, mte, true);
+            out = dev.pagetwin.spec.op.Fault.zeroed(out, head.plus(i), mte)
+                    .withPte(mm, va.plus(i), TagStorageUse.withStorageCheck(out, entry));
+        }
+        return out;
     }
 
     /**

@@ -89,7 +89,7 @@ public final class Migrate {
     }
 
     /**
-     * The unmapped page's data and tags are copied to a new page, or, when a move has failed, to the same one again
+     * The unmapped page's data and tags are copied to a new page, or to that of {@code migrate-alloc} or of a failed move
      * ({@code folio_mc_copy}, {@code copy_highpage}). Locks: the locks of both folios.
      *
      * @param to the frame to copy to, or null if none can be allocated, which the kernel tries before it unmaps
@@ -118,10 +118,9 @@ public final class Migrate {
             if (to == null) {
                 return Outcome.failed(Errno.ENOMEM, m);
             }
-            Folio copy = Folio.of(m.folio(page).order()).withLock(FolioLock.DESTINATION);
             Machine out = m.folio(page).copyUncommitted()
                     ? m
-                    : TagStorageUse.allocated(m, to, copy, TagStorageUse.wanted(m, page));
+                    : new MigrateAlloc(page, to).step(m).machine();
             return Outcome.ok(
                     Folios.copied(out, page, to).withFolio(page, m.folio(page).withTo(new Destination(to, false))));
         }
@@ -172,7 +171,7 @@ public final class Migrate {
     public record Undo(Pfn page) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            return MigrateGuards.copied(m, page);
+            return MigrateGuards.uncommitted(m, page);
         }
 
         @Override

@@ -21,6 +21,12 @@ final class MigrateGuards {
 
     /** The page is isolated and copied, and the destination has not taken its place. */
     static @Nullable Rejection copied(Machine m, Pfn page) {
+        Rejection no = uncommitted(m, page);
+        return no == null && m.folio(page).awaitsCopy() ? NOT_COPIED : no;
+    }
+
+    /** The page is isolated and has a destination, which has not taken its place. */
+    static @Nullable Rejection uncommitted(Machine m, Pfn page) {
         Rejection no = isolated(m, page);
         if (no != null) {
             return no;

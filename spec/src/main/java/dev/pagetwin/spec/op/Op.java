@@ -128,7 +128,11 @@ public sealed interface Op
                 LargeSwapIn.Map,
                 TagRange,
                 SwapInFree.Slot,
-                SwapInFree.SetPte {
+                SwapInFree.SetPte,
+                MigrateAlloc,
+                TaggedAlloc.Small,
+                TaggedAlloc.Large,
+                TagInit {
 
     /** The first failed precondition, or null if the step is enabled. Arguments must be within the bounds. */
     @Nullable

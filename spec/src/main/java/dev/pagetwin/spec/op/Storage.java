@@ -7,6 +7,7 @@ import dev.pagetwin.spec.Outcome;
 import dev.pagetwin.spec.id.Errno;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.state.Call.Reserving;
+import dev.pagetwin.spec.state.Folio;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Pte;
@@ -101,7 +102,9 @@ public final class Storage {
             if (m.claim() != null) {
                 return STORAGE_LOCKED;
             }
-            return m.folio(entry.page()).locked() ? FOLIO_LOCKED : null;
+            // Linux takes the folio lock only after it has allocated the migration destination.
+            Folio folio = m.folio(entry.page());
+            return folio.locked() && !folio.awaitsCopy() ? FOLIO_LOCKED : null;
         }
 
         @Override
@@ -114,7 +117,7 @@ public final class Storage {
 
     /**
      * Reserves the folio's next block, which must hold no data. With the last block, all pages get tag storage and
-     * their tags are restored in the same step.
+     * their tags are restored in the same step. The folio of a {@link TaggedAlloc} is then mapped.
      */
     @Operation(
             text = "{mm} reserves a block",
@@ -137,9 +140,13 @@ public final class Storage {
             List<Pfn> blocks = m.blocks(call.page());
             int next = blocks.indexOf(call.next()) + 1;
             if (next < blocks.size()) {
-                return Outcome.ok(m.withCall(mm, new Reserving(call.va(), call.page(), blocks.get(next), 0)));
+                return Outcome.ok(m.withCall(mm, call.at(blocks.get(next), 0)));
             }
-            return Outcome.ok(Release.put(m.withStorage(call.page()).withCall(mm, null), call.page()));
+            Machine out = m.withStorage(call.page()).withCall(mm, null);
+            return Outcome.ok(
+                    call.allocating()
+                            ? Large.mapZeroed(out, mm, call.va(), call.page())
+                            : Release.put(out, call.page()));
         }
     }
 
@@ -156,6 +163,7 @@ public final class Storage {
     /**
      * Reserving the next block fails. A busy block is retried (EAGAIN); after the last attempt the reservation is
      * undone and the folio is isolated for migration (EBUSY). If it is pinned, the result is EFAULT.
+     * A {@link TaggedAlloc} instead frees its folio (ENOMEM).
      */
     @Operation(
             text = "{mm} cannot reserve a block: {why}",
@@ -178,11 +186,11 @@ public final class Storage {
         public Outcome step(Machine m) {
             Reserving call = m.call(mm, Reserving.class);
             if (why == Why.BUSY && call.tries() + 1 < TRIES) {
-                Reserving again = new Reserving(call.va(), call.page(), call.next(), call.tries() + 1);
+                Reserving again = call.at(call.next(), call.tries() + 1);
                 return Outcome.failed(Errno.EAGAIN, m.withCall(mm, again));
             }
             Machine out = Release.put(m.withCall(mm, null), call.page());
-            if (why != Why.BUSY) {
+            if (why != Why.BUSY || call.allocating()) {
                 return Outcome.failed(why == Why.SIGNAL ? Errno.EINTR : Errno.ENOMEM, out);
             }
             return StorageFaults.isolatedForMigration(out, call.page());

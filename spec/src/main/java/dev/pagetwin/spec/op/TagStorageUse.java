@@ -5,6 +5,7 @@ import dev.pagetwin.spec.Profile.Claim;
 import dev.pagetwin.spec.state.Folio;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Pte;
+import java.util.Objects;
 
 /** Tag storage helpers for page allocation and PTE installation. */
 final class TagStorageUse {
@@ -41,20 +42,18 @@ final class TagStorageUse {
     }
 
     /**
-     * Whether the migration destination must be taggable: the folio has tags or tag storage, or will be remapped in a
+     * Whether the migration destination must be taggable: the folio has tags or tag storage, or belongs to a
      * tagged VMA. Without the last case a page could migrate between untaggable frames forever.
      */
     static boolean wanted(Machine m, Pfn page) {
         return m.managed()
                 && m.pagesOf(page).stream()
-                        .anyMatch(one -> m.page(one).tagged() || m.page(one).reserved() || remapsTagged(m, one));
+                        .anyMatch(one -> m.page(one).tagged() || m.page(one).reserved() || inTaggedVma(m, one));
     }
 
-    private static boolean remapsTagged(Machine m, Pfn page) {
+    private static boolean inTaggedVma(Machine m, Pfn page) {
         return m.mms()
                 .any(mm -> mm.vmas().keys().stream()
-                        .anyMatch(va -> mm.vmas().at(va).mte()
-                                && mm.ptes().get(va) instanceof Pte.Migration entry
-                                && entry.page().equals(page)));
+                        .anyMatch(va -> mm.vmas().at(va).mte() && Objects.equals(page, mm.page(va))));
     }
 }

@@ -37,7 +37,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>whether saving tags allocates, and whether its store can be full ({@link #outcome});
  *   <li>when a page gets its tags, {@code PG_mte_tagged} and tag storage, and which tags are worth saving ({@code adopt});
  *   <li>what free frames hold ({@link #withoutFreeTags});
- *   <li>where the tags of a page are while it is in transit, and how it locks them ({@link #permits}).
+ *   <li>where the tags of a page are while it is in transit, and which lock guards them ({@link #permits}).
  * </ol>
  *
  * <p>After each step the specification adopts these choices, and keeps its own record of what programs stored. The
@@ -161,7 +161,13 @@ public final class Refinement {
 
     /** Whether a design's choices can make an operation impossible, as tagging every page does to a KSM merge. */
     public static boolean mayNeverRun(String operation) {
-        return Set.of("large.writeback-fails", "mprotect.clear-tags", "ksm.merge", "ksm.merge-zero", "zero-page.remap")
+        return Set.of(
+                        "large.writeback-fails",
+                        "mprotect.clear-tags",
+                        "tag-init",
+                        "ksm.merge",
+                        "ksm.merge-zero",
+                        "zero-page.remap")
                 .contains(operation);
     }
 

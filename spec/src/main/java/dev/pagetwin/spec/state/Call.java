@@ -57,8 +57,14 @@ public sealed interface Call
      *
      * @param clearing whether the tags of the page at next are being cleared, under {@code PG_mte_lock} and the
      *     page table lock
+     * @param sawUntagged whether the call has found the page at next untagged, and holds only the page table lock so far
      */
-    record Protecting(Va next, Va last, boolean clearing) implements Call {
+    record Protecting(Va next, Va last, boolean clearing, boolean sawUntagged) implements Call {
+        /** A call that is not suspended between the test of {@code PG_mte_tagged} and the lock. */
+        public Protecting(Va next, Va last, boolean clearing) {
+            this(next, last, clearing, false);
+        }
+
         @Override
         public boolean writeLocked() {
             return true;
@@ -66,7 +72,7 @@ public sealed interface Call
 
         @Override
         public boolean ptesLocked(Va page) {
-            return clearing && next.equals(page);
+            return (clearing || sawUntagged) && next.equals(page);
         }
     }
 
@@ -147,8 +153,18 @@ public sealed interface Call
      *
      * @param next the first frame of the block that is claimed next; the folio's blocks before it are settled
      * @param tries how often reserving that block has failed because its data could not be migrated
+     * @param allocating whether the folio is new, and is mapped at va only once it has tag storage
      */
-    record Reserving(Va va, Pfn page, Pfn next, int tries) implements Call {
+    record Reserving(Va va, Pfn page, Pfn next, int tries, boolean allocating) implements Call {
+        /** A reservation for a mapped folio. */
+        public Reserving(Va va, Pfn page, Pfn next, int tries) {
+            this(va, page, next, tries, false);
+        }
+
+        /** This reservation at another block or attempt. */
+        public Reserving at(Pfn block, int failures) {
+            return new Reserving(va, page, block, failures, allocating);
+        }
 
         @Override
         public int references(Pfn held) {

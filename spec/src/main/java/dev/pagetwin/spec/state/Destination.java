@@ -3,7 +3,18 @@ package dev.pagetwin.spec.state;
 /**
  * The destination of a migrating folio.
  *
- * @param page the frame that its content was copied to
+ * @param page the first frame of the new folio
  * @param moved whether the destination has replaced the source ({@code folio_migrate_mapping})
+ * @param empty whether the destination is only allocated, and nothing was copied to it yet
  */
-public record Destination(Pfn page, boolean moved) {}
+public record Destination(Pfn page, boolean moved, boolean empty) {
+    /** A destination that holds a copy. */
+    public Destination(Pfn page, boolean moved) {
+        this(page, moved, false);
+    }
+
+    /** A destination that awaits the copy. */
+    public static Destination allocated(Pfn page) {
+        return new Destination(page, false, true);
+    }
+}

@@ -9,7 +9,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param order the size
  * @param lock the path that has isolated the folio and holds its lock between two steps
- * @param to the migration destination once copied, else null
+ * @param to the migration destination once allocated, else null
  * @param dirty whether memory is newer than the swap device
  * @param writeback whether an asynchronous device is still writing
  * @param slot the slot of the first page while the folio is in the swap cache, else null; the others follow it
@@ -62,7 +62,12 @@ public record Folio(
         return lock != FolioLock.NONE;
     }
 
-    /** Whether migration has copied the folio but has neither committed nor rolled back. */
+    /** Whether migration has allocated a destination, but has not copied the folio yet. */
+    public boolean awaitsCopy() {
+        return to != null && to.empty();
+    }
+
+    /** Whether migration has a destination for the copy, but has neither committed nor rolled back. */
     public boolean copyUncommitted() {
         return to != null && !to.moved();
     }
@@ -75,7 +80,7 @@ public record Folio(
     /** The destination of a folio that is known to have one. */
     public Pfn destination() {
         if (to == null) {
-            throw new IllegalStateException("the folio was not copied");
+            throw new IllegalStateException("the folio has no destination");
         }
         return to.page();
     }

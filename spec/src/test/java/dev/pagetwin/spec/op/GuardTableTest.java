@@ -53,7 +53,10 @@ class GuardTableTest {
             new ForkCopyTest(),
             new PmdTest(),
             new StorageTest(),
-            new SwapInFreeTest());
+            new SwapInFreeTest(),
+            new MigrateAllocTest(),
+            new TaggedAllocTest(),
+            new TagInitTest());
 
     private static Stream<Row> rows() {
         return PATHS.stream().flatMap(path -> path.refusals().stream());

@@ -23,6 +23,7 @@ import dev.pagetwin.checker.model.report.TagStorageReport;
 import dev.pagetwin.checker.model.review.Answers;
 import dev.pagetwin.checker.model.review.Answers.Answer;
 import dev.pagetwin.checker.model.review.BlockReservation;
+import dev.pagetwin.checker.model.review.CopyRace;
 import dev.pagetwin.checker.model.review.Review;
 import dev.pagetwin.checker.model.review.policy.PolicyComparison;
 import dev.pagetwin.checker.model.search.pair.Exploration;
@@ -47,7 +48,8 @@ import picocli.CommandLine.Parameters;
         header = "Answer reviewers' questions about a modelled patch series.",
         description = "For each question, searches for a shortest failure of the series and checks the "
                 + "alternative designs exhaustively. For tag-storage, compares the tag blocks needed with "
-                + "those reserved, or compares allocation policies. With --kernel or --linux, runs each "
+                + "those reserved and races mprotect with migration, "
+                + "or compares allocation policies. With --kernel or --linux, runs each "
                 + "question as a litmus test, and shows the kernel's answer beside the model's for the series. "
                 + "The kernel then decides the exit code.",
         footer = {
@@ -136,14 +138,21 @@ final class ReviewCommand extends Command {
 
     private int tagStorage() {
         reject("with " + name + ", which has no litmus tests", "--kernel", "--linux");
-        if (out != null || posted) {
-            throw new BadInput("review: found " + (posted ? "--posted" : "--out") + " with '" + name
-                    + "', expected neither --posted nor --out: blocks are counted, and no run is looked for");
-        }
+        reject("with " + name + ", which has no other designs to leave out", "--posted");
         if (policies.wanted(name)) {
+            reject("with --policies", "--out");
             return policies();
         }
-        TagStorageReport report = new TagStorageReport(BlockReservation.questions(), BlockReservation.grid());
+        if (out != null) {
+            Output.checkWritable(out);
+        }
+        pollsStop();
+        List<CopyRace> race;
+        try (ProgressReporter reporter = progressReporter("review")) {
+            race = CopyRace.answers(new Answers(question -> explored(question, reporter), stop()));
+        }
+        race.forEach(row -> write(row.answer()));
+        TagStorageReport report = new TagStorageReport(BlockReservation.questions(), BlockReservation.grid(), race);
         return printReport(report::json, report::lines, report.sentence(), report.verdict());
     }
 

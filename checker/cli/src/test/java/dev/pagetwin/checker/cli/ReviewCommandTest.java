@@ -171,16 +171,24 @@ class ReviewCommandTest {
     }
 
     @Test
-    void tagStorageHasNoRunsToWriteAndNoDesignsBesideIt() {
-        for (List<String> option : List.of(List.of("--posted"), List.of("--out", temp.toString()))) {
-            List<Object> args = new ArrayList<>(List.of("review", "tag-storage"));
-            args.addAll(option);
-            Ran ran = Ran.of(args.toArray());
-            assertThat(ran.code()).isEqualTo(ExitCode.BAD_INPUT);
-            assertThat(ran.err())
-                    .isEqualTo("pagetwin: review: found " + option.get(0) + " with 'tag-storage', "
-                            + "expected neither --posted nor --out: blocks are counted, and no run is looked for\n");
-        }
+    void onlySavingTagsByPfnSurvivesTheRaceWithMprotect() {
+        Ran ran = Ran.of("review", "tag-storage", "--json", "--out", temp);
+
+        JsonObject json = JsonParser.parseString(ran.out()).getAsJsonObject();
+        assertThat(json.getAsJsonArray("race"))
+                .extracting(row -> row.getAsJsonObject().get("answer").getAsString())
+                .containsExactly("FAIL", "FAIL", "PASS", "FAIL");
+        assertThat(temp.resolve("tagstorage-mprotect-race-loses-tags.cex"))
+                .content()
+                .containsPattern("(?s)\\d +migrate-alloc .*\\d +mprotect .*\\d +migrate.copy ");
+    }
+
+    @Test
+    void tagStorageHasNoDesignsToLeaveOut() {
+        Ran ran = Ran.of("review", "tag-storage", "--posted");
+
+        assertThat(ran.code()).isEqualTo(ExitCode.BAD_INPUT);
+        assertThat(ran.err()).contains("--posted: has no effect with tag-storage");
     }
 
     @Test

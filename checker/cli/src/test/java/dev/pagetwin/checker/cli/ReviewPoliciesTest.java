@@ -46,8 +46,7 @@ class ReviewPoliciesTest {
                 "review tag-storage --policies --block 9|review: --block=9 is not 1 to 4",
                 "review tag-storage --ticks 5|--ticks: has no effect without --policies",
                 "review adi --policies|review: found --policies with 'adi', expected it with tag-storage",
-                "review tag-storage --policies --out x|review: found --out with 'tag-storage', expected neither --posted nor "
-                        + "--out: blocks are counted, and no run is looked for"
+                "review tag-storage --policies --out x|--out: has no effect with --policies"
             })
     void reportsBadOptionsInOneLine(String args, String message) {
         Ran ran = Ran.of((Object[]) args.split(" "));

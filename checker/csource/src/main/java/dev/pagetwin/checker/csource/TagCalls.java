@@ -91,6 +91,7 @@ final class TagCalls {
                 "page_flag",
                 "set_tagged",
                 "try_lock",
+                "own_lock",
                 "read_tags",
                 "write_tags",
                 "zero_tags",
@@ -146,6 +147,10 @@ final class TagCalls {
         answers.put("page_flag", a -> has((int) a[0], flag((int) a[1])) ? 1 : 0);
         answers.put("set_tagged", a -> setTagged((int) a[0]));
         answers.put("try_lock", a -> tryLock((int) a[0]));
+        answers.put("own_lock", a -> {
+            env.ownLockTaken();
+            return 0;
+        });
         answers.put("read_tags", a -> readTags((int) a[0], (int) a[1]));
         answers.put("write_tags", a -> writeTags((int) a[0], (int) a[1]));
         answers.put("zero_tags", a -> {

@@ -42,11 +42,12 @@ import org.opentest4j.TestAbortedException;
 public abstract class LockstepContract {
     private static final Path DEFAULT_COUNTEREXAMPLES = Path.of("src", "test", "counterexamples");
 
-    /** Swap with fork and swapoff, mremap, shmem with migration, contpte and tag storage. */
+    /** Swap with fork and swapoff, mremap, shmem with migration, racing tag initialisations, contpte and tag storage. */
     private static final List<String> DEFAULT_EXHAUSTED = List.of(
             "tiny-unuse",
             "tiny-adi-mremap",
             "tiny-shmem-migrate",
+            "tiny-tag-init",
             "tiny-contpte",
             "tiny-contpte-remap",
             "tiny-storage-large",

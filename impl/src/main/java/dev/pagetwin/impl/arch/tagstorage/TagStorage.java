@@ -219,10 +219,15 @@ public class TagStorage {
     /** {@code reserve_tag_storage} for a new folio, if possible without blocking. */
     public void tryReserve(@PfnNo int head) {
         int pages = frames.pages(head);
-        if (managed() && policy != Claim.ALWAYS && visit(head, pages, (block, more) -> ready(block))) {
+        if (managed() && policy != Claim.ALWAYS && canReserveNow(head, pages)) {
             each(head, pages, this::take);
             setReserved(head, pages);
         }
+    }
+
+    /** Whether each block of these pages holds tags already, or is free and not claimed. */
+    public boolean canReserveNow(@PfnNo int head, int pages) {
+        return visit(head, pages, (block, more) -> ready(block));
     }
 
     private boolean ready(@PfnNo int block) {

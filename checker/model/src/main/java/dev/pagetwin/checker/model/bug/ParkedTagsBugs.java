@@ -5,6 +5,7 @@ import static dev.pagetwin.checker.model.bug.Row.storage;
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.arch.tagstorage.TagStorage;
 import dev.pagetwin.impl.path.Core;
+import dev.pagetwin.impl.path.Migrate;
 import dev.pagetwin.spec.id.PfnNo;
 import java.util.List;
 
@@ -16,6 +17,30 @@ final class ParkedTagsBugs {
             storage("tagstorage-copy-writes-tags", "tiny-storage-migrate", "TagsAreWrittenInStorage")
                     .from("discussion of " + Subjects.TAG_STORAGE)
                     .in(TagStorage.class, WritesThrough::new),
+            storage("tagstorage-mprotect-race-loses-tags", "tiny-storage-copy-race", "NoLostTags")
+                    .byRefinement()
+                    .from("discussion of " + Subjects.TAG_STORAGE)
+                    .in(Migrate.class, k -> new Migrate(k) {
+                        @Override
+                        protected void copyTags(@PfnNo int to, @PfnNo int from) {
+                            if (k.storage.hasStorage(to)) {
+                                super.copyTags(to, from);
+                            }
+                        }
+                    }),
+            storage("tagstorage-mprotect-race-writes-tags", "tiny-storage-copy-race", "TagsAreWrittenInStorage")
+                    .from("discussion of " + Subjects.TAG_STORAGE)
+                    .in(Migrate.class, k -> new Migrate(k) {
+                        @Override
+                        protected void copyTags(@PfnNo int to, @PfnNo int from) {
+                            if (k.frames.tagged(from)) {
+                                k.frames.copyTags(to, from);
+                                k.frames.setTagged(to);
+                            } else {
+                                super.copyTags(to, from);
+                            }
+                        }
+                    }),
             storage("tagstorage-restore-writes-tags", "tiny-storage-swap", "TagsAreWrittenInStorage")
                     .from("synthetic: omits a safeguard of " + Subjects.TAG_STORAGE)
                     .in(TagStorage.class, WritesThrough::new),

@@ -47,6 +47,11 @@ record Row(String id, String category, String preset, Compare compare, String pr
         return new Row(id, category, preset, compare, property, source);
     }
 
+    /** Lets the run continue past harmless differences, up to the broken promise. */
+    Row byRefinement() {
+        return new Row(id, category, preset, Compare.REFINEMENT, property, origin);
+    }
+
     /** The bug is in this design. */
     SeededBug in(Design design) {
         return new SeededBug(id, category, preset, compare, property, origin, design);

@@ -14,6 +14,7 @@ import dev.pagetwin.impl.path.PageAlloc;
 import dev.pagetwin.impl.path.Pin;
 import dev.pagetwin.impl.path.Ptrace;
 import dev.pagetwin.impl.path.Storage;
+import dev.pagetwin.impl.path.TaggedAlloc;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.id.Rejection;
@@ -58,6 +59,19 @@ final class StorageBugs {
                     .in(Storage.class, k -> new Storage(k) {
                         @Override
                         protected void abort(@PfnNo int pfn, int why) {}
+                    }),
+            storage("tagstorage-failed-alloc-leaks-page", "tiny-storage-alloc", "RefcountMatchesReferences")
+                    .in(Storage.class, k -> new Storage(k) {
+                        @Override
+                        protected void freeNewFolio(@PfnNo int pfn) {}
+                    }),
+            storage("tagstorage-alloc-zeroes-tags-early", "tiny-storage-alloc", "ProgramReadsItsData")
+                    .in(TaggedAlloc.class, k -> new TaggedAlloc(k) {
+                        @Override
+                        protected void alloc(@PfnNo int pfn, int order) {
+                            super.alloc(pfn, order);
+                            k.frames.zeroTags(pfn);
+                        }
                     }),
             storage("tagstorage-retries-forever", "tiny-storage-protect", AGREEMENT)
                     .from("review of RFC v2 of " + Subjects.TAG_STORAGE)

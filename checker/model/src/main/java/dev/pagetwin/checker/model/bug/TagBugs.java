@@ -55,6 +55,18 @@ final class TagBugs {
                             return false;
                         }
                     })),
+            bug("tag-init-without-lock", "tiny-tag-init", "ProgramReadsItsTags")
+                    .from("synthetic, based on commit d77e59a8fccd")
+                    .inHooks(() -> new MteSwapTags() {
+                        @Override
+                        protected void initTags(int pfn) {
+                            if (!env().tagged(pfn)) {
+                                env().zeroTags(pfn);
+                                env().setTagged(pfn);
+                            }
+                        }
+                    }),
+            bug("tag-init-loser-clears", "tiny-tag-init", "ProgramReadsItsTags").inHooks(Wipe::new),
             visible("cow-forgets-tags", "tiny-fork", "ProgramReadsItsTags").in(Cow.class, k -> new Cow(k) {
                 @Override
                 protected void copyTags(int to, int from, boolean tagged) {}

@@ -45,7 +45,7 @@ public final class Designs {
             "Version 3 of the tag storage reuse patch series.",
             "The 2020 arm64 MTE swap patch series, as first posted.",
             "The 2020 series, with PG_mte_tagged set after the tags are written.",
-            "The 2020 series, with PG_mte_tagged set last and tags restored only once.",
+            "The 2020 series, with PG_mte_tagged set last, a tag lock and no second restore.",
             "arm64 MTE as in 6.1.20, which frees the swap slot before it sets the PTE.",
             "arm64 MTE, with tags restored while the page is in the swap cache.",
             "mte-cached without a hook for clean pages dropped from the swap cache.",

@@ -26,7 +26,7 @@ public record Mte2020Design(String name, Supplier<ArchHooks> hooks, Paths paths)
     /** As posted, but sets PG_mte_tagged after writing the tags, so that this bug does not mask others. */
     public static final Design FLAG_LAST = new Mte2020Design("mte-2020-flag-last", FlagLast::new, Paths.REFERENCE);
 
-    /** As posted, but sets PG_mte_tagged last and restores tags only once. */
+    /** As posted, but sets PG_mte_tagged last, restores tags only once, and clears them under a lock. */
     public static final Design FIXED = new Mte2020Design("mte-2020-fixed", RestoredOnce::new, Paths.REFERENCE);
 
     /** As in Linux 6.1.20 to 6.1.51: tags are restored once, but the swap slot is freed first. */
@@ -67,6 +67,13 @@ public record Mte2020Design(String name, Supplier<ArchHooks> hooks, Paths paths)
         @Override
         protected boolean restoresTwice() {
             return false;
+        }
+
+        @Override
+        public void clearTags(int pfn) {
+            if (env().tryTagLock(pfn)) {
+                super.clearTags(pfn);
+            }
         }
     }
 

@@ -16,7 +16,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * The arm64 MTE tag storage reuse patch series. Behaves like the reference unless the bounds define tag storage
  * regions.
  */
-final class TagStorageDesign {
+public final class TagStorageDesign {
     /**
      * Version 2 of the series. A page fault on a pinned block retries forever; a reservation interrupted by a signal
      * reports success; tag storage pages are mapped like any other; and ptrace does not reserve tag storage.

@@ -152,7 +152,13 @@ final class Cells {
     }
 
     private static String to(@Nullable Destination to) {
-        return to == null ? "no destination" : (to.moved() ? "moved to " : "copied to ") + to.page();
+        if (to == null) {
+            return "no destination";
+        }
+        if (to.empty()) {
+            return "to be copied to " + to.page();
+        }
+        return (to.moved() ? "moved to " : "copied to ") + to.page();
     }
 
     private static String expected(Slot slot) {

@@ -4,11 +4,15 @@ import dev.pagetwin.checker.common.report.Colours;
 import dev.pagetwin.checker.common.report.Json;
 import dev.pagetwin.checker.common.report.Table;
 import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.common.text.Wrap;
+import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.review.BlockReservation;
 import dev.pagetwin.checker.model.review.BlockReservation.Formula;
 import dev.pagetwin.checker.model.review.BlockReservation.Question;
 import dev.pagetwin.checker.model.review.BlockReservation.Reserved;
 import dev.pagetwin.checker.model.review.BlockReservation.Row;
+import dev.pagetwin.checker.model.review.CopyRace;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -17,18 +21,21 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The review of tag storage block reservation: blocks needed against blocks reserved. */
-public record TagStorageReport(List<Question> questions, List<Row> grid) {
-    /** PASS if every variant reserves exactly the blocks needed. */
+/** The review of tag storage: the race of mprotect with migration, and the blocks needed against those reserved. */
+public record TagStorageReport(List<Question> questions, List<Row> grid, List<CopyRace> race) {
+    /** PASS if every variant reserves exactly the blocks needed, and survives the race. */
     public Verdict verdict() {
         boolean right = grid.stream().flatMap(row -> row.reserved().stream()).allMatch(Reserved::right)
                 && questions.stream()
                         .allMatch(question -> BlockReservation.FORMULAS.stream()
                                 .allMatch(way -> question.reserved(way).right()));
-        return right ? Verdict.PASS : Verdict.FAIL;
+        if (!right || race.stream().anyMatch(row -> row.answer().counterexample() != null)) {
+            return Verdict.FAIL;
+        }
+        return race.stream().allMatch(row -> row.answer().complete()) ? Verdict.PASS : Verdict.INCONCLUSIVE;
     }
 
-    /** Formats the review questions (in pages), then the parameter sweep (in blocks). */
+    /** Formats the review questions (in pages), then the parameter sweep (in blocks), then the race. */
     public List<String> lines(Colours paint) {
         List<String> lines = new ArrayList<>();
         lines.add("Pages of tag storage needed and reserved; (+2): two too many, (-2): two too few");
@@ -36,7 +43,28 @@ public record TagStorageReport(List<Question> questions, List<Row> grid) {
         lines.add("");
         lines.add("Blocks needed and reserved for 2^order aligned pages");
         lines.addAll(gridTable().lines(paint));
+        lines.add("");
+        lines.addAll(Wrap.words("", CopyRace.QUESTION));
+        lines.addAll(raceTable().lines(paint));
+        lines.addAll(Wrap.words(
+                "",
+                "v3 saves them by PFN too, but restores them before it marks the page as having tag storage. "
+                        + "In the model, saving by PFN is atomic and cannot fail."));
         return lines;
+    }
+
+    private Table raceTable() {
+        Table table = new Table("the copy", "result", "");
+        for (CopyRace row : race) {
+            Counterexample cex = row.answer().counterexample();
+            String detail = cex == null
+                    ? Phrases.count(row.answer().looked(), "state") + " of "
+                            + row.answer().preset().name()
+                    : Phrases.count(cex.steps().size(), "step") + " break "
+                            + String.join(", ", cex.divergence().broken());
+            table.row(row.handling(), ReviewReport.word(row.answer()), detail);
+        }
+        return table;
     }
 
     private Table questionTable() {
@@ -129,11 +157,21 @@ public record TagStorageReport(List<Question> questions, List<Row> grid) {
                 BlockReservation.NAME,
                 verdict().name().toLowerCase(Locale.ROOT),
                 questions.stream().map(QuestionJson::of).toList(),
-                grid.stream().map(RowJson::of).toList());
+                grid.stream().map(RowJson::of).toList(),
+                race.stream()
+                        .map(row -> new RaceJson(row.handling(), ReviewReport.AnswerJson.of(row.answer())))
+                        .toList());
     }
 
+    private record RaceJson(String copy, @Json.Inline ReviewReport.AnswerJson answer) {}
+
     private record Document(
-            String command, String review, String verdict, List<QuestionJson> questions, List<RowJson> grid) {}
+            String command,
+            String review,
+            String verdict,
+            List<QuestionJson> questions,
+            List<RowJson> grid,
+            List<RaceJson> race) {}
 
     private record QuestionJson(
             String question,

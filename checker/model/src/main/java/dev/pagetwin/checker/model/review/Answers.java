@@ -65,14 +65,18 @@ public final class Answers {
                 continue;
             }
             SeededBug asked = design.equals(review.series()) ? hole : hole.of(design);
-            if (asked.compare() == Compare.STATE) {
-                Question question = question(asked.design(), asked.preset()).onlyMatching(asked::shownBy);
-                answers.add(answer(question, asked));
-            } else {
-                answers.add(hunted(asked));
-            }
+            answers.add(shown(asked));
         }
         return answers;
+    }
+
+    /** Searches the bug's preset for that bug alone. */
+    Answer shown(SeededBug bug) {
+        if (bug.compare() == Compare.RESULTS) {
+            return hunted(bug);
+        }
+        return answer(
+                question(bug.design(), bug.preset()).comparing(bug.compare()).onlyMatching(bug::shownBy), bug);
     }
 
     /** Checks an alternative design once per preset, counting any failure. */
@@ -85,7 +89,7 @@ public final class Answers {
     }
 
     /** Searches a preset for any failure. Cached, because questions share presets. */
-    private Answer whole(Design design, String preset) {
+    Answer whole(Design design, String preset) {
         return known.computeIfAbsent(List.of(design, preset), key -> answer(question(design, preset), null));
     }
 
@@ -110,7 +114,7 @@ public final class Answers {
         }
         ExplorationResult explored = explorer.apply(question);
         List<Op> failing = explored.failing();
-        Counterexample cex = failing == null ? null : Hunt.shortest(design, Compare.STATE, hole, preset, failing);
+        Counterexample cex = failing == null ? null : Hunt.shortest(design, question.compare(), hole, preset, failing);
         boolean complete = explored.isExhausted() && explored.unwanted() == 0;
         return new Answer(design, preset, explored.outcome().distinct(), complete, cex);
     }

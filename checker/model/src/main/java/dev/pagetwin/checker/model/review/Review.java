@@ -150,11 +150,15 @@ public record Review(
     }
 
     private static Concern concern(String question, String bug) {
-        SeededBug hole = SeededBugs.named(bug);
-        if (hole == null) {
-            throw new IllegalStateException("no bug " + bug);
+        return new Concern(question, bug(bug));
+    }
+
+    static SeededBug bug(String id) {
+        SeededBug bug = SeededBugs.named(id);
+        if (bug == null) {
+            throw new IllegalStateException("no bug " + id);
         }
-        return new Concern(question, hole);
+        return bug;
     }
 
     /** The review with this name, or null. */

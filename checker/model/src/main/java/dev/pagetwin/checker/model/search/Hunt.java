@@ -83,7 +83,7 @@ public final class Hunt {
     public static Counterexample shortest(
             Design design, Compare compare, @Nullable SeededBug bug, Preset preset, List<Op> ops) {
         String id = id(design, preset, "-explored");
-        boolean shows = bug != null && bug.compare() == Compare.STATE;
+        boolean shows = bug != null && bug.compare() != Compare.RESULTS;
         Counterexample raw =
                 proven(id, design, compare, preset, ops, bug == null || !shows ? List.of() : bug.mustBreak());
         return bug == null ? raw : about(bug, raw);

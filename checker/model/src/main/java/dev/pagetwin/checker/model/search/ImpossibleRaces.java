@@ -14,7 +14,10 @@ public final class ImpossibleRaces {
     private static final List<Rule> RULES = List.of(
             new Rule("swapoff", Set.of("swapoff"), "swapoffs are serialised: each disables the swap slot cache"),
             new Rule("swapoff", Set.of("flush-slot"), "the swap slot cache is drained and off until swapoff ends"),
-            new Rule("reserving", Set.of("storage.reserve"), "tag storage is claimed by one page fault at a time"),
+            new Rule(
+                    "reserving",
+                    Set.of("storage.reserve", "tagged-alloc.small", "tagged-alloc.large"),
+                    "tag storage is claimed by one page fault at a time"),
             new Rule(
                     "in-slot-cache",
                     Set.of("unuse", "shmem.unuse", "swapoff.finish", "swapoff.interrupt"),

@@ -433,7 +433,8 @@ final class Abstraction {
             case NONE -> null;
             case ZAPPING -> new Call.Zapping(va, Va.of(calls.last(mm)), calls.reason(mm));
             case FORKING -> new Call.Forking(MmId.of(calls.child(mm)), va);
-            case PROTECTING -> new Call.Protecting(va, Va.of(calls.last(mm)), calls.clearing(mm));
+            case PROTECTING ->
+                new Call.Protecting(va, Va.of(calls.last(mm)), calls.clearing(mm), calls.sawUntagged(mm));
             case MOVING ->
                 new Call.Moving(
                         va,
@@ -445,7 +446,9 @@ final class Abstraction {
             case COPYING -> new Call.Copying(va, Pfn.of(calls.from(mm)), Pfn.of(calls.page(mm)), calls.unshare(mm));
             case COLLAPSING ->
                 new Call.Collapsing(va, view.order(calls.page(mm)), Pfn.of(calls.page(mm)), calls.copied(mm));
-            case RESERVING -> new Call.Reserving(va, Pfn.of(calls.page(mm)), Pfn.of(calls.block(mm)), calls.tries(mm));
+            case RESERVING ->
+                new Call.Reserving(
+                        va, Pfn.of(calls.page(mm)), Pfn.of(calls.block(mm)), calls.tries(mm), calls.allocating(mm));
             case POKING -> new Call.Poking(Pfn.of(calls.page(mm)));
             case SWAPPING_IN ->
                 new Call.SwappingIn(va, SlotId.of(calls.slot(mm)), pfn(calls.page(mm)), calls.bypass(mm));
@@ -467,7 +470,7 @@ final class Abstraction {
         return new Folio(
                 view.order(pfn),
                 view.lock(pfn),
-                to == null ? null : new Destination(to, view.moved(pfn)),
+                to == null ? null : new Destination(to, view.moved(pfn), view.awaitsCopy(pfn)),
                 view.dirty(pfn),
                 view.writeback(pfn),
                 slot < 0 ? null : SlotId.of(slot),

@@ -14,8 +14,17 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /** Formats specification values for diffs, counterexample files and tables. */
 public final class ValueText {
     /** Rare flags, printed only when set. */
-    private static final Set<String> RARE =
-            Set.of("dontCopy", "ksm", "lazyFree", "locked", "reserved", "waits", "wipeOnFork");
+    private static final Set<String> RARE = Set.of(
+            "allocating",
+            "dontCopy",
+            "empty",
+            "ksm",
+            "lazyFree",
+            "locked",
+            "reserved",
+            "sawUntagged",
+            "waits",
+            "wipeOnFork");
 
     private ValueText() {}
 

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.cex.TargetReplay;
@@ -20,6 +21,7 @@ import dev.pagetwin.checker.model.search.pair.Question;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
@@ -186,5 +188,27 @@ class RefinementOfDesignsTest {
         assertThat(search(design("LosesThirdBuffer"), "medium-swap", Compare.REFINEMENT, 100_000)
                         .broken())
                 .containsExactly("NoLeakedTagStorage");
+    }
+
+    private static Divergence raceToInitialiseTags(String name) throws Exception {
+        Counterexample race =
+                Counterexamples.load(SeededBugs.named("tag-init-without-lock").file());
+        return Twin.run(race.bounds(), design(name), Compare.REFINEMENT, race.ops())
+                .divergence();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"NoTagLock", "LocksTooLate", "mte-2020-flag-last"})
+    void tagsAreLostUnlessTheFlagIsTestedUnderALock(String name) throws Exception {
+        assertThat(raceToInitialiseTags(name).broken()).contains("ProgramReadsItsTags");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"MonitorLock", "JdkLock", "BitLock", "DeclaredLock", "PollsFlag", "ZeroesEarly", "mte-2020-fixed"
+            })
+    @Tag("slow")
+    void anyLockMayGuardTagInitialisation(String name) throws Exception {
+        assertThat(raceToInitialiseTags(name)).isNull();
     }
 }

@@ -133,6 +133,7 @@ public final class Inspector {
         Inspected inspected = new Inspected(kernel, design, services);
         kernel.setDesignState(inspected);
         kernel.tagAccess().findLostBuffersBy(inspected::hasLostAny);
+        kernel.tagAccess().staleFlags().watch(() -> LockState.hash(design, classes));
     }
 
     /** One instance of the design. A design without tag hooks runs with the reference's, which have state too. */

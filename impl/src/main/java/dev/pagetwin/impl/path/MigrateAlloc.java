@@ -1,0 +1,44 @@
+package dev.pagetwin.impl.path;
+
+import dev.pagetwin.impl.Ids;
+import dev.pagetwin.impl.ResultCode;
+import dev.pagetwin.spec.id.FolioLock;
+import dev.pagetwin.spec.id.PfnNo;
+import dev.pagetwin.spec.id.Rejection;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** The start of {@code migrate_folio_unmap}: allocates the destination while the source is still mapped. */
+public class MigrateAlloc extends KernelPath {
+    private final Migrate migrate;
+
+    public MigrateAlloc(Core k, Migrate migrate) {
+        super(k);
+        this.migrate = migrate;
+    }
+
+    public long migrateAlloc(@PfnNo int page, @PfnNo int to) {
+        @PfnNo int pfn = k.frames.head(page);
+        Rejection no = guard(pfn, to);
+        if (no != null) {
+            return ResultCode.rejected(no);
+        }
+        migrate.allocDestination(pfn, to);
+        return ResultCode.OK;
+    }
+
+    private @Nullable Rejection guard(@PfnNo int pfn, @PfnNo int to) {
+        Rejection no = k.guards.isolated(pfn, FolioLock.MIGRATION);
+        if (no != null) {
+            return no;
+        }
+        if (k.frames.migrationTo(pfn) != Ids.NO_PFN) {
+            return Rejection.COPIED;
+        }
+        for (int i = 0; i < k.frames.pages(pfn); i++) {
+            if (k.mms.anyMigration(Ids.pfn(pfn + i))) {
+                return Rejection.STILL_MIGRATING;
+            }
+        }
+        return k.guards.allocates(to, k.frames.order(pfn), migrate.tagged(pfn));
+    }
+}

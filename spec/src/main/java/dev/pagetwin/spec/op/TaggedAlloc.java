@@ -1,0 +1,119 @@
+package dev.pagetwin.spec.op;
+
+import static dev.pagetwin.spec.id.Rejection.FILE_BACKED;
+import static dev.pagetwin.spec.id.Rejection.HAS_STORAGE;
+import static dev.pagetwin.spec.id.Rejection.MMAP_LOCKED;
+import static dev.pagetwin.spec.id.Rejection.NOT_ALIGNED;
+import static dev.pagetwin.spec.id.Rejection.NOT_MAPPED;
+import static dev.pagetwin.spec.id.Rejection.NOT_PERMITTED;
+import static dev.pagetwin.spec.id.Rejection.NOT_TAGGABLE;
+import static dev.pagetwin.spec.id.Rejection.NOT_TAGGED;
+import static dev.pagetwin.spec.id.Rejection.NO_SUCH_MM;
+import static dev.pagetwin.spec.id.Rejection.OUT_OF_RANGE;
+import static dev.pagetwin.spec.id.Rejection.PAGE_IN_USE;
+import static dev.pagetwin.spec.id.Rejection.POPULATED;
+import static dev.pagetwin.spec.id.Rejection.SPANS_VMAS;
+import static dev.pagetwin.spec.id.Rejection.STORAGE_LOCKED;
+
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Outcome;
+import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.state.Call.Reserving;
+import dev.pagetwin.spec.state.Folio;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Va;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * A first write to a tagged VMA, for which the allocator picks frames whose tag storage holds data. It waits until that data has
+ * migrated ({@code reserve_tag_storage} from {@code prep_new_page}, as in RFC v2). {@code storage.claim} then maps the folio, or
+ * {@code storage.fail} frees it. In contrast, {@code fault} leaves the reservation to the next access.
+ *
+ * <p>Locks: {@code mmap_lock} (read), and the mutex of tag storage, until the last claim.
+ */
+public final class TaggedAlloc {
+    private TaggedAlloc() {}
+
+    /** Allocates one page, and starts to reserve its block. */
+    @Operation(
+            text = "{mm} allocates {page} for {va}, and waits for tag storage",
+            rejects = {
+                NO_SUCH_MM,
+                MMAP_LOCKED,
+                NOT_MAPPED,
+                FILE_BACKED,
+                NOT_PERMITTED,
+                POPULATED,
+                NOT_TAGGABLE,
+                PAGE_IN_USE,
+                NOT_TAGGED,
+                HAS_STORAGE,
+                STORAGE_LOCKED
+            },
+            impossible = Operation.NO_KERNEL)
+    public record Small(MmId mm, Va va, Pfn page) implements Op {
+        @Override
+        public @Nullable Rejection guard(Machine m) {
+            return mustWait(m, mm, va, 0, page);
+        }
+
+        @Override
+        public Outcome step(Machine m) {
+            return reserve(m, mm, va, 0, page);
+        }
+    }
+
+    /** Allocates a large folio, and starts to reserve its blocks. */
+    @Operation(
+            text = "{mm} allocates large folio {page} for {va}, and waits for tag storage",
+            weight = 12,
+            rejects = {
+                NO_SUCH_MM,
+                MMAP_LOCKED,
+                NOT_MAPPED,
+                FILE_BACKED,
+                NOT_PERMITTED,
+                POPULATED,
+                NOT_TAGGABLE,
+                PAGE_IN_USE,
+                NOT_TAGGED,
+                HAS_STORAGE,
+                STORAGE_LOCKED,
+                OUT_OF_RANGE,
+                NOT_ALIGNED,
+                SPANS_VMAS
+            },
+            impossible = Operation.NO_KERNEL)
+    public record Large(MmId mm, Va va, int order, Pfn page) implements Op {
+        @Override
+        public @Nullable Rejection guard(Machine m) {
+            return mustWait(m, mm, va, order, page);
+        }
+
+        @Override
+        public Outcome step(Machine m) {
+            return reserve(m, mm, va, order, page);
+        }
+    }
+
+    private static @Nullable Rejection mustWait(Machine m, MmId mm, Va va, int order, Pfn page) {
+        Rejection no = new dev.pagetwin.spec.op.Large.Fault(mm, va, order, null).guard(m);
+        if (no != null) {
+            return no;
+        }
+        no = m.mm(mm).vmas().at(va).mte() ? Folios.allocates(m, page, order, true) : NOT_TAGGED;
+        if (no != null) {
+            return no;
+        }
+        if (TagStorageUse.allocated(m, page, Folio.of(order), true).hasStorage(page)) {
+            return HAS_STORAGE;
+        }
+        return m.claim() == null ? null : STORAGE_LOCKED;
+    }
+
+    private static Outcome reserve(Machine m, MmId mm, Va va, int order, Pfn page) {
+        Reserving call = new Reserving(va, page, m.block(page), 0, true);
+        return Outcome.ok(m.withFolio(page, Folio.of(order)).withCall(mm, call));
+    }
+}
