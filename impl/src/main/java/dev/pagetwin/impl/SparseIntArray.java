@@ -19,9 +19,6 @@ public final class SparseIntArray {
     private final int[] dense;
     private final IntIntHashMap map = new IntIntHashMap();
 
-    /** Reusable snapshot buffer. */
-    private byte[] bytes = new byte[0];
-
     /** The number of non-default values, or {@code UNKNOWN} if they need recounting. */
     private int others;
 
@@ -126,50 +123,20 @@ public final class SparseIntArray {
     // ---- snapshots
 
     public void save(Snapshot.Writer out) {
-        out.put(all());
-    }
-
-    /** Saves each element as a byte; every value must fit. */
-    public void saveBytes(Snapshot.Writer out) {
-        prepareBytes();
-        for (int i = 0; i < length; i++) {
-            bytes[i] = (byte) get(i);
+        boolean none = none();
+        out.putInt(none ? 0 : 1);
+        for (int i = 0; !none && i < length; i++) {
+            out.putInt(get(i));
         }
-        out.put(bytes);
     }
 
     public void load(Snapshot.Reader in) {
-        int[] all = sparse ? new int[length] : dense;
-        in.get(all);
-        others = sparse ? others : UNKNOWN;
-        for (int i = 0; sparse && i < length; i++) {
-            set(i, all[i]);
+        if (in.getInt() == 0) {
+            clear(0, length);
+            return;
         }
-    }
-
-    /** Loads the output of {@link #saveBytes}. */
-    public void loadBytes(Snapshot.Reader in) {
-        prepareBytes();
-        in.get(bytes);
         for (int i = 0; i < length; i++) {
-            set(i, bytes[i]);
+            set(i, in.getInt());
         }
-    }
-
-    private void prepareBytes() {
-        if (bytes.length != length) {
-            bytes = new byte[length];
-        }
-    }
-
-    private int[] all() {
-        if (!sparse) {
-            return dense;
-        }
-        int[] all = new int[length];
-        for (int i = 0; i < length; i++) {
-            all[i] = get(i);
-        }
-        return all;
     }
 }

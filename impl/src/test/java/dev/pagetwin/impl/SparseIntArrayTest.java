@@ -42,7 +42,9 @@ class SparseIntArrayTest {
         other.load(new Snapshot.Reader(saved(array)));
         assertThat(saved(other)).isEqualTo(saved(array));
         SparseIntArray dense = new SparseIntArray(N, DEFAULT, false);
-        dense.load(new Snapshot.Reader(saved(new SparseIntArray(N, 0, true))));
+        SparseIntArray sparse = new SparseIntArray(N, DEFAULT, true);
+        sparse.set(0, DEFAULT + 1);
+        dense.load(new Snapshot.Reader(saved(sparse)));
         assertThat(dense.none()).isFalse();
         dense.load(new Snapshot.Reader(saved(new SparseIntArray(N, DEFAULT, true))));
         assertThat(dense.none()).isTrue();
@@ -51,7 +53,7 @@ class SparseIntArrayTest {
     private static Snapshot saved(SparseIntArray ints) {
         Snapshot.Writer out = new Snapshot.Writer();
         ints.save(out);
-        ints.saveBytes(out);
+
         return out.take();
     }
 }

@@ -393,7 +393,7 @@ public final class AddressSpaces {
         out.put(vmas);
         offsets.save(out);
         pins.save(out);
-        pinFlags.saveBytes(out);
+        pinFlags.save(out);
         out.put(leaves);
     }
 
@@ -403,7 +403,7 @@ public final class AddressSpaces {
         in.get(vmas);
         offsets.load(in);
         pins.load(in);
-        pinFlags.loadBytes(in);
+        pinFlags.load(in);
         in.get(leaves);
         tables.loaded();
         leafCount = countLeaves(0, leaves.length);

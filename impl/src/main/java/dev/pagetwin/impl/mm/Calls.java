@@ -400,36 +400,43 @@ public final class Calls {
     // ---- snapshots
 
     public void save(Snapshot.Writer out) {
-        out.put(kind);
-        out.put(va);
-        out.put(last);
-        out.put(reason);
-        out.put(child);
-        out.put(flag);
-        out.put(from);
-        out.put(page);
-        out.put(slot);
-        out.put(to);
-        out.put(len);
-        out.put(size);
+        for (int mm = 0; mm < kind.length; mm++) {
+            out.putByte(kind[mm]);
+            if (!is(mm, CallKind.NONE)) {
+                out.putInt(va[mm]);
+                out.putInt(last[mm]);
+                out.putByte(reason[mm]);
+                out.putInt(child[mm]);
+                out.putByte(flag[mm]);
+                out.putInt(from[mm]);
+                out.putInt(page[mm]);
+                out.putInt(slot[mm]);
+                out.putInt(to[mm]);
+                out.putInt(len[mm]);
+                out.putInt(size[mm]);
+            }
+        }
     }
 
     public void load(Snapshot.Reader in) {
-        in.get(kind);
-        in.get(va);
-        in.get(last);
-        in.get(reason);
-        in.get(child);
-        in.get(flag);
-        in.get(from);
-        in.get(page);
-        in.get(slot);
-        in.get(to);
-        in.get(len);
-        in.get(size);
-        forks = 0;
         for (int mm = 0; mm < kind.length; mm++) {
-            forks += is(mm, CallKind.FORKING) ? 1 : 0;
+            CallKind saved = KINDS[in.getByte()];
+            if (!is(mm, saved)) {
+                begin(mm, saved, UNUSED_VPN);
+            }
+            if (saved != CallKind.NONE) {
+                va[mm] = Ids.vpn(in.getInt());
+                last[mm] = Ids.vpn(in.getInt());
+                reason[mm] = in.getByte();
+                child[mm] = in.getInt();
+                flag[mm] = in.getByte();
+                from[mm] = Ids.pfn(in.getInt());
+                page[mm] = Ids.pfn(in.getInt());
+                slot[mm] = Ids.slot(in.getInt());
+                to[mm] = Ids.vpn(in.getInt());
+                len[mm] = in.getInt();
+                size[mm] = in.getInt();
+            }
         }
     }
 }

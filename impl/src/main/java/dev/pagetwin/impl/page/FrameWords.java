@@ -170,8 +170,10 @@ final class FrameWords {
 
     void load(Snapshot.Reader in) {
         in.get(words);
-        references.clear();
-        mappings.clear();
+        if (!references.isEmpty() || !mappings.isEmpty()) {
+            references.clear();
+            mappings.clear();
+        }
         large = 0;
         long[] count = new long[1];
         for (int i = 0; i < words.length; i++) {

@@ -5,6 +5,7 @@ import dev.pagetwin.spec.state.Call;
 import dev.pagetwin.spec.state.Content;
 import dev.pagetwin.spec.state.FileEntry;
 import dev.pagetwin.spec.state.Id;
+import dev.pagetwin.spec.state.Mm;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Page;
 import dev.pagetwin.spec.state.Pte;
@@ -43,12 +44,17 @@ final class PteWalker {
     }
 
     private static <P extends Pte> void each(Machine m, Class<P> kind, Visitor<P> visitor) {
-        m.mms()
-                .forEach((id, mm) -> mm.ptes().forEach((va, pte) -> {
-                    if (kind.isInstance(pte)) {
-                        visitor.visit(id, va, kind.cast(pte), m.stored(id, va));
-                    }
-                }));
+        for (int mm = 0; mm < m.bounds().mms(); mm++) {
+            MmId id = MmId.of(mm);
+            Mm space = m.mms().get(id);
+            for (int page = 0; space != null && page < m.bounds().vas(); page++) {
+                Va va = Va.of(page);
+                Pte pte = space.ptes().get(va);
+                if (kind.isInstance(pte)) {
+                    visitor.visit(id, va, kind.cast(pte), m.stored(id, va));
+                }
+            }
+        }
     }
 
     static void nonPresent(Machine m, NonPresentVisitor visitor) {

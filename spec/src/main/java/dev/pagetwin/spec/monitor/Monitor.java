@@ -1,7 +1,11 @@
 package dev.pagetwin.spec.monitor;
 
+import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Checks;
 import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.id.TagState;
+import dev.pagetwin.spec.state.IdMap;
+import dev.pagetwin.spec.state.Pfn;
 import java.util.List;
 
 /**
@@ -12,14 +16,28 @@ import java.util.List;
  *     is no immediate effect
  */
 public record Monitor(String name, String sentence, String harm, Rule rule) {
+    /**
+     * All that a rule sees of the state before the step. The exhaustive search caches verdicts by it.
+     *
+     * @param tagStates the tag flags of each frame
+     */
+    public record Context(Bounds bounds, IdMap<Pfn, TagState> tagStates) {
+        /** The context of a step from this state. */
+        public static Context of(Machine before) {
+            return new Context(
+                    before.bounds(),
+                    IdMap.of(before.bounds().pfns(), page -> before.page(page).tagState()));
+        }
+    }
+
     /** Reports every time the precondition held, and whether the property did. */
     @FunctionalInterface
     public interface Rule {
-        void judge(Machine before, List<HardwareEvent> events, Checks checks);
+        void judge(Context before, List<HardwareEvent> events, Checks checks);
     }
 
     /** Applies the rule to the events of one step, in order, and the state before it. */
     public void judge(Machine before, List<HardwareEvent> events, Checks checks) {
-        rule.judge(before, events, checks);
+        rule.judge(Context.of(before), events, checks);
     }
 }

@@ -18,8 +18,8 @@ final class TagMonitors {
             "a reader of page {0} may see stale tags before they are initialised",
             (before, events, checks) -> {
                 Set<Pfn> written = new HashSet<>();
-                before.pages().forEach((page, content) -> {
-                    if (content.tagState() != TagState.UNTAGGED) {
+                before.tagStates().forEach((page, state) -> {
+                    if (state != TagState.UNTAGGED) {
                         written.add(page);
                     }
                 });
@@ -61,7 +61,8 @@ final class TagMonitors {
             "the tags of page {0} overwrite another page's data",
             (before, events, checks) -> {
                 for (HardwareEvent event : events) {
-                    if (event instanceof HardwareEvent.TagsWritten written && before.managed()) {
+                    if (event instanceof HardwareEvent.TagsWritten written
+                            && !before.bounds().regions().isEmpty()) {
                         checks.expect(
                                 !events.contains(new HardwareEvent.TagsWrittenWithoutStorage(written.page())),
                                 written.page());

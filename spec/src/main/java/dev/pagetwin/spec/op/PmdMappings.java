@@ -32,6 +32,9 @@ final class PmdMappings {
 
     /** A PMD mapping that reaches over an end of the range is split ({@code vma_adjust_trans_huge}). */
     static Machine splitAcross(Machine m, MmId mm, Va first, Va last) {
+        if (m.mm(mm).leaves().isEmpty()) {
+            return m;
+        }
         Machine out = m;
         for (Va end : new Va[] {first, last}) {
             boolean across = m.mm(mm).pagesAt(end).stream()
@@ -43,6 +46,9 @@ final class PmdMappings {
 
     /** A PMD mapping at an end of the range is split if its pages are not of one VMA any more. */
     static Machine splitAtVmaBoundary(Machine m, MmId mm, Va first, Va last) {
+        if (m.mm(mm).leaves().isEmpty()) {
+            return m;
+        }
         Machine out = m;
         for (Va end : new Va[] {first, last}) {
             long vmaCount = m.mm(mm).pagesAt(end).stream()

@@ -3,7 +3,6 @@ package dev.pagetwin.spec.state;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Objects;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -72,17 +71,17 @@ public final class IdMap<K extends Id, V> {
 
     /** This map with the value at the id. */
     public IdMap<K, V> with(K id, V value) {
-        return Objects.equals(value, values[id.index()]) ? this : replaced(id, value);
+        return replaced(id.index(), value);
     }
 
     /** This map with nothing at the id. */
     public IdMap<K, V> without(K id) {
-        return values[id.index()] == null ? this : replaced(id, null);
+        return values[id.index()] == null ? this : replaced(id.index(), null);
     }
 
-    private IdMap<K, V> replaced(K id, @Nullable V value) {
+    private IdMap<K, V> replaced(int index, @Nullable V value) {
         @Nullable V[] copy = values.clone();
-        copy[id.index()] = value;
+        copy[index] = value;
         return new IdMap<>(universe, copy);
     }
 
@@ -99,7 +98,12 @@ public final class IdMap<K extends Id, V> {
     }
 
     public boolean isEmpty() {
-        return size() == 0;
+        for (V value : values) {
+            if (value != null) {
+                return false;
+            }
+        }
+        return true;
     }
 
     /** How many values match the predicate. */

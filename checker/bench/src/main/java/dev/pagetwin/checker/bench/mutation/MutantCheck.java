@@ -16,7 +16,6 @@ import dev.pagetwin.checker.model.search.Generator;
 import dev.pagetwin.checker.model.search.pair.Exploration;
 import dev.pagetwin.checker.model.search.pair.ExplorationResult;
 import dev.pagetwin.checker.model.search.pair.Question;
-import dev.pagetwin.checker.model.twin.Binding;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
@@ -181,7 +180,7 @@ interface MutantCheck {
             int every = kind.size() / MAX_OF_A_KIND + 1;
             for (int i = random.nextInt(every); i < kind.size(); i += every) {
                 Rejection reason = kind.get(i).guard(machine);
-                if (reason != null && !judge.isRejected(new Binding(kind.get(i)), reason)) {
+                if (reason != null && !judge.isRejected(kind.get(i), reason)) {
                     return false;
                 }
             }

@@ -183,6 +183,12 @@ final class Expansion implements Sink {
     }
 
     @Override
+    public void stays(int action) {
+        ordinal++;
+        cover(action);
+    }
+
+    @Override
     public void broken(int action, String property) {
         violations.badStep(first + parent, ordinal++);
         cover(action);

@@ -13,6 +13,9 @@ public interface Sink {
      */
     void next(int action, long hi, long lo, long[] words, int from, int length);
 
+    /** A transition that leads back to the loaded state. */
+    void stays(int action);
+
     /** Reports a transition that violates a property, regardless of its target state. */
     void broken(int action, String property);
 

@@ -104,6 +104,11 @@ final class Tracer {
         }
 
         @Override
+        public void stays(int byAction) {
+            wanted--;
+        }
+
+        @Override
         public void broken(int byAction, String broken) {
             property = wanted == 0 ? broken : property;
             take(byAction, new long[0]);

@@ -118,11 +118,6 @@ final class Abstraction {
         return new Pfn(bounds.pages());
     }
 
-    /** Whether the implementation uses contpte. */
-    boolean folds() {
-        return view.folds();
-    }
-
     /** The final state of the contpte block around a written PTE; null if the mm is gone. */
     HardwareEvent.@Nullable BlockAfterStep block(HardwareEvent.PteWritten written) {
         int size = bounds.contPtes();

@@ -23,8 +23,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public final class Oracle {
     private final long[] invariants = new long[Invariants.ALL.size()];
     private final long[] monitors = new long[Monitors.ALL.size()];
-    private final boolean[] met = new boolean[Monitors.ALL.size()];
-    private long monitored;
+    private int monitorsMet;
     private @Nullable ReferenceCounts counted;
     private final Map<BlockChange, Long> blocks = new EnumMap<>(BlockChange.class);
 
@@ -76,17 +75,18 @@ public final class Oracle {
     /** The names of the monitors that a step's hardware events violate, in catalogue order. */
     public List<String> judge(Machine before, List<HardwareEvent> events) {
         List<String> broken = new ArrayList<>();
+        monitorsMet = 0;
         if (events.isEmpty()) {
             return broken;
         }
         BlockChange.count(events, blocks);
+        Monitor.Context context = Monitor.Context.of(before);
         for (int i = 0; i < monitors.length; i++) {
             Monitor monitor = Monitors.ALL.get(i);
             Checks checks = new Checks();
-            monitor.judge(before, events, checks);
+            monitor.rule().judge(context, events, checks);
             monitors[i] += checks.reached();
-            met[i] = checks.reached() > 0;
-            monitored += checks.reached();
+            monitorsMet |= checks.reached() > 0 ? 1 << i : 0;
             if (!checks.broken().isEmpty()) {
                 broken.add(monitor.name());
             }
@@ -104,14 +104,9 @@ public final class Oracle {
         return monitors[monitor];
     }
 
-    /** Whether the last events checked met a monitor's precondition, by index in {@link Monitors#ALL}. */
-    public boolean isMet(int monitor) {
-        return met[monitor];
-    }
-
-    /** How often the precondition of any {@link Monitor} was met. */
-    public long monitored() {
-        return monitored;
+    /** One bit for each of {@link Monitors#ALL} whose precondition the last events met. */
+    public int monitorsMet() {
+        return monitorsMet;
     }
 
     /** Reports the coverage counts. */

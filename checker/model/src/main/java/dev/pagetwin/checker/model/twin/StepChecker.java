@@ -1,7 +1,6 @@
 package dev.pagetwin.checker.model.twin;
 
 import dev.pagetwin.checker.common.stop.Unsupported;
-import dev.pagetwin.impl.HardwareListener;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.RepError;
 import dev.pagetwin.impl.Snapshot;
@@ -11,19 +10,14 @@ import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.id.Rejection;
-import dev.pagetwin.spec.monitor.Agent;
 import dev.pagetwin.spec.monitor.HardwareEvent;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.refinement.DesignPromise;
 import dev.pagetwin.spec.refinement.Refinement;
-import dev.pagetwin.spec.state.MmId;
-import dev.pagetwin.spec.state.Pfn;
-import dev.pagetwin.spec.state.Va;
 import java.util.ArrayList;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
+import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -31,83 +25,30 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * monitors, then internal consistency. The caller supplies the specification's state.
  */
 public final class StepChecker {
+    /** In place of a rejection's ordinal: the operation is enabled. */
+    public static final int ENABLED = -1;
+
+    /** The value of {@link #quickStep} for a wrong result or a violated monitor. */
+    public static final int WRONG = -1;
+
     private final Kernel kernel;
     private final Abstraction abstraction;
     private final Oracle oracle = new Oracle();
     private final ReferenceCounts counted;
     private final OwnProperties own;
-    private final List<HardwareEvent> events = new ArrayList<>();
+    private final EventLog log;
+    private final MonitorCache monitors = new MonitorCache();
+    private List<HardwareEvent> events = List.of();
 
     /** Registers as the kernel's hardware event listener. */
     public StepChecker(Kernel kernel, Bounds bounds) {
-        Binding.check();
+
         this.kernel = kernel;
         this.own = kernel.designState() instanceof OwnProperties properties ? properties : OwnProperties.NONE;
         this.abstraction = new Abstraction(kernel.view(), bounds);
         this.counted = new ReferenceCounts(bounds);
-        kernel.setListener(listener(events, bounds));
-    }
-
-    private static HardwareListener listener(List<HardwareEvent> events, Bounds bounds) {
-        return new HardwareListener() {
-            @Override
-            public void allocated(int pfn) {
-                events.add(new HardwareEvent.Allocated(Pfn.of(pfn)));
-            }
-
-            @Override
-            public void tagsWritten(int pfn) {
-                events.add(new HardwareEvent.TagsWritten(Pfn.of(pfn)));
-            }
-
-            @Override
-            public void flagSet(int pfn) {
-                events.add(new HardwareEvent.FlagSet(Pfn.of(pfn)));
-            }
-
-            @Override
-            public void tagsWrittenWithoutStorage(int pfn) {
-                events.add(new HardwareEvent.TagsWrittenWithoutStorage(Pfn.of(pfn)));
-            }
-
-            @Override
-            public void dataInvalidated(int block) {
-                events.add(new HardwareEvent.DataInvalidated(Pfn.of(block)));
-            }
-
-            @Override
-            public void blockReserved(int block) {
-                events.add(new HardwareEvent.BlockReserved(Pfn.of(block)));
-            }
-
-            @Override
-            public void tagsInvalidated(int pfn) {
-                events.add(new HardwareEvent.TagsInvalidated(Pfn.of(pfn)));
-            }
-
-            @Override
-            public void storageFreed(int pfn) {
-                events.add(new HardwareEvent.StorageFreed(Pfn.of(pfn)));
-            }
-
-            @Override
-            public void mightSleep(boolean atomic) {
-                events.add(new HardwareEvent.MightSleep(atomic));
-            }
-
-            @Override
-            public void pteWritten(int mm, int va, long was, long now) {
-                events.add(new HardwareEvent.PteWritten(
-                        MmId.of(mm), Va.of(va),
-                        Abstraction.translation(bounds, was), Abstraction.translation(bounds, now)));
-            }
-
-            @Override
-            public void flushed(int mm, int first, int last, boolean devices) {
-                Set<Agent> agents = devices ? Set.of(Agent.values()) : Set.of(Agent.CPU);
-                events.add(new HardwareEvent.Flushed(MmId.of(mm), Va.of(first), Va.of(last), agents));
-            }
-        };
+        this.log = new EventLog(bounds, kernel.view(), abstraction);
+        kernel.setListener(log);
     }
 
     /** The implementation's current state, with the record of user-space stores copied from {@code spec}. */
@@ -137,9 +78,14 @@ public final class StepChecker {
 
     /** Runs a step without comparison. Returns its result. */
     public Result alone(Op op) {
-        events.clear();
-        Result answer = Abstraction.result(new Binding(op).ask(kernel));
-        seeBlocks();
+        return run(Binding.of(op), op);
+    }
+
+    private Result run(Binding binding, Op op) {
+        log.clear();
+        events = List.of();
+        Result answer = Abstraction.result(binding.ask(kernel, op));
+        events = log.decode();
         return answer;
     }
 
@@ -164,7 +110,7 @@ public final class StepChecker {
      * @return the first divergence, or null
      */
     public @Nullable Divergence step(Op op, Machine before, Outcome spec, long step, Compare compare) {
-        events.clear();
+        Binding binding = Binding.of(op);
         List<Difference> differences = new ArrayList<>();
         try {
             if (compare == Compare.STATE && !matchesExactly(before)) {
@@ -172,8 +118,7 @@ public final class StepChecker {
             }
             boolean rejected = spec.result() instanceof Result.Rejected;
             Snapshot was = compare == Compare.STATE && rejected && kernel.canSnapshot() ? kernel.snapshot() : null;
-            Result answer = Abstraction.result(new Binding(op).ask(kernel));
-            seeBlocks();
+            Result answer = run(binding, op);
             boolean same = answer.equals(spec.result())
                     || answer.text().equals(spec.result().text());
             if (!same) {
@@ -227,8 +172,9 @@ public final class StepChecker {
     /** Runs a step on the implementation, and lets the specification follow it as far as {@link Refinement} allows. */
     public Refined refine(Op op, Machine before, long step) {
         Outcome specified = op.apply(before);
+        Binding binding = Binding.of(op);
         try {
-            Result answer = alone(op);
+            Result answer = run(binding, op);
             boolean sameResult = answer.equals(specified.result());
             Outcome allowed = sameResult ? specified : Refinement.outcome(op, before, answer);
             Machine spec = allowed.machine();
@@ -315,17 +261,19 @@ public final class StepChecker {
     // ---- fast paths, for states known to match before the step
 
     /**
-     * Runs a step and returns whether its result and hardware events are correct. If not, call {@link #step} from the
-     * same state for details.
+     * Runs a step, and checks its result and hardware events.
+     *
+     * @return the {@link Oracle#monitorsMet}; or {@link #WRONG}, for which {@link #step} from the same state has the details
      */
-    public boolean resultMatches(Binding op, Machine before, Outcome spec) {
-        events.clear();
+    public int quickStep(Binding binding, Op op, Machine before, Result expected) {
+        log.clear();
         try {
-            boolean same = Abstraction.result(op.ask(kernel)).equals(spec.result());
-            seeBlocks();
-            return same && (events.isEmpty() || oracle.judge(before, events).isEmpty());
+            if (!Objects.equals(Abstraction.result(binding.ask(kernel, op)), expected)) {
+                return WRONG;
+            }
+            return log.isEmpty() ? 0 : monitors.judge(before, log);
         } catch (RuntimeException | AssertionError | LinkageError | StackOverflowError e) {
-            return false;
+            return WRONG;
         }
     }
 
@@ -361,32 +309,37 @@ public final class StepChecker {
      * Whether the implementation rejects the operation for the expected reason. The caller checks that the state is
      * unchanged, and may do so once for many rejections.
      */
-    public boolean isRejected(Binding op, Rejection expected) {
+    public boolean isRejected(Op op, Rejection expected) {
         try {
-            return Abstraction.isRejected(op.ask(kernel), expected);
+            return Abstraction.isRejected(Binding.of(op).ask(kernel, op), expected);
+        } catch (RuntimeException | AssertionError | LinkageError | StackOverflowError e) {
+            return false;
+        }
+    }
+
+    /**
+     * {@link #isRejected} for all operations that the specification rejects.
+     *
+     * @param ops operations, grouped by kind
+     * @param bindings the binding of each operation
+     * @param ends for each operation, the index after the last of its kind
+     * @param reasons receives the ordinal of each rejection, or {@link #ENABLED}; incomplete if the result is false
+     */
+    public boolean rejectsAlike(Op[] ops, Binding[] bindings, int[] ends, Machine spec, int[] reasons) {
+        HangDetector.begin(kernel.geometry().slots());
+        try {
+            for (int from = 0; from < ops.length; from = ends[from]) {
+                if (!bindings[from].rejectsAlike(kernel, ops, from, ends[from], spec, reasons)) {
+                    return false;
+                }
+            }
+            return true;
         } catch (RuntimeException | AssertionError | LinkageError | StackOverflowError e) {
             return false;
         }
     }
 
     // ---- observation
-
-    /** Appends an event with the final state of each contpte block that the step wrote. */
-    private void seeBlocks() {
-        if (!abstraction.folds()) {
-            return;
-        }
-        Set<HardwareEvent> blocks = new LinkedHashSet<>();
-        for (HardwareEvent event : events) {
-            if (event instanceof HardwareEvent.PteWritten written) {
-                HardwareEvent block = abstraction.block(written);
-                if (block != null) {
-                    blocks.add(block);
-                }
-            }
-        }
-        events.addAll(blocks);
-    }
 
     /** The implementation's state as read by {@link Abstraction}. */
     private record Observed(Machine machine, Accounting accounting) {}

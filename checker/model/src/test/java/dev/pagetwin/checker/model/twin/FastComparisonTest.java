@@ -64,7 +64,7 @@ class FastComparisonTest {
                     for (int i = 0; i < Math.min(randomRun.length(), STEPS); i++) {
                         Op op = randomRun.next(last.getLast());
                         try {
-                            new Binding(op).ask(kernel);
+                            Binding.of(op).ask(kernel, op);
                         } catch (RuntimeException e) {
                             return; // A buggy kernel may also throw.
                         }

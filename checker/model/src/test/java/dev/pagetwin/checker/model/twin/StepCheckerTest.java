@@ -13,7 +13,6 @@ import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.op.Fault;
 import dev.pagetwin.spec.op.Mmap;
 import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.op.Stg;
 import dev.pagetwin.spec.op.Store;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
@@ -54,7 +53,7 @@ class StepCheckerTest {
                     .isNull();
             machine = op.apply(machine).machine();
         }
-        new Binding(new Stg(A, V0, 0, 1)).ask(kernel);
+        kernel.stg.stg(0, 0, 0, 1);
         Op next = new Store(A, V0, 1);
         return judge.step(next, machine, next.apply(machine), ++step, Compare.STATE);
     }

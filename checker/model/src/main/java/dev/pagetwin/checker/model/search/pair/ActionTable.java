@@ -2,6 +2,8 @@ package dev.pagetwin.checker.model.search.pair;
 
 import dev.pagetwin.checker.model.engine.Model;
 import dev.pagetwin.checker.model.twin.Binding;
+import dev.pagetwin.checker.model.twin.StepChecker;
+import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.Actor;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.Ops;
@@ -15,23 +17,26 @@ final class ActionTable {
     private final Binding[] all;
     private final Op[] ops;
     private final int[] kinds;
+    private final int[] kindEnds;
     private final boolean[] looks;
 
     ActionTable(Preset preset) {
-        List<Binding> moves = new ArrayList<>();
+        List<Op> moves = new ArrayList<>();
         List<Integer> numbers = new ArrayList<>();
         List<List<Op>> alphabet = preset.alphabet();
         for (int kind = 0; kind < alphabet.size(); kind++) {
             for (Op op : alphabet.get(kind)) {
-                moves.add(new Binding(op));
+                moves.add(op);
                 numbers.add(kind);
             }
         }
-        all = moves.toArray(Binding[]::new);
-        ops = moves.stream().map(Binding::op).toArray(Op[]::new);
+        ops = moves.toArray(Op[]::new);
+        all = moves.stream().map(Binding::of).toArray(Binding[]::new);
         kinds = numbers.stream().mapToInt(Integer::intValue).toArray();
         looks = new boolean[all.length];
-        for (int i = 0; i < all.length; i++) {
+        kindEnds = new int[all.length];
+        for (int i = all.length - 1; i >= 0; i--) {
+            kindEnds[i] = i + 1 < all.length && kinds[i + 1] == kinds[i] ? kindEnds[i + 1] : i + 1;
             looks[i] = Ops.KINDS.get(kinds[i]).actor() == Actor.OBSERVATION;
         }
         if (all.length > Model.MAX_ACTIONS) {
@@ -46,6 +51,11 @@ final class ActionTable {
 
     Binding get(int action) {
         return all[action];
+    }
+
+    /** {@link StepChecker#rejectsAlike} for all operations. */
+    boolean rejectsAlike(StepChecker judge, Machine spec, int[] reasons) {
+        return judge.rejectsAlike(ops, all, kindEnds, spec, reasons);
     }
 
     Op op(int action) {

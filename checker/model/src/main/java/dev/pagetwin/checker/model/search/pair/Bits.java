@@ -8,6 +8,10 @@ class Bits {
     static final int WORD = 64;
 
     private long[] words = new long[8];
+
+    /** A copy of the last, incomplete word. */
+    private long tail;
+
     private int length;
     private int at;
 
@@ -18,24 +22,37 @@ class Bits {
 
     /** Resets the string for writing. */
     void clear() {
-        words[0] = 0;
+        tail = 0;
         length = 0;
         at = 0;
     }
 
     /** Appends the lowest n bits, at most 64; the others must be 0. */
-    void put(long value, int n) {
-        int word = length >> 6;
-        int shift = length & 63;
-        if (word + 2 > words.length) {
+    final void put(long value, int n) {
+        int start = length;
+        tail |= value << start;
+        words[start >> 6] = tail;
+        length = start + n;
+        if ((start & 63) + n >= WORD) {
+            beginWord(value, start & 63);
+        }
+    }
+
+    /** Starts the next word with the part of the value that did not fit after {@code used} bits. */
+    private void beginWord(long value, int used) {
+        if (length >> 6 == words.length) {
             words = Arrays.copyOf(words, 2 * words.length);
         }
-        // The first write to a word overwrites its stale contents.
-        words[word] = shift == 0 ? value : words[word] | value << shift;
-        if (shift + n > WORD) {
-            words[word + 1] = value >>> WORD - shift;
+        tail = used == 0 ? 0 : value >>> WORD - used;
+        words[length >> 6] = tail;
+    }
+
+    /** Appends a number of n bits. One that is too large would make two states look equal. */
+    final void putChecked(int value, int n) {
+        if (value >>> n != 0) {
+            throw new IllegalStateException("a value exceeds its encoding");
         }
-        length += n;
+        put(value, n);
     }
 
     /** Appends a part of another string. */
@@ -43,15 +60,6 @@ class Bits {
         for (int i = from; i < to; i += WORD) {
             int n = Math.min(WORD, to - i);
             put(other.bits(i, n), n);
-        }
-    }
-
-    /** XORs the value into the string at bit offset {@code place}. */
-    final void flip(int place, long value) {
-        int shift = place & 63;
-        words[place >> 6] ^= value << shift;
-        if (shift > 0 && value >>> WORD - shift != 0) {
-            words[(place >> 6) + 1] ^= value >>> WORD - shift;
         }
     }
 
@@ -65,14 +73,9 @@ class Bits {
 
     /** The next n bits, at most 32. */
     int get(int n) {
-        int value = (int) peek(n);
+        int value = (int) bits(at, n);
         at += n;
         return value;
-    }
-
-    /** The next n bits, at most 64, without consuming them. */
-    long peek(int n) {
-        return bits(at, n);
     }
 
     private long bits(int from, int n) {
@@ -88,34 +91,9 @@ class Bits {
         return value & -1L >>> WORD - n;
     }
 
-    /** Skips n bits; a negative n moves back. */
-    void skip(int n) {
-        at += n;
-    }
-
-    /** Consumes {@code other} if it comes next; returns whether it did. */
-    boolean skip(Bits other) {
-        if (at + other.length > length) {
-            return false;
-        }
-        for (int i = 0; i < other.length; i += WORD) {
-            int n = Math.min(WORD, other.length - i);
-            if (bits(at + i, n) != other.bits(i, n)) {
-                return false;
-            }
-        }
-        at += other.length;
-        return true;
-    }
-
     /** The length in bits. */
     final int length() {
         return length;
-    }
-
-    /** How many bits were read. */
-    int at() {
-        return at;
     }
 
     /** How many words were read from, the last perhaps in part. */

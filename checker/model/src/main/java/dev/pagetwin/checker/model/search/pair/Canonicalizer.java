@@ -23,7 +23,7 @@ final class Canonicalizer {
     private static final int NONE = -1;
 
     private final Bounds bounds;
-    private final MachineCodec codec;
+
     private final int[][] orders;
     private final boolean inGroups;
     private final List<int[]> frameOrders;
@@ -39,12 +39,12 @@ final class Canonicalizer {
     private final int[][] zeroIds;
 
     /**
-     * Section indices in the encoding: one section per address space, then the file, one per frame's folio, and so on.
+     * Section indices in the encoding: one section per address space, frame and swap slot, then one for the file and the devices.
      */
     private final int file;
 
     private final int folios;
-    private final int pages;
+
     private final int slots;
 
     private final long[] signatures;
@@ -52,25 +52,25 @@ final class Canonicalizer {
     private final int[] pairOf;
     private final long[] contents;
     private final Bits scratch = new Bits();
-    private final AnnotatedBits state = new AnnotatedBits();
+    private final AnnotatedBits state;
     private @Nullable HiddenState hiddenState;
     private Bits best = new Bits();
     private Bits trial = new Bits();
 
-    Canonicalizer(Bounds b, MachineCodec codec) {
+    /** @param state the buffer that {@link MachineEncoder} writes to */
+    Canonicalizer(Bounds b, AnnotatedBits state) {
         this.bounds = b;
-        this.codec = codec;
+        this.state = state;
         this.orders = Permutations.all(b.mms()).toArray(int[][]::new);
         this.inGroups = b.order() > 0 || b.devices() > 1;
         this.frameOrders = inGroups ? FolioPermutations.orders(b.pages(), b.order()) : List.of();
         this.slotOrders = inGroups ? FolioPermutations.slots(b) : List.of();
-        this.names = new int[][] {{}, {}, new int[b.pages()], new int[b.slots()]};
-        this.named = new int[][] {{}, {}, new int[b.pages()], new int[b.slots()]};
-        this.zeroIds = new int[][] {new int[b.mms()], {}, new int[b.pages()], new int[b.slots()]};
-        this.file = b.mms();
-        this.folios = file + 1;
-        this.pages = folios + b.pages() + 1;
-        this.slots = pages + b.pages() + 1;
+        this.names = new int[][] {{}, new int[b.pages()], new int[b.slots()]};
+        this.named = new int[][] {{}, new int[b.pages()], new int[b.slots()]};
+        this.zeroIds = new int[][] {new int[b.mms()], new int[b.pages()], new int[b.slots()]};
+        this.folios = b.mms();
+        this.slots = folios + b.pages();
+        this.file = slots + b.slots();
         this.signatures = new long[b.mms()];
         this.slotOf = new int[b.pages()];
         this.pairOf = new int[b.pages()];
@@ -78,14 +78,12 @@ final class Canonicalizer {
     }
 
     /**
-     * The canonical encoding, valid until the next call.
+     * The canonical encoding of the state that was encoded last, valid until the next call.
      *
-     * @param words the state as encoded by {@link MachineCodec}
      * @param beyond implementation state that the specification lacks, or null for the specification alone
      */
-    Bits code(long[] words, int from, int length, @Nullable HiddenState beyond) {
-        state.load(words, from, length);
-        codec.pass(state);
+    Bits code(@Nullable HiddenState beyond) {
+
         hiddenState = beyond;
         lead();
         signature();
@@ -157,8 +155,8 @@ final class Canonicalizer {
         trial.clear();
         put(IdKinds.MM, 0);
         put(IdKinds.PAGE, folios);
-        put(IdKinds.PAGE, pages);
         put(IdKinds.SLOT, slots);
+        state.copy(file, names, trial);
         if (hiddenState != null) {
             put(hiddenState);
         }
@@ -169,12 +167,11 @@ final class Canonicalizer {
         }
     }
 
-    /** Appends a map and the section after it. */
+    /** Appends the sections of one kind in their new order. */
     private void put(int kind, int first) {
         for (int id : named[kind]) {
             state.copy(first + id, names, trial);
         }
-        state.copy(first + named[kind].length, names, trial);
     }
 
     private void put(HiddenState beyond) {
@@ -286,7 +283,7 @@ final class Canonicalizer {
     private long alone(int index) {
         scratch.clear();
         state.copy(folios + index, zeroIds, scratch);
-        state.copy(pages + index, zeroIds, scratch);
+
         if (hiddenState != null) {
             putTags(hiddenState, index, scratch);
         }

@@ -91,7 +91,11 @@ final class CoverageCounters {
     }
 
     static int rejection(int kind, Rejection reason) {
-        return REJECTIONS + kind * REASONS + reason.ordinal();
+        return rejection(kind, reason.ordinal());
+    }
+
+    static int rejection(int kind, int reasonOrdinal) {
+        return REJECTIONS + kind * REASONS + reasonOrdinal;
     }
 
     static int monitor(int monitor) {

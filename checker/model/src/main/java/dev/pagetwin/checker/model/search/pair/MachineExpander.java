@@ -18,7 +18,7 @@ abstract class MachineExpander implements Expander {
     final Fingerprint print = new Fingerprint();
 
     /** The output of {@link #encode}. */
-    final Bits bits = new Bits();
+    final AnnotatedBits bits = new AnnotatedBits();
 
     /** The number of words that hold the depth: 0 or 1. */
     final int head;
@@ -29,8 +29,8 @@ abstract class MachineExpander implements Expander {
     /** The loaded state's depth, if the search has a depth limit. */
     int depth;
 
-    private final MachineCodec codec;
-    private final Bits read = new Bits();
+    private final MachineEncoder encoder;
+    private final MachineDecoder decoder;
 
     MachineExpander(Question question, ActionTable moves, CheckedStateCache judged) {
         Bounds bounds = question.preset().bounds();
@@ -38,21 +38,21 @@ abstract class MachineExpander implements Expander {
         this.moves = moves;
         this.judged = judged;
         this.head = question.depth() == Question.ANY ? 0 : 1;
-        this.codec = new MachineCodec(bounds);
-        this.canon = question.symmetry() ? new Canonicalizer(bounds, codec) : null;
+        this.encoder = new MachineEncoder(bounds, bits);
+        this.decoder = new MachineDecoder(bounds);
+        this.canon = question.symmetry() ? new Canonicalizer(bounds, bits) : null;
         this.machine = Machine.boot(bounds);
     }
 
     @Override
     public void load(long[] words, int from, int length) {
         depth = head == 0 ? 0 : (int) words[from];
-        read.load(words, from + head, length - head);
-        machine = codec.get(read);
+        machine = decoder.get(words, from + head, length - head);
     }
 
     /** The number of words that {@link #load} has decoded. */
     final int loadedWords() {
-        return head + read.wordsRead();
+        return head + decoder.wordsRead();
     }
 
     @Override
@@ -67,6 +67,6 @@ abstract class MachineExpander implements Expander {
         if (head == 1) {
             bits.put(depth + 1, Bits.WORD);
         }
-        codec.put(after, bits);
+        encoder.put(after);
     }
 }

@@ -14,7 +14,6 @@ import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
 import dev.pagetwin.spec.id.Rejection;
-import dev.pagetwin.spec.monitor.Monitors;
 import dev.pagetwin.spec.op.Op;
 import java.util.Arrays;
 import java.util.List;
@@ -31,7 +30,11 @@ final class PairExpander extends MachineExpander {
     private final Kernel kernel;
     private final StepChecker judge;
     private final Snapshot boot;
-    private final int[] possible;
+
+    /** For each action, the ordinal of its rejection in the loaded state. */
+    private final int[] reasons;
+
+    private final int bootDesignWords;
     private final int recordWords;
     private final boolean refines;
     private long[] words = new long[64];
@@ -49,7 +52,8 @@ final class PairExpander extends MachineExpander {
         this.kernel = design.boot(bounds);
         this.judge = new StepChecker(kernel, bounds);
         this.boot = kernel.snapshot();
-        this.possible = new int[moves.size()];
+        this.reasons = new int[moves.size()];
+        this.bootDesignWords = kernel.designState().save().length;
         this.recordWords = 1 + (bounds.granules() + 15) / 16;
         this.snapshot = boot;
         this.refines = question.compare() == Compare.REFINEMENT;
@@ -66,7 +70,7 @@ final class PairExpander extends MachineExpander {
     public void load(long[] from, int start, int length) {
         super.load(from, start, length);
         int used = loadedWords();
-        snapshot = boot.unpacked(from, start + used, length - used);
+        snapshot = Snapshot.unpacked(from, start + used, length - used);
         kernel.restore(snapshot);
     }
 
@@ -96,48 +100,31 @@ final class PairExpander extends MachineExpander {
             sink.count(CoverageCounters.CUT);
             return;
         }
-        int count = rejections(sink);
+        if (!moves.rejectsAlike(judge, machine, reasons) || !kernel.isAt(snapshot)) {
+            checkEachRejection(sink);
+        }
         moved = false;
         stuck = true;
-        for (int i = 0; i < count; i++) {
-            step(possible[i], sink);
+        for (int action = 0; action < reasons.length; action++) {
+            if (reasons[action] == StepChecker.ENABLED) {
+                step(action, sink);
+            } else {
+                sink.count(CoverageCounters.rejection(moves.kind(action), reasons[action]));
+            }
         }
         if (stuck) {
             sink.count(CoverageCounters.STUCK);
         }
     }
 
-    /** Checks all operations that the specification rejects; returns the number of enabled ones. */
-    private int rejections(Sink sink) {
-        int count = 0;
-        for (int i = 0; i < moves.size(); i++) {
-            Rejection no = moves.op(i).guard(machine);
-            if (no == null) {
-                possible[count++] = i;
-            } else {
-                sink.count(CoverageCounters.rejection(moves.kind(i), no));
-                if (!judge.isRejected(moves.get(i), no)) {
-                    disagree(i, sink);
-                }
-            }
-        }
-        if (!kernel.isAt(snapshot)) {
-            blame(count, sink);
-        }
-        return count;
-    }
-
-    /** Finds the rejected operations that changed the implementation's state. */
-    private void blame(int count, Sink sink) {
-        for (int i = 0, at = 0; i < moves.size(); i++) {
-            if (at < count && possible[at] == i) {
-                at++;
-                continue;
-            }
+    /** Finds the rejected operations to which the implementation answers otherwise, or which change its state. */
+    private void checkEachRejection(Sink sink) {
+        for (int action = 0; action < reasons.length; action++) {
             kernel.restore(snapshot);
-            Rejection no = moves.op(i).guard(machine);
-            if (no != null && (!judge.isRejected(moves.get(i), no) || !kernel.isAt(snapshot))) {
-                disagree(i, sink);
+            Rejection no = moves.op(action).guard(machine);
+            reasons[action] = no == null ? StepChecker.ENABLED : no.ordinal();
+            if (no != null && (!judge.isRejected(moves.op(action), no) || !kernel.isAt(snapshot))) {
+                disagree(action, sink);
             }
         }
         kernel.restore(snapshot);
@@ -150,12 +137,10 @@ final class PairExpander extends MachineExpander {
         }
         moved = true;
         Outcome spec = moves.op(action).step(machine);
-        long before = judge.oracle().monitored();
-        boolean answered = judge.resultMatches(moves.get(action), machine, spec);
-        if (judge.oracle().monitored() > before) {
-            monitors(sink);
-        }
-        if (!answered || !arrives(action, spec.machine(), sink)) {
+        int monitorsMet = judge.quickStep(moves.get(action), moves.op(action), machine, spec.result());
+        if (monitorsMet != StepChecker.WRONG && arrives(action, spec.machine(), sink)) {
+            countMonitors(monitorsMet, sink);
+        } else {
             stuck = false;
             disagree(action, sink);
         }
@@ -165,19 +150,21 @@ final class PairExpander extends MachineExpander {
     private boolean arrives(int action, Machine spec, Sink sink) {
         Machine next = judge.adopted(spec);
         Snapshot after = kernel.snapshot(snapshot);
-        if ((next != spec && !judge.isConsistent(spec)) || !next(action, next, after, sink)) {
+        if (next != spec && !judge.isConsistent(spec)) {
             return false;
         }
         moved = after != snapshot;
+        if (!moved && next == machine && judge.isCounted()) {
+            sink.stays(action);
+            return true;
+        }
         stuck = stuck && (moves.looks(action) || (!moved && next.equals(machine)));
-        return true;
+        return next(action, next, after, sink);
     }
 
-    private void monitors(Sink sink) {
-        for (int i = 0; i < Monitors.ALL.size(); i++) {
-            if (judge.oracle().isMet(i)) {
-                sink.count(CoverageCounters.monitor(i));
-            }
+    private static void countMonitors(int monitorsMet, Sink sink) {
+        for (int rest = monitorsMet; rest != 0; rest &= rest - 1) {
+            sink.count(CoverageCounters.monitor(Integer.numberOfTrailingZeros(rest)));
         }
     }
 
@@ -190,6 +177,7 @@ final class PairExpander extends MachineExpander {
             StepChecker.Refined refined = judge.refine(op, machine, depth + 1);
             divergence = refined.divergence();
             if (divergence == null) {
+                countMonitors(judge.oracle().monitorsMet(), sink);
                 emitRefined(action, refined, sink);
                 kernel.restore(snapshot);
                 return;
@@ -211,9 +199,7 @@ final class PairExpander extends MachineExpander {
     /** Emits a state; returns false if the two sides differ. */
     private boolean next(int action, Machine after, Snapshot state, Sink sink) {
         int length = encode(after, state);
-        if (length < 0) {
-            return false;
-        }
+
         print.of(words, head, length - head);
         boolean known = judged.has(print);
         // A mismatch at boot is reported by the first step.
@@ -221,7 +207,7 @@ final class PairExpander extends MachineExpander {
             return false;
         }
         if (!known) {
-            Fingerprint its = key(state);
+            Fingerprint its = key();
             judged.add(print, its.hi(), its.lo());
         }
         sink.next(action, judged.hi(), judged.lo(), words, 0, length);
@@ -240,21 +226,21 @@ final class PairExpander extends MachineExpander {
         Snapshot state = kernel.snapshot(snapshot);
         int length = encode(refined.outcome().machine(), state);
         print.of(words, head, length - head);
-        Fingerprint stateKey = key(state);
+        Fingerprint stateKey = key();
         sink.next(action, stateKey.hi(), stateKey.lo(), words, 0, length);
     }
 
     /** The key of the state that was just encoded and fingerprinted. */
-    private Fingerprint key(Snapshot state) {
+    private Fingerprint key() {
         if (canon == null) {
             return print;
         }
-        Bits code = canon.code(bits.array(), head, bits.words() - head, hiddenState(state));
+        Bits code = canon.code(hiddenState());
         key.of(code.array(), 0, code.words());
         return key;
     }
 
-    /** Encodes the state; returns its length in words, or -1 if an implementation counter overflows the encoding. */
+    /** Encodes the state; returns its length in words. */
     private int encode(Machine after, Snapshot state) {
         encode(after);
         int own = bits.words();
@@ -263,11 +249,7 @@ final class PairExpander extends MachineExpander {
             words = Arrays.copyOf(words, 2 * length);
         }
         System.arraycopy(bits.array(), 0, words, 0, own);
-        try {
-            state.pack(words, own);
-        } catch (ArithmeticException e) {
-            return -1;
-        }
+        state.pack(words, own);
         return length;
     }
 
@@ -275,9 +257,9 @@ final class PairExpander extends MachineExpander {
      * The implementation state that the specification lacks. Fails if the design holds more than {@link HiddenState}
      * covers.
      */
-    private HiddenState hiddenState(Snapshot state) {
+    private HiddenState hiddenState() {
         HiddenState hiddenState = judge.hiddenState();
-        int design = state.packedWords() - boot.packedWords();
+        int design = kernel.designState().save().length - bootDesignWords;
         if (design != recordWords * hiddenState.savedTagsCount()) {
             throw new IllegalStateException(
                     "the design keeps more than one set of saved tags per swap slot: switch symmetry off");

@@ -49,7 +49,7 @@ final class SpecExpander extends MachineExpander {
             return;
         }
         if (!judged.has(print)) {
-            Bits code = canon.code(words, head, length - head, null);
+            Bits code = canon.code(null);
             key.of(code.array(), 0, code.words());
             judged.add(print, key.hi(), key.lo());
         }

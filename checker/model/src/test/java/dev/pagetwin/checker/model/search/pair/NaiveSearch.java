@@ -62,6 +62,11 @@ final class NaiveSearch implements Sink {
     }
 
     @Override
+    public void stays(int action) {
+        transitions++;
+    }
+
+    @Override
     public void broken(int action, String property) {
         throw new AssertionError(property);
     }

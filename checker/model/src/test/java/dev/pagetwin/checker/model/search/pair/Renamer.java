@@ -6,12 +6,17 @@ import dev.pagetwin.spec.state.IdMap;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.SlotId;
+import java.lang.reflect.RecordComponent;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Renumbers ids in any specification value. Slow, but independent of the search's code. */
 record Renamer(int[] mms, int[] pages, int[] slots) {
+    private static final Map<Class<?>, RecordComponent[]> COMPONENTS = new ConcurrentHashMap<>();
+
     /** Every renaming there is within bounds: of frames and slots, where there are large folios, as whole groups. */
     static List<Renamer> all(Bounds b) {
         List<Renamer> all = new ArrayList<>();
@@ -56,10 +61,17 @@ record Renamer(int[] mms, int[] pages, int[] slots) {
     }
 
     private Object record(Record record) {
-        RecordType type = RecordType.of(record.getClass());
-        return type.constructor()
-                .apply(type.getters().stream()
-                        .map(part -> renamed(part.apply(record)))
-                        .toArray());
+        RecordComponent[] components = COMPONENTS.computeIfAbsent(record.getClass(), Class::getRecordComponents);
+        Class<?>[] types = new Class<?>[components.length];
+        Object[] values = new Object[components.length];
+        try {
+            for (int i = 0; i < components.length; i++) {
+                types[i] = components[i].getType();
+                values[i] = renamed(components[i].getAccessor().invoke(record));
+            }
+            return record.getClass().getConstructor(types).newInstance(values);
+        } catch (ReflectiveOperationException e) {
+            throw new AssertionError(e);
+        }
     }
 }

@@ -7,6 +7,7 @@ import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.HiddenState;
 import dev.pagetwin.checker.model.twin.StepChecker;
 import dev.pagetwin.impl.Kernel;
+import dev.pagetwin.impl.Snapshot;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Profile;
@@ -94,28 +95,28 @@ class SymmetryTest {
         List<State> states = read(off, NaiveSearch.of(off).all());
         Set<Integer> distinct = new HashSet<>();
         List<Renamer> renamers = Renamer.all(off.preset().bounds());
-        MachineCodec codec = new MachineCodec(off.preset().bounds());
+
         for (State state : states) {
-            distinct.add(orbit(state, renamers, codec));
+            distinct.add(orbit(state, renamers));
         }
         assertThat(states.size()).isGreaterThan(1000);
         assertThat(orbitStates.all().size()).isEqualTo(distinct.size()).isLessThan(states.size());
         Set<Integer> reached = new HashSet<>();
         for (State state : read(on, orbitStates.all())) {
-            reached.add(orbit(state, renamers, codec));
+            reached.add(orbit(state, renamers));
         }
         assertThat(reached).isEqualTo(distinct);
     }
 
     /** The number of a state's orbit: all its members are noted when the first one comes. */
-    private int orbit(State state, List<Renamer> renamers, MachineCodec codec) {
-        String own = state.text(codec);
+    private int orbit(State state, List<Renamer> renamers) {
+        String own = state.text();
         Integer known = orbits.get(own);
         if (known != null) {
             return known;
         }
         int number = orbits.size();
-        renamers.forEach(renamer -> orbits.put(state.renamed(renamer).text(codec), number));
+        renamers.forEach(renamer -> orbits.put(state.renamed(renamer).text(), number));
         return number;
     }
 
@@ -133,26 +134,24 @@ class SymmetryTest {
             return moved;
         }
 
-        String text(MachineCodec codec) {
-            return Arrays.toString(MachineCodecTest.encode(codec, machine)) + frames + slots;
+        String text() {
+            return Arrays.toString(MachineEncoderTest.encode(machine)) + frames + slots;
         }
     }
 
     private static List<State> read(Question question, List<long[]> all) {
         Bounds bounds = question.preset().bounds();
-        MachineCodec codec = new MachineCodec(bounds);
+        MachineDecoder decoder = new MachineDecoder(bounds);
         Design design = question.design();
         Kernel kernel = design == null ? null : design.boot(bounds);
         StepChecker judge = kernel == null ? null : new StepChecker(kernel, bounds);
-        var boot = kernel == null ? null : kernel.snapshot();
+
         List<State> states = new ArrayList<>();
         for (long[] words : all) {
-            Bits bits = new Bits();
-            bits.load(words, 1, words.length - 1);
-            Machine machine = codec.get(bits);
-            int own = 1 + bits.wordsRead();
-            if (kernel != null && boot != null) {
-                kernel.restore(boot.unpacked(words, own, words.length - own));
+            Machine machine = decoder.get(words, 1, words.length - 1);
+            int own = 1 + decoder.wordsRead();
+            if (kernel != null) {
+                kernel.restore(Snapshot.unpacked(words, own, words.length - own));
             }
             states.add(state(machine, judge == null ? null : judge.hiddenState()));
         }

@@ -1,0 +1,194 @@
+package dev.pagetwin.checker.model.twin;
+
+import dev.pagetwin.impl.HardwareListener;
+import dev.pagetwin.impl.KernelView;
+import dev.pagetwin.impl.mm.PteCodec;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.monitor.Agent;
+import dev.pagetwin.spec.monitor.HardwareEvent;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Va;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
+
+/** The hardware events of one step, as numbers. Many steps have the same log, so an exhaustive search decodes and judges it once. */
+final class EventLog implements HardwareListener {
+    private enum EventType {
+        ALLOCATED,
+        TAGS_WRITTEN,
+        FLAG_SET,
+        TAGS_WRITTEN_WITHOUT_STORAGE,
+        DATA_INVALIDATED,
+        BLOCK_RESERVED,
+        TAGS_INVALIDATED,
+        STORAGE_FREED,
+        MIGHT_SLEEP,
+        PTE_WRITTEN,
+        FLUSHED
+    }
+
+    /** An event is its type and four arguments. */
+    private static final int EVENT_WORDS = 5;
+
+    private final Bounds bounds;
+    private final KernelView view;
+    private final Abstraction abstraction;
+    private final LongArrayList log = new LongArrayList();
+
+    EventLog(Bounds bounds, KernelView view, Abstraction abstraction) {
+        this.bounds = bounds;
+        this.view = view;
+        this.abstraction = abstraction;
+    }
+
+    void clear() {
+        log.clear();
+    }
+
+    boolean isEmpty() {
+        return log.isEmpty();
+    }
+
+    /** The events in order, then the current state of each contpte block that they wrote. */
+    List<HardwareEvent> decode() {
+        List<HardwareEvent> events = new ArrayList<>();
+        Set<HardwareEvent> blocks = new LinkedHashSet<>();
+        for (int at = 0; at < log.size(); at += EVENT_WORDS) {
+            HardwareEvent event = decode(at);
+            events.add(event);
+            if (view.folds() && event instanceof HardwareEvent.PteWritten written) {
+                HardwareEvent block = abstraction.block(written);
+                if (block != null) {
+                    blocks.add(block);
+                }
+            }
+        }
+        events.addAll(blocks);
+        return events;
+    }
+
+    /** Appends all that {@link #decode()} depends on. */
+    void appendTo(LongArrayList key) {
+        key.add(log.size());
+        key.addAll(log);
+        for (int at = 0; view.folds() && at < log.size(); at += EVENT_WORDS) {
+            if (log.get(at) == EventType.PTE_WRITTEN.ordinal()) {
+                appendBlock((int) log.get(at + 1), (int) log.get(at + 2), key);
+            }
+        }
+    }
+
+    private void appendBlock(int mm, int written, LongArrayList key) {
+        key.add(view.alive(mm) ? 1 : 0);
+        int first = written & -bounds.contPtes();
+        int end = Math.min(first + bounds.contPtes(), bounds.vas());
+        for (int va = first; view.alive(mm) && va < end; va++) {
+            long pte = view.rawPte(mm, va);
+            key.add(pte);
+            if (PteCodec.isValid(pte) && !PteCodec.isZero(pte)) {
+                key.add(view.head(PteCodec.pfn(pte)));
+            }
+        }
+    }
+
+    private HardwareEvent decode(int at) {
+        int first = (int) log.get(at + 1);
+        int second = (int) log.get(at + 2);
+        long third = log.get(at + 3);
+        long fourth = log.get(at + 4);
+        return switch (EventType.values()[(int) log.get(at)]) {
+            case ALLOCATED -> new HardwareEvent.Allocated(Pfn.of(first));
+            case TAGS_WRITTEN -> new HardwareEvent.TagsWritten(Pfn.of(first));
+            case FLAG_SET -> new HardwareEvent.FlagSet(Pfn.of(first));
+            case TAGS_WRITTEN_WITHOUT_STORAGE -> new HardwareEvent.TagsWrittenWithoutStorage(Pfn.of(first));
+            case DATA_INVALIDATED -> new HardwareEvent.DataInvalidated(Pfn.of(first));
+            case BLOCK_RESERVED -> new HardwareEvent.BlockReserved(Pfn.of(first));
+            case TAGS_INVALIDATED -> new HardwareEvent.TagsInvalidated(Pfn.of(first));
+            case STORAGE_FREED -> new HardwareEvent.StorageFreed(Pfn.of(first));
+            case MIGHT_SLEEP -> new HardwareEvent.MightSleep(first == 1);
+            case PTE_WRITTEN ->
+                new HardwareEvent.PteWritten(
+                        MmId.of(first),
+                        Va.of(second),
+                        Abstraction.translation(bounds, third),
+                        Abstraction.translation(bounds, fourth));
+            case FLUSHED ->
+                new HardwareEvent.Flushed(
+                        MmId.of(first),
+                        Va.of(second),
+                        Va.of((int) third),
+                        fourth == 1 ? Set.of(Agent.values()) : Set.of(Agent.CPU));
+        };
+    }
+
+    private void add(EventType type, int argument) {
+        add(type, argument, 0, 0, 0);
+    }
+
+    private void add(EventType type, int first, int second, long third, long fourth) {
+        log.add(type.ordinal());
+        log.add(first);
+        log.add(second);
+        log.add(third);
+        log.add(fourth);
+    }
+
+    @Override
+    public void allocated(int pfn) {
+        add(EventType.ALLOCATED, pfn);
+    }
+
+    @Override
+    public void tagsWritten(int pfn) {
+        add(EventType.TAGS_WRITTEN, pfn);
+    }
+
+    @Override
+    public void flagSet(int pfn) {
+        add(EventType.FLAG_SET, pfn);
+    }
+
+    @Override
+    public void tagsWrittenWithoutStorage(int pfn) {
+        add(EventType.TAGS_WRITTEN_WITHOUT_STORAGE, pfn);
+    }
+
+    @Override
+    public void dataInvalidated(int block) {
+        add(EventType.DATA_INVALIDATED, block);
+    }
+
+    @Override
+    public void blockReserved(int block) {
+        add(EventType.BLOCK_RESERVED, block);
+    }
+
+    @Override
+    public void tagsInvalidated(int pfn) {
+        add(EventType.TAGS_INVALIDATED, pfn);
+    }
+
+    @Override
+    public void storageFreed(int pfn) {
+        add(EventType.STORAGE_FREED, pfn);
+    }
+
+    @Override
+    public void mightSleep(boolean atomic) {
+        add(EventType.MIGHT_SLEEP, atomic ? 1 : 0);
+    }
+
+    @Override
+    public void pteWritten(int mm, int va, long was, long now) {
+        add(EventType.PTE_WRITTEN, mm, va, was, now);
+    }
+
+    @Override
+    public void flushed(int mm, int first, int last, boolean devices) {
+        add(EventType.FLUSHED, mm, first, last, devices ? 1 : 0);
+    }
+}
