@@ -112,8 +112,8 @@ final class MachineDecoder {
     private Call call() {
         return switch (nibble()) {
             case 0 -> new Call.SwappingIn(va(), slot(), flag() ? pfn() : null, flag());
-            case 1 -> new Call.Reserving(va(), pfn(), pfn(), nibble());
-            case 2 -> new Call.Protecting(va(), va(), flag());
+            case 1 -> new Call.Reserving(va(), pfn(), pfn(), nibble(), flag());
+            case 2 -> new Call.Protecting(va(), va(), flag(), flag());
             case 3 -> new Call.Moving(va(), number(), va(), number(), flag() ? va() : null, flag());
             case 4 -> new Call.Forking(MmId.of(number()), va());
             case 5 -> new Call.Zapping(va(), va(), ZapReason.values()[nibble()]);
@@ -129,7 +129,7 @@ final class MachineDecoder {
         return new Folio(
                 nibble(),
                 FolioLock.values()[nibble()],
-                flag() ? new Destination(pfn(), flag()) : null,
+                flag() ? new Destination(pfn(), flag(), flag()) : null,
                 flag(),
                 flag(),
                 flag() ? slot() : null,

@@ -162,11 +162,12 @@ final class MachineEncoder {
             pfn(fault.page());
             pfn(fault.next());
             nibble(fault.tries());
+            flag(fault.allocating());
         } else if (call instanceof Call.Protecting mprotect) {
             nibble(2);
             va(mprotect.next());
             va(mprotect.last());
-            flag(mprotect.clearing());
+            flags(mprotect.clearing(), mprotect.sawUntagged());
         } else if (call instanceof Call.Moving mremap) {
             nibble(3);
             va(mremap.from());
@@ -218,7 +219,7 @@ final class MachineEncoder {
         Destination to = folio.to();
         if (present(to)) {
             pfn(to.page());
-            flag(to.moved());
+            flags(to.moved(), to.empty());
         }
         SlotId slot = folio.slot();
         flags(folio.dirty(), folio.writeback(), slot != null);
