@@ -42,6 +42,9 @@ public final class Generator {
     private static final int STAYS_ONE_IN = 4;
     private static final int CORE_ONE_IN = 2;
 
+    /** A race needs up to six steps of another task, so its window must stay open longer than the weights would let it. */
+    private static final int CLOSES_ONE_IN = 8;
+
     private final List<OpKind> kinds = new ArrayList<>();
     private final List<Candidate[]> candidates = new ArrayList<>();
 
@@ -208,7 +211,7 @@ public final class Generator {
         private @Nullable Op enabled(Machine m, int limit) {
             for (int kind = 0; kind < MAX_KINDS; kind++) {
                 Op op = enabled(m, kind(), limit);
-                if (op != null) {
+                if (op != null && (!Weights.closesRaceWindow(op, m) || random.nextInt(CLOSES_ONE_IN) == 0)) {
                     return op;
                 }
             }

@@ -1,11 +1,15 @@
 package dev.pagetwin.checker.model.search;
 
+import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.op.Ends;
+import dev.pagetwin.spec.op.Migrate;
+import dev.pagetwin.spec.op.Mprotect;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Operation;
 import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.state.Call.Protecting;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -35,6 +39,21 @@ public final class Weights {
     /** The weight in a run that favours races by leaving calls unfinished. */
     public static int withRaces(OpKind kind) {
         return ends(kind) ? 1 : RACE_FACTOR * of(kind);
+    }
+
+    /** Whether an enabled step ends a window that {@code migrate-alloc} or {@code tag-init} has opened. */
+    static boolean closesRaceWindow(Op op, Machine m) {
+        if (op instanceof Migrate.Unmap unmap) {
+            return m.folio(m.mm(unmap.mm()).presentAt(unmap.va()).page()).awaitsCopy();
+        }
+        if (op instanceof Migrate.Undo undo) {
+            return m.folio(undo.page()).awaitsCopy();
+        }
+        if (op instanceof Mprotect.ClearTags clear) {
+            return m.call(clear.mm(), Protecting.class).sawUntagged();
+        }
+        return op instanceof Mprotect.ChangePte change
+                && m.call(change.mm(), Protecting.class).sawUntagged();
     }
 
     /** Whether an argument makes the operation fail: no free page or slot, a failed allocation, a busy folio. */

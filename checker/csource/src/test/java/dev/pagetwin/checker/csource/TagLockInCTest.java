@@ -1,0 +1,63 @@
+package dev.pagetwin.checker.csource;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.checker.model.bug.SeededBugs;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.twin.Twin;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** {@code mte_sync_tags} in C, when another process initialises the same page's tags. */
+@Tag("tools")
+class TagLockInCTest {
+    private static final String SOURCE = """
+            DEFINE_SPINLOCK(init_lock);
+
+            void mte_sync_tags(pte_t entry, unsigned int count)
+            {
+                struct page *target = pte_page(entry);
+
+                %s;
+                if (%s(target)) {
+                    mte_clear_page_tags(page_address(target));
+                    set_page_mte_tagged(target);
+                }
+                %s;
+            }
+            """;
+
+    @TempDir
+    Path directory;
+
+    private Divergence race(String lock, String test, String unlock) throws Exception {
+        Path file = Files.writeString(directory.resolve("sync.c"), SOURCE.formatted(lock, test, unlock));
+        SourceDesign design = SourceDesign.of(new SourceDesign.Request(List.of(file), null, null));
+        Counterexample race =
+                Counterexamples.load(SeededBugs.named("tag-init-without-lock").file());
+        return Twin.run(race.bounds(), design, Compare.REFINEMENT, race.ops()).divergence();
+    }
+
+    @Test
+    void aTestOfTheFlagAloneLosesTags() throws Exception {
+        assertThat(race("", "!page_mte_tagged", "").broken()).contains("ProgramReadsItsTags");
+    }
+
+    @Test
+    void theTagLockKeepsThem() throws Exception {
+        assertThat(race("", "try_page_mte_tagging", "")).isNull();
+    }
+
+    @Test
+    void aSpinlockKeepsThem() throws Exception {
+        assertThat(race("spin_lock(&init_lock)", "!page_mte_tagged", "spin_unlock(&init_lock)"))
+                .isNull();
+    }
+}
