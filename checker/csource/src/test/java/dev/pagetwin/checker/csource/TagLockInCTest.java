@@ -19,6 +19,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("tools")
 class TagLockInCTest {
     private static final String SOURCE = """
+            #include <asm/mte.h>
+
             DEFINE_SPINLOCK(init_lock);
 
             void mte_sync_tags(pte_t entry, unsigned int count)
