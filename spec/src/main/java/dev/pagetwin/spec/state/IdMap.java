@@ -94,16 +94,15 @@ public final class IdMap<K extends Id, V> {
 
     /** How many ids have a value. */
     public int size() {
-        return count(v -> true);
+        int n = 0;
+        for (V value : values) {
+            n += value == null ? 0 : 1;
+        }
+        return n;
     }
 
     public boolean isEmpty() {
-        for (V value : values) {
-            if (value != null) {
-                return false;
-            }
-        }
-        return true;
+        return size() == 0;
     }
 
     /** How many values match the predicate. */

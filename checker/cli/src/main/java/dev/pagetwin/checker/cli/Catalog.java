@@ -23,6 +23,7 @@ import dev.pagetwin.checker.model.twin.ValueText;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.invariant.Invariants;
+import dev.pagetwin.spec.invariant.Liveness;
 import dev.pagetwin.spec.monitor.Monitors;
 import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Ops;
@@ -89,6 +90,9 @@ record Catalog(List<String> lines, List<? extends Object> json) {
         Map<String, Property> all = new LinkedHashMap<>();
         Invariants.ALL.forEach(one -> all.put(one.name(), new Property(one.name(), "invariant", one.sentence(), true)));
         Monitors.ALL.forEach(one -> all.put(one.name(), new Property(one.name(), "monitor", one.sentence(), true)));
+        for (Liveness progress : Liveness.values()) {
+            all.put(progress.property(), new Property(progress.property(), "progress", progress.sentence(), true));
+        }
         RuleRow.ALL.forEach(
                 one -> all.putIfAbsent(one.name(), new Property(one.name(), "monitor", one.sentence(), false)));
         return of(

@@ -27,7 +27,7 @@ class ExploreCommandTest {
                 .contains("design mte, symmetry on, 2 threads")
                 .containsPattern("tiny-unmap +exhausted +20,878 +221,642 +29 +0 ")
                 .contains("never reached  ")
-                .endsWith("PASS: all of 20,878 states in 1 preset, no divergence\n");
+                .endsWith("PASS: all of 20,878 states in 1 preset, no divergence, deadlock or leak\n");
     }
 
     @Test

@@ -115,12 +115,16 @@ public abstract class LockstepContract {
                 Options.defaults().withStop(progress));
         List<Op> failing = all.failing();
         if (failing != null) {
-            Counterexample cex = Hunt.shortest(made, compare, null, preset, failing);
+            Counterexample cex = Hunt.shortest(made, all.compare(), null, preset, failing);
             throw FailureReport.write(cex, made, reports(), getClass().getName() + ".everyStateAgrees");
         }
         if (!all.isExhausted()) {
             throw new AssertionError(
                     preset.name() + " was not exhausted: " + all.outcome().reason());
+        }
+        if (!all.provesProgress()) {
+            throw new AssertionError(
+                    preset.name() + ": the progress check gave up in " + all.progressUndecided() + " states");
         }
     }
 

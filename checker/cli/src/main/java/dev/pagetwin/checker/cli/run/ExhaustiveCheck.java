@@ -168,7 +168,6 @@ public record ExhaustiveCheck(
         if (failing == null || design == null) {
             return null;
         }
-        return Hunt.shortest(
-                design, last.question().compare(), wanted, last.question().preset(), failing);
+        return Hunt.shortest(design, last.compare(), wanted, last.question().preset(), failing);
     }
 }

@@ -3,6 +3,7 @@ package dev.pagetwin.checker.common.report;
 import com.google.gson.annotations.SerializedName;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.spec.invariant.Invariants;
+import dev.pagetwin.spec.invariant.Liveness;
 import dev.pagetwin.spec.monitor.Monitors;
 import dev.pagetwin.spec.refinement.DesignPromise;
 import java.nio.charset.StandardCharsets;
@@ -100,6 +101,7 @@ public final class Sarif {
         rules.put(STALE, "A committed counterexample reproduces as recorded.");
         Invariants.ALL.forEach(invariant -> rules.put(invariant.name(), invariant.sentence()));
         Monitors.ALL.forEach(monitor -> rules.put(monitor.name(), monitor.sentence()));
+        Stream.of(Liveness.values()).forEach(progress -> rules.put(progress.property(), progress.sentence()));
         Stream.of(DesignPromise.values()).forEach(promise -> rules.put(promise.property(), promise.sentence()));
         return rules;
     }

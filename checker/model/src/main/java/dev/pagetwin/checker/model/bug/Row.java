@@ -52,7 +52,10 @@ record Row(String id, String category, String preset, Compare compare, String pr
         return new Row(id, category, preset, Compare.REFINEMENT, property, origin);
     }
 
-    /** The bug is in this design. */
+    /** Ends the run in the first state that fails the progress check. */
+Row byProgress() {return new Row(id, category, preset, Compare.PROGRESS, property, origin);}
+
+/** The bug is in this design. */
     SeededBug in(Design design) {
         return new SeededBug(id, category, preset, compare, property, origin, design);
     }

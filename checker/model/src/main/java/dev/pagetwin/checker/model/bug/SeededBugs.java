@@ -16,7 +16,7 @@ public final class SeededBugs {
                     CoreBugs.ALL,
                     MremapBugs.ALL,
                     MigrateBugs.ALL,
-                    PinBugs.ALL,
+                    PinBugs.ALL,ProgressBugs.ALL,
                     LargeBugs.ALL,
                     HugeBugs.ALL,
                     ShmemBugs.ALL,

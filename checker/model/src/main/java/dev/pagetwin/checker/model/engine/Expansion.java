@@ -195,6 +195,11 @@ final class Expansion implements Sink {
     }
 
     @Override
+    public void stalls(String reason) {
+        violations.stalledState(first + parent);
+    }
+
+    @Override
     public void count(int counter) {
         tally.counters[counter]++;
     }

@@ -20,6 +20,8 @@ public final class Search {
     /** As on Spark, so that both choose the same one of several shortest traces. */
     static final int PARTITIONS = 64;
 
+    private static final long REPORT_NANOS = 200_000_000;
+
     private final Options options;
     private final SlicedSearch totals;
     private final List<SliceThread> threads = new ArrayList<>();
@@ -27,6 +29,7 @@ public final class Search {
     /** The bytes of all slices, parent links and messages. */
     private final AtomicLong bytes = new AtomicLong();
 
+    private long lastReport = System.nanoTime();
     private volatile boolean violated;
 
     /** Why the search must end early, or null. */
@@ -57,7 +60,7 @@ public final class Search {
                 expandLevel(pool);
                 String reason = limit;
                 if (reason != null && !violated) {
-                    return totals.incomplete(reason);
+                    return totals.stallOr(totals.incomplete(reason), this::origin);
                 }
                 acceptLevel(pool);
             }
@@ -86,7 +89,8 @@ public final class Search {
             if (thread.work.foundViolation()) {
                 violated = true;
             }
-            if (number == 0) {
+            if (number == 0 && System.nanoTime() - lastReport > REPORT_NANOS) {
+                lastReport = System.nanoTime();
                 totals.report(bytes.get());
             }
         }

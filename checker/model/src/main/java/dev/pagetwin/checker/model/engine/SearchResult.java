@@ -65,8 +65,9 @@ public record SearchResult(
      *
      * @param property the name of the property
      * @param trace a shortest trace that violates it
+     * @param ofProgress whether the trace ends in a state that {@link Sink#stalls}
      */
-    public record Violation(String property, ShortestTrace trace) {}
+    public record Violation(String property, ShortestTrace trace, boolean ofProgress) {}
 
     /**
      * Coverage of one action.

@@ -19,6 +19,12 @@ public interface Sink {
     /** Reports a transition that violates a property, regardless of its target state. */
     void broken(int action, String property);
 
+    /**
+     * Reports that the loaded state violates a progress property. The search goes on, and gives the first such state as its
+     * result only if it finds no other violation, since that would name the cause more exactly.
+     */
+    void stalls(String property);
+
     /** Increments one of {@link Model#counters()}. */
     void count(int counter);
 }

@@ -4,7 +4,7 @@ import java.util.Arrays;
 
 /** Encodes the statistics and violations from expanding one slice as 64-bit words. */
 final class SliceReport {
-    private static final int HEAD = 4;
+    private static final int HEAD = 5;
 
     private SliceReport() {}
 
@@ -15,6 +15,7 @@ final class SliceReport {
         words[1] = violations.state();
         words[2] = violations.step();
         words[3] = violations.ordinal();
+        words[4] = violations.stalled();
         System.arraycopy(tally.enabled, 0, words, HEAD, actions);
         System.arraycopy(tally.taken, 0, words, HEAD + actions, actions);
         System.arraycopy(tally.counters, 0, words, HEAD + 2 * actions, tally.counters.length);
@@ -34,6 +35,7 @@ final class SliceReport {
         if (Violations.isSome(words[from + 2])) {
             violations.badStep(words[from + 2], (int) words[from + 3]);
         }
+        violations.stalledState(words[from + 4]);
         int at = from + HEAD;
         Totals.add(tally.enabled, Arrays.copyOfRange(words, at, at + actions));
         Totals.add(tally.taken, Arrays.copyOfRange(words, at + actions, at + 2 * actions));

@@ -14,6 +14,11 @@ public final class SlicedSearch {
     private int expanded;
     private long frontier;
 
+    /** The level of the first state that stalls, or -1. */
+    private int stallLevel = -1;
+
+    private long stallPosition;
+
     /** Creates the coordinator for a new search. */
     public SlicedSearch(Model model, ProgressListener observer) {
         this.model = model;
@@ -38,6 +43,10 @@ public final class SlicedSearch {
         int actions = model.actions().size();
         for (long[] summary : summaries) {
             SliceReport.add(summary, Slice.HEAD + actions, tally, violations);
+        }
+        if (stallLevel < 0 && Violations.isSome(violations.stalled())) {
+            stallLevel = expanded;
+            stallPosition = violations.stalled();
         }
         if (Violations.isSome(violations.state())) {
             more = false;
@@ -77,9 +86,19 @@ public final class SlicedSearch {
 
     /** The search result. Call once {@link #hasMore} is false. */
     public SearchResult outcome(Origins origins) {
-        SearchResult.Violation violation = new Tracer(model, origins).violation(violations, expanded);
-        SearchResult.Status status = violation == null ? SearchResult.Status.EXHAUSTED : SearchResult.Status.VIOLATED;
-        return SearchResult.of(model, totals, status, violation, null);
+        if (Violations.isSome(violations.state()) || Violations.isSome(violations.step())) {
+            return violated(new Tracer(model, origins).violation(violations, expanded));
+        }
+        return stallOr(SearchResult.of(model, totals, SearchResult.Status.EXHAUSTED, null, null), origins);
+    }
+
+    /** The violation of progress, if a finished level has one. It stands whether or not the search is complete. */
+    SearchResult stallOr(SearchResult otherwise, Origins origins) {
+        return stallLevel < 0 ? otherwise : violated(new Tracer(model, origins).stall(stallLevel, stallPosition));
+    }
+
+    private SearchResult violated(SearchResult.Violation violation) {
+        return SearchResult.of(model, totals, SearchResult.Status.VIOLATED, violation, null);
     }
 
     /** The result of a search that ends early, with the counts of its finished levels. */

@@ -11,44 +11,63 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Rebuilds a trace: follows parent links back to an initial state, then replays forward, expanding one state per level.
  */
 final class Tracer {
-    private final Model model;
+    private final Expander expander;
+    private final Picker picker;
     private final Origins origins;
 
     Tracer(Model model, Origins origins) {
-        this.model = model;
+        this.expander = model.expander();
+        this.picker = new Picker(model.payloadWords());
         this.origins = origins;
     }
 
-    /** The first violation that expanding this level has found, with a shortest trace; null if there is none. */
-    SearchResult.@Nullable Violation violation(Violations found, int level) {
+    /** The first violation that expanding this level has found, with a shortest trace. */
+    SearchResult.Violation violation(Violations found, int level) {
         boolean inState = Violations.isSome(found.state());
-        if (!inState && !Violations.isSome(found.step())) {
-            return null;
-        }
+
         Deque<Integer> ordinals = ordinals(level, inState ? found.state() : found.step());
         if (!inState) {
             ordinals.addLast(found.ordinal());
         }
-        Expander expander = model.expander();
-        Picker picker = new Picker(model.payloadWords());
+        ShortestTrace trace = replay(ordinals);
+        if (inState) {
+            loadPicked();
+        }
+        return violation(inState ? expander.violation() : picker.property, trace, false);
+    }
+
+    /** The violation of progress by the state at this position of a level. */
+    SearchResult.Violation stall(int level, long position) {
+        ShortestTrace trace = replay(ordinals(level, position));
+        loadPicked();
+        expander.expand(picker);
+        return violation(picker.stall, trace, true);
+    }
+
+    private static SearchResult.Violation violation(
+            @Nullable String property, ShortestTrace trace, boolean ofProgress) {
+        if (property == null) {
+            throw new IllegalStateException("the model's property check is not deterministic");
+        }
+        return new SearchResult.Violation(property, trace, ofProgress);
+    }
+
+    private ShortestTrace replay(Deque<Integer> ordinals) {
         picker.want(ordinals.removeFirst());
         expander.initial(picker);
         long[] initial = picker.state();
         List<ShortestTrace.Step> steps = new ArrayList<>();
         for (int ordinal : ordinals) {
-            expander.load(picker.state(), 0, picker.state().length);
+            loadPicked();
             picker.want(ordinal);
             expander.expand(picker);
             steps.add(new ShortestTrace.Step(picker.action, ordinal, picker.state()));
         }
-        if (inState) {
-            expander.load(picker.state(), 0, picker.state().length);
-        }
-        String property = inState ? expander.violation() : picker.property;
-        if (property == null) {
-            throw new IllegalStateException("the model's property check is not deterministic");
-        }
-        return new SearchResult.Violation(property, new ShortestTrace(initial, steps));
+        return new ShortestTrace(initial, steps);
+    }
+
+    private void loadPicked() {
+        expander.load(picker.state(), 0, picker.state().length);
     }
 
     private Deque<Integer> ordinals(int depth, long state) {
@@ -69,6 +88,7 @@ final class Tracer {
         private int action;
         private long[] state = {};
         private @Nullable String property;
+        private @Nullable String stall;
 
         private Picker(int payloadWords) {
             this.payloadWords = payloadWords;
@@ -112,6 +132,11 @@ final class Tracer {
         public void broken(int byAction, String broken) {
             property = wanted == 0 ? broken : property;
             take(byAction, new long[0]);
+        }
+
+        @Override
+        public void stalls(String reason) {
+            stall = reason;
         }
 
         @Override

@@ -11,6 +11,7 @@ final class Violations {
     private boolean stop;
     private long state = NONE;
     private long step = NONE;
+    private long stalled = NONE;
     private int ordinal;
 
     void badState(long position) {
@@ -25,9 +26,18 @@ final class Violations {
         }
     }
 
+    void stalledState(long position) {
+        stalled = Math.min(stalled, position);
+    }
+
+    long stalled() {
+        return stalled;
+    }
+
     /** Discards the recorded violations. */
     void clear() {
         stop = false;
+        stalled = NONE;
         state = NONE;
         step = NONE;
     }

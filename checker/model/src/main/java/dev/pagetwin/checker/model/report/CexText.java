@@ -87,6 +87,7 @@ public final class CexText {
                 "compared",
                 switch (cex.compare()) {
                     case REFINEMENT -> "promises: results and properties";
+                    case PROGRESS -> "promises: results, properties and progress";
                     case STATE -> "everything: results, states, properties, representation";
                     case RESULTS -> "return values only";
                 });

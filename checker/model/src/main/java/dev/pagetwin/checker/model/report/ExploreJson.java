@@ -4,6 +4,7 @@ import dev.pagetwin.checker.common.report.Json;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.engine.SearchResult;
 import dev.pagetwin.checker.model.search.pair.ExplorationResult;
+import dev.pagetwin.spec.invariant.Liveness;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -46,6 +47,8 @@ record ExploreJson(
                 Timing.of(report.rows()));
     }
 
+    record ProgressJson(boolean proven, long busyStates, long idleStates, long searched, long undecided) {}
+
     record PresetJson(
             String name,
             boolean exhausted,
@@ -54,6 +57,7 @@ record ExploreJson(
             int depth,
             List<Long> levels,
             long stuck,
+            ProgressJson progress,
             long otherDisagreements,
             double collisionOdds,
             @Nullable String limit,
@@ -70,6 +74,12 @@ record ExploreJson(
                     row.depth(),
                     outcome.levels(),
                     row.stuck(),
+                    new ProgressJson(
+                            row.provesProgress(),
+                            row.tested(Liveness.CALLS_FINISH),
+                            row.tested(Liveness.TEARDOWN_FREES_ALL),
+                            row.progressSearched(),
+                            row.progressUndecided()),
                     row.unwanted(),
                     outcome.collisionOdds(),
                     outcome.reason(),

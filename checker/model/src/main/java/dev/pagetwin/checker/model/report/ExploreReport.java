@@ -6,6 +6,7 @@ import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.search.pair.ExplorationResult;
+import dev.pagetwin.spec.invariant.Liveness;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -35,8 +36,7 @@ public record ExploreReport(
             return Verdict.FAIL;
         }
         boolean all = rows.stream()
-                .allMatch(row ->
-                        row.isExhausted() && row.unwanted() == 0 && claimed(row).isEmpty());
+                .allMatch(row -> row.provesProgress() && claimed(row).isEmpty());
         return all && left.isEmpty() && untested.isEmpty() ? Verdict.PASS : Verdict.INCONCLUSIVE;
     }
 
@@ -60,11 +60,38 @@ public record ExploreReport(
     public List<String> briefLines() {
         List<String> lines = new ArrayList<>(List.of(subject));
         lines.addAll(notes);
+        lines.addAll(progress());
         List<String> neverRan = neverReached(ExplorationResult::taken);
         if (found == null && !neverRan.isEmpty()) {
             lines.add("never ran: " + String.join(", ", neverRan));
         }
         return lines.stream().flatMap(line -> Wrap.words("", line).stream()).toList();
+    }
+
+    /** Whether and how progress was checked; empty after a failure. */
+    List<String> progress() {
+        if (verdict() == Verdict.FAIL) {
+            return List.of();
+        }
+        List<ExplorationResult> proven =
+                rows.stream().filter(ExplorationResult::provesProgress).toList();
+        List<String> lines = new ArrayList<>();
+        if (!proven.isEmpty()) {
+            long busy = proven.stream()
+                    .mapToLong(row -> row.tested(Liveness.CALLS_FINISH))
+                    .sum();
+            long idle = proven.stream()
+                    .mapToLong(row -> row.tested(Liveness.TEARDOWN_FREES_ALL))
+                    .sum();
+            lines.add("progress: calls can finish from " + Phrases.count(busy, "busy state")
+                    + ", and teardown frees all memory from " + Phrases.count(idle, "idle state")
+                    + "; both may take steps that a preset disables");
+        }
+        if (proven.size() < rows.size()) {
+            lines.add("progress: not proven in " + Phrases.count(rows.size() - proven.size(), "preset")
+                    + ", as the search is incomplete");
+        }
+        return lines;
     }
 
     /** The last line. */
@@ -78,7 +105,7 @@ public record ExploreReport(
         return switch (verdict()) {
             case PASS, REPRODUCED ->
                 "all of " + Phrases.count(states, "state") + " in " + Phrases.count(rows.size(), "preset")
-                        + ", no divergence";
+                        + ", no divergence, deadlock or leak";
             case FAIL -> unreachableConditions().isEmpty() ? diverges() : unreachable();
             case INCONCLUSIVE, SKIP -> String.join("; ", limits());
         };
@@ -86,7 +113,7 @@ public record ExploreReport(
 
     private String diverges() {
         ExplorationResult last = rows.get(rows.size() - 1);
-        List<?> ops = last.failing();
+        List<?> ops = found == null ? last.failing() : found.steps();
         String steps = Phrases.count(ops == null ? 0 : ops.size(), "step");
         String where = last.question().preset().name() + " in " + steps;
         Counterexample cex = found;
@@ -182,6 +209,9 @@ public record ExploreReport(
         List<String> gaps = new ArrayList<>();
         if (!row.isExhausted()) {
             gaps.add(limit(row));
+        }
+        if (row.progressUndecided() > 0) {
+            gaps.add("the progress check gave up in " + Phrases.count(row.progressUndecided(), "state"));
         }
         if (row.unwanted() > 0) {
             gaps.add(Phrases.count(row.unwanted(), "divergence") + " of another kind");

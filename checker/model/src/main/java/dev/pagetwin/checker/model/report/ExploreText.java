@@ -29,6 +29,8 @@ final class ExploreText {
         lines.add("");
         report.rows().forEach(row -> lines.addAll(steps(row)));
         if (report.verdict() != Verdict.FAIL) {
+            report.progress().forEach(line -> lines.addAll(Wrap.words("", line)));
+            lines.add("");
             lines.addAll(missed());
             lines.add("");
             lines.addAll(Wrap.words("never reached  ", list(report.neverReached())));

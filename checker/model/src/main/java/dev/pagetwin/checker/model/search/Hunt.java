@@ -91,8 +91,19 @@ public final class Hunt {
 
     private static Counterexample proven(
             String id, Design design, Compare compare, Preset preset, List<Op> ops, List<String> mustBreak) {
-        Run run = plain(preset.bounds(), design, compare, ops, mustBreak);
-        Minimal minimal = new Minimal(ops.size(), null, Minimal.Claim.SHORTEST);
+        Run run;
+        Minimal minimal;
+        if (compare == Compare.PROGRESS) {
+            // The search reports the state that is stuck. An earlier one may already have no way out.
+            Run stalled = Twin.run(preset.bounds(), design, compare, ops);
+            FailureIdentity keep = FailureIdentity.of(reproduced(stalled.divergence(), design));
+            MinimisedRun shrunk = minimised(preset.bounds(), design, compare, stalled.ops(), keep, Stop.NEVER);
+            run = shrunk.run();
+            minimal = claim(shrunk, ops.size());
+        } else {
+            run = plain(preset.bounds(), design, compare, ops, mustBreak);
+            minimal = new Minimal(ops.size(), null, Minimal.Claim.SHORTEST);
+        }
         Counterexample raw = Counterexample.found(
                 id,
                 name(design.name(), LONGEST),
@@ -113,12 +124,7 @@ public final class Hunt {
      */
     public static Run plain(Bounds bounds, Design design, Compare compare, List<Op> ops, List<String> mustBreak) {
         Run found = Twin.run(bounds, design, compare, ops);
-        Divergence divergence = found.divergence();
-        if (divergence == null || found.ops().size() != ops.size()) {
-            throw new Unsupported(
-                    List.of("design " + design.name() + ": a failure of the exhaustive search does not reproduce; "
-                            + "save and load miss some state, or the design depends on the order of a hash table"));
-        }
+        Divergence divergence = reproduced(found.ops().size() == ops.size() ? found.divergence() : null, design);
         FailureIdentity keep = new FailureIdentity(divergence.failure(), mustBreak);
         MinimisedRun plain = minimised(bounds, design, compare, ops, keep, Stop.NEVER);
         // A shorter run must use operations outside the preset, so keep the original in that case.
@@ -232,5 +238,14 @@ public final class Hunt {
     private static Minimal claim(MinimisedRun minimised, int from) {
         Minimal.Claim claim = minimised.exhausted() ? Minimal.Claim.UNFINISHED : Minimal.Claim.ONE_MINIMAL;
         return new Minimal(minimised.ops().size(), from, claim);
+    }
+
+    private static Divergence reproduced(@Nullable Divergence replayed, Design design) {
+        if (replayed == null) {
+            throw new Unsupported(
+                    List.of("design " + design.name() + ": a failure of the exhaustive search does not reproduce; "
+                            + "save and load miss some state, or the design depends on the order of a hash table"));
+        }
+        return replayed;
     }
 }

@@ -202,7 +202,7 @@ final class Abstraction {
                 List.copyOf(leakedTags));
     }
 
-    private List<String> leakedTags() {
+    List<String> leakedTags() {
         List<String> leakedTags = new ArrayList<>();
         view.leakedTags(leakedTags::add);
         return leakedTags;

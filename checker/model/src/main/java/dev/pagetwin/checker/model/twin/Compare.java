@@ -9,5 +9,7 @@ public enum Compare {
     /** The promises alone. The specification adopts what {@link Refinement} leaves to a design. */
     REFINEMENT,
     /** Only the results of steps, the kernel's own included. For seeded bugs. */
-    RESULTS
+    RESULTS,
+    /** {@link #REFINEMENT}, and the {@link LivenessCheck} of the state after each step. For counterexamples of progress. */
+    PROGRESS
 }

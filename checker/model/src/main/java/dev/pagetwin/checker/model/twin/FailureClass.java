@@ -9,7 +9,9 @@ public enum FailureClass {
     /** The implementation's internal consistency check failed. */
     REPRESENTATION("inconsistent"),
     /** The implementation threw. */
-    CRASH("crashes");
+    CRASH("crashes"),
+    /** From the state after the step, a call cannot finish or teardown leaks. */
+    PROGRESS("stalls");
 
     private final String verdict;
 

@@ -5,6 +5,7 @@ import dev.pagetwin.spec.Checks;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.invariant.Invariant;
 import dev.pagetwin.spec.invariant.Invariants;
+import dev.pagetwin.spec.invariant.Liveness;
 import dev.pagetwin.spec.monitor.HardwareEvent;
 import dev.pagetwin.spec.monitor.Monitor;
 import dev.pagetwin.spec.monitor.Monitors;
@@ -166,6 +167,13 @@ public record Harm(String property, String words) {
     /** A livelock: the step is retried from an unchanged state. */
     static Harm endless(String step) {
         return new Harm("Agreement", step + " retries forever");
+    }
+
+    /** The effect of violating one of the {@link Liveness} properties. */
+    static Harm stalled(String property) {
+        return new Harm(
+                property,
+                property.equals(Liveness.CALLS_FINISH.property()) ? "a task hangs" : "memory leaks at teardown");
     }
 
     /** Finds a PTE whose memory type disagrees with its VMA's VM_MTE. */

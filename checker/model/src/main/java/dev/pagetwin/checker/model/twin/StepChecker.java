@@ -36,14 +36,17 @@ public final class StepChecker {
     private final Oracle oracle = new Oracle();
     private final ReferenceCounts counted;
     private final OwnProperties own;
+    private final Bounds bounds;
     private final EventLog log;
     private final MonitorCache monitors = new MonitorCache();
     private List<HardwareEvent> events = List.of();
+    private @Nullable LivenessCheck<Snapshot> liveness;
 
     /** Registers as the kernel's hardware event listener. */
     public StepChecker(Kernel kernel, Bounds bounds) {
 
         this.kernel = kernel;
+        this.bounds = bounds;
         this.own = kernel.designState() instanceof OwnProperties properties ? properties : OwnProperties.NONE;
         this.abstraction = new Abstraction(kernel.view(), bounds);
         this.counted = new ReferenceCounts(bounds);
@@ -256,6 +259,19 @@ public final class StepChecker {
     /** The properties that the design's author has added. */
     public OwnProperties ownProperties() {
         return own;
+    }
+
+    // ---- progress
+
+    /** The {@link LivenessCheck} of the implementation's current state, which stays unchanged; null if it passes. */
+    public @Nullable Stall stall() {
+        LivenessCheck<Snapshot> check =
+                liveness == null ? new LivenessCheck<>(Stepper.of(kernel, abstraction, bounds), bounds) : liveness;
+        liveness = check;
+        Snapshot state = kernel.snapshot();
+        Stall stall = check.check(state);
+        kernel.restore(state);
+        return stall;
     }
 
     // ---- fast paths, for states known to match before the step

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.twin;
 
+import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
@@ -89,12 +90,26 @@ public final class Twin {
             throw new IllegalStateException("the run is over");
         }
         steps++;
-        Divergence divergence = compare == Compare.REFINEMENT ? refine(op) : compareStrictly(op);
+        Divergence divergence = switch (compare) {
+            case STATE, RESULTS -> compareStrictly(op);
+            case REFINEMENT -> refine(op);
+            case PROGRESS -> refineAndCheckProgress(op);
+        };
         diverged = divergence != null;
         if (!diverged) {
             other.ownProperties().reached(machine).forEach(observer::sometimes);
         }
         return divergence;
+    }
+
+    private @Nullable Divergence refineAndCheckProgress(Op op) {
+        Divergence divergence = refine(op);
+        Stall stall = divergence == null ? other.stall() : null;
+        if (stall != null && !stall.proven()) {
+            throw new Unsupported(List.of(
+                    "the progress check of step " + steps + " gave up after " + LivenessCheck.MAX_STATES + " states"));
+        }
+        return stall == null ? divergence : stall.at((int) steps);
     }
 
     private @Nullable Divergence refine(Op op) {

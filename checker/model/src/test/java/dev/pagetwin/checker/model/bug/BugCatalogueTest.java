@@ -9,6 +9,7 @@ import dev.pagetwin.checker.model.search.Limit;
 import dev.pagetwin.checker.model.search.RandomSearch;
 import dev.pagetwin.spec.invariant.Invariant;
 import dev.pagetwin.spec.invariant.Invariants;
+import dev.pagetwin.spec.invariant.Liveness;
 import dev.pagetwin.spec.monitor.Monitor;
 import dev.pagetwin.spec.monitor.Monitors;
 import dev.pagetwin.spec.preset.Presets;
@@ -27,9 +28,11 @@ class BugCatalogueTest {
     private static final long BUDGET = 3_000_000;
 
     private static List<String> properties() {
-        return Stream.concat(
+        return Stream.of(
                         Invariants.ALL.stream().map(Invariant::name),
-                        Monitors.ALL.stream().map(Monitor::name))
+                        Monitors.ALL.stream().map(Monitor::name),
+                        Stream.of(Liveness.values()).map(Liveness::property))
+                .flatMap(names -> names)
                 .toList();
     }
 

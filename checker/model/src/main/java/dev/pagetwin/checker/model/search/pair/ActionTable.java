@@ -5,8 +5,10 @@ import dev.pagetwin.checker.model.twin.Binding;
 import dev.pagetwin.checker.model.twin.StepChecker;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.Actor;
+import dev.pagetwin.spec.op.Finishing;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.op.Teardown;
 import dev.pagetwin.spec.preset.Preset;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -19,6 +21,7 @@ final class ActionTable {
     private final int[] kinds;
     private final int[] kindEnds;
     private final boolean[] looks;
+    private final boolean[] finishes;
 
     ActionTable(Preset preset) {
         List<Op> moves = new ArrayList<>();
@@ -34,9 +37,11 @@ final class ActionTable {
         all = moves.stream().map(Binding::of).toArray(Binding[]::new);
         kinds = numbers.stream().mapToInt(Integer::intValue).toArray();
         looks = new boolean[all.length];
+        finishes = new boolean[all.length];
         kindEnds = new int[all.length];
         for (int i = all.length - 1; i >= 0; i--) {
             kindEnds[i] = i + 1 < all.length && kinds[i + 1] == kinds[i] ? kindEnds[i + 1] : i + 1;
+            finishes[i] = Finishing.isStep(ops[i]);
             looks[i] = Ops.KINDS.get(kinds[i]).actor() == Actor.OBSERVATION;
         }
         if (all.length > Model.MAX_ACTIONS) {
@@ -70,6 +75,15 @@ final class ActionTable {
     /** Whether the operation only observes the state. */
     boolean looks(int action) {
         return looks[action];
+    }
+
+    /** Whether the operation is one of {@link Finishing#steps}. */
+    boolean finishes(int action) {
+        return finishes[action];
+    }
+
+    boolean tearsDown(int action) {
+        return Teardown.uses(ops[action]);
     }
 
     List<String> names() {

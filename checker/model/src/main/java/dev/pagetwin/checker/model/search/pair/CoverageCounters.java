@@ -6,6 +6,7 @@ import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.FolioLock;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.invariant.Invariants;
+import dev.pagetwin.spec.invariant.Liveness;
 import dev.pagetwin.spec.monitor.Monitors;
 import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Ops;
@@ -27,7 +28,8 @@ final class CoverageCounters {
     /** Where each group of counters begins. */
     private static final int MONITORS = Invariants.ALL.size();
 
-    private static final int RACES = MONITORS + Monitors.ALL.size();
+    private static final int LIVENESS = MONITORS + Monitors.ALL.size();
+    private static final int RACES = LIVENESS + Liveness.values().length;
     private static final int REJECTIONS = RACES + races().size();
     private static final int OTHERS = REJECTIONS + Ops.KINDS.size() * REASONS;
 
@@ -35,7 +37,7 @@ final class CoverageCounters {
     static final List<String> NAMES = names();
 
     /** The names of the precondition counters of the hardware monitors. */
-    static final Set<String> MONITORED = Set.copyOf(NAMES.subList(MONITORS, RACES));
+    static final Set<String> MONITORED = Set.copyOf(NAMES.subList(MONITORS, LIVENESS));
 
     /** States in which no operation changes anything. */
     static final int STUCK = OTHERS;
@@ -49,8 +51,14 @@ final class CoverageCounters {
     /** Steps in which the design chose otherwise than the reference. */
     static final int DIFFERING = OTHERS + 3;
 
+    /** States that needed a progress check of their own; see {@link Descent}. */
+    static final int PROGRESS_SEARCHED = OTHERS + 4;
+
+    /** States whose progress check gave up. */
+    static final int PROGRESS_UNDECIDED = OTHERS + 5;
+
     /** The first of the counters for {@link Question#sometimes}, which follow {@link #NAMES}. */
-    static final int SOMETIMES = OTHERS + 4;
+    static final int SOMETIMES = OTHERS + 6;
 
     private final Oracle oracle = new Oracle();
     private final long[] before = new long[Invariants.ALL.size()];
@@ -60,13 +68,16 @@ final class CoverageCounters {
         List<String> names = new ArrayList<>();
         Invariants.ALL.forEach(invariant -> names.add("precondition " + invariant.name()));
         Monitors.ALL.forEach(monitor -> names.add("precondition " + monitor.name()));
+        for (Liveness property : Liveness.values()) {
+            names.add("precondition " + property.property());
+        }
         races().forEach(race -> names.add("race " + race));
         for (OpKind kind : Ops.KINDS) {
             for (Rejection reason : Rejection.values()) {
                 names.add("rejected " + kind.name() + " " + reason.text());
             }
         }
-        names.addAll(List.of("stuck", "cut", "unwanted", "differing"));
+        names.addAll(List.of("stuck", "cut", "unwanted", "differing", "progress searched", "progress undecided"));
         return List.copyOf(names);
     }
 
@@ -96,6 +107,10 @@ final class CoverageCounters {
 
     static int rejection(int kind, int reasonOrdinal) {
         return REJECTIONS + kind * REASONS + reasonOrdinal;
+    }
+
+    static int liveness(Liveness property) {
+        return LIVENESS + property.ordinal();
     }
 
     static int monitor(int monitor) {

@@ -1,7 +1,9 @@
 package dev.pagetwin.checker.model.search.pair;
 
 import dev.pagetwin.checker.model.engine.SearchResult;
+import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.invariant.Liveness;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Ops;
@@ -27,6 +29,32 @@ public record ExplorationResult(
     /** Whether every reachable state was visited. */
     public boolean isExhausted() {
         return outcome.status() == SearchResult.Status.EXHAUSTED && cut() == 0;
+    }
+
+    /** The comparison with which {@link #failing} replays. */
+    public Compare compare() {
+        SearchResult.Violation violation = outcome.violation();
+        return violation != null && violation.ofProgress() ? Compare.PROGRESS : question.compare();
+    }
+
+    /** The number of states that tested a property: those with work in progress, or the idle ones for teardown. */
+    public long tested(Liveness property) {
+        return counter(CoverageCounters.liveness(property));
+    }
+
+    /** The number of states whose progress did not follow from a transition of the preset, and was searched for. */
+    public long progressSearched() {
+        return counter(CoverageCounters.PROGRESS_SEARCHED);
+    }
+
+    /** The number of states whose progress check gave up at its limit. */
+    public long progressUndecided() {
+        return counter(CoverageCounters.PROGRESS_UNDECIDED);
+    }
+
+    /** Whether the {@link Liveness} properties are proven for every reachable state. */
+    public boolean provesProgress() {
+        return isExhausted() && unwanted() == 0 && progressUndecided() == 0;
     }
 
     /** The depth of the deepest state. */

@@ -2,6 +2,8 @@ package dev.pagetwin.checker.model.search.pair;
 
 import dev.pagetwin.checker.model.engine.Expander;
 import dev.pagetwin.checker.model.engine.Fingerprint;
+import dev.pagetwin.checker.model.engine.Sink;
+import dev.pagetwin.checker.model.twin.Stall;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import java.util.List;
@@ -13,6 +15,7 @@ abstract class MachineExpander implements Expander {
     final ActionTable moves;
     final @Nullable Canonicalizer canon;
     final CheckedStateCache judged;
+    final Descent descent;
     final CoverageCounters coverageCounts = new CoverageCounters();
     final Fingerprint key = new Fingerprint();
     final Fingerprint print = new Fingerprint();
@@ -37,6 +40,7 @@ abstract class MachineExpander implements Expander {
         this.question = question;
         this.moves = moves;
         this.judged = judged;
+        this.descent = new Descent(moves);
         this.head = question.depth() == Question.ANY ? 0 : 1;
         this.encoder = new MachineEncoder(bounds, bits);
         this.decoder = new MachineDecoder(bounds);
@@ -59,6 +63,25 @@ abstract class MachineExpander implements Expander {
     public @Nullable String violation() {
         List<String> broken = coverageCounts.judge(machine);
         return broken.isEmpty() ? null : "breaks " + String.join(", ", broken);
+    }
+
+    /** The progress check of the loaded state; null if it passes. */
+    abstract @Nullable Stall stall();
+
+    /** Runs the progress check of the loaded state, and reports its result. */
+    final void checkProgress(Sink sink) {
+        sink.count(CoverageCounters.PROGRESS_SEARCHED);
+        Stall stall = stall();
+        if (stall == null) {
+            return;
+        }
+        if (!stall.proven()) {
+            sink.count(CoverageCounters.PROGRESS_UNDECIDED);
+        } else if (question.wanted().test(stall.at(depth))) {
+            sink.stalls(stall.text());
+        } else {
+            sink.count(CoverageCounters.UNWANTED);
+        }
     }
 
     /** Encodes a successor of the loaded state into {@link #bits}. */

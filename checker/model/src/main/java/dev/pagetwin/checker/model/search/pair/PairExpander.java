@@ -7,6 +7,7 @@ import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.HiddenState;
+import dev.pagetwin.checker.model.twin.Stall;
 import dev.pagetwin.checker.model.twin.StepChecker;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.Snapshot;
@@ -56,7 +57,7 @@ final class PairExpander extends MachineExpander {
         this.bootDesignWords = kernel.designState().save().length;
         this.recordWords = 1 + (bounds.granules() + 15) / 16;
         this.snapshot = boot;
-        this.refines = question.compare() == Compare.REFINEMENT;
+        this.refines = question.compare() == Compare.REFINEMENT || question.compare() == Compare.PROGRESS;
     }
 
     @Override
@@ -96,10 +97,15 @@ final class PairExpander extends MachineExpander {
                     List.of(
                             "the design's state differs after it was saved and loaded; check its save and load, or give it these methods"));
         }
+        boolean checksEveryState = question.compare() == Compare.PROGRESS;
+        if (checksEveryState) {
+            checkProgress(sink);
+        }
         if (depth == question.depth()) {
             sink.count(CoverageCounters.CUT);
             return;
         }
+        descent.begin(machine, sink);
         if (!moves.rejectsAlike(judge, machine, reasons) || !kernel.isAt(snapshot)) {
             checkEachRejection(sink);
         }
@@ -112,9 +118,19 @@ final class PairExpander extends MachineExpander {
                 sink.count(CoverageCounters.rejection(moves.kind(action), reasons[action]));
             }
         }
+        if (!checksEveryState && !descent.isFound()) {
+            checkProgress(sink);
+        }
         if (stuck) {
             sink.count(CoverageCounters.STUCK);
         }
+    }
+
+    @Override
+    @Nullable
+    Stall stall() {
+        kernel.restore(snapshot);
+        return judge.stall();
     }
 
     /** Finds the rejected operations to which the implementation answers otherwise, or which change its state. */
@@ -140,6 +156,7 @@ final class PairExpander extends MachineExpander {
         int monitorsMet = judge.quickStep(moves.get(action), moves.op(action), machine, spec.result());
         if (monitorsMet != StepChecker.WRONG && arrives(action, spec.machine(), sink)) {
             countMonitors(monitorsMet, sink);
+            descent.see(machine, action, spec.machine());
         } else {
             stuck = false;
             disagree(action, sink);
@@ -178,6 +195,7 @@ final class PairExpander extends MachineExpander {
             divergence = refined.divergence();
             if (divergence == null) {
                 countMonitors(judge.oracle().monitorsMet(), sink);
+                descent.see(machine, action, refined.outcome().machine());
                 emitRefined(action, refined, sink);
                 kernel.restore(snapshot);
                 return;

@@ -13,7 +13,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param preset the bounds and the enabled operations
  * @param design the implementation to compare with the specification, or null for the specification alone
- * @param compare {@link Compare#STATE} or {@link Compare#REFINEMENT}
+ * @param compare {@link Compare#STATE} or {@link Compare#REFINEMENT}, which both check progress too; {@link
+ *     Compare#PROGRESS} does so in each state on its own, and so finds the nearest one that stalls
  * @param symmetry whether to merge states that differ only in the numbering of ids; sound only if the design does not
  *     depend on that numbering
  * @param depth the maximum number of steps, or {@link #ANY}

@@ -1,13 +1,25 @@
 package dev.pagetwin.checker.model.search.pair;
 
 import dev.pagetwin.checker.model.engine.Sink;
+import dev.pagetwin.checker.model.twin.LivenessCheck;
+import dev.pagetwin.checker.model.twin.Stall;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.Rejection;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Expands states of the specification alone. */
 final class SpecExpander extends MachineExpander {
+    private final LivenessCheck<Machine> liveness;
+
     SpecExpander(Question question, ActionTable moves, CheckedStateCache judged) {
         super(question, moves, judged);
+        this.liveness = LivenessCheck.ofSpecification(question.preset().bounds());
+    }
+
+    @Override
+    @Nullable
+    Stall stall() {
+        return liveness.check(machine);
     }
 
     @Override
@@ -23,16 +35,21 @@ final class SpecExpander extends MachineExpander {
             sink.count(CoverageCounters.CUT);
             return;
         }
+        descent.begin(machine, sink);
         boolean stuck = true;
         for (int i = 0; i < moves.size(); i++) {
             Rejection no = moves.op(i).guard(machine);
             if (no == null) {
                 Machine after = moves.op(i).step(machine).machine();
                 next(i, after, sink);
+                descent.see(machine, i, after);
                 stuck = stuck && (after == machine || moves.looks(i) || after.equals(machine));
             } else {
                 sink.count(CoverageCounters.rejection(moves.kind(i), no));
             }
+        }
+        if (!descent.isFound()) {
+            checkProgress(sink);
         }
         if (stuck) {
             sink.count(CoverageCounters.STUCK);

@@ -72,6 +72,11 @@ final class NaiveSearch implements Sink {
     }
 
     @Override
+    public void stalls(String reason) {
+        throw new AssertionError(reason);
+    }
+
+    @Override
     public void count(int counter) {
         // Not of interest here.
     }

@@ -1,0 +1,60 @@
+package dev.pagetwin.checker.model.bug;
+
+import static dev.pagetwin.checker.model.bug.Row.bug;
+import static dev.pagetwin.checker.model.bug.Row.storage;
+
+import dev.pagetwin.impl.Ids;
+import dev.pagetwin.impl.ResultCode;
+import dev.pagetwin.impl.mm.CallKind;
+import dev.pagetwin.impl.path.Migrate;
+import dev.pagetwin.impl.path.Storage;
+import dev.pagetwin.impl.path.Zap;
+import dev.pagetwin.spec.id.Errno;
+import dev.pagetwin.spec.id.FolioLock;
+import dev.pagetwin.spec.id.Rejection;
+import java.util.List;
+
+/** Deadlocks, endless retries and leaks at teardown. */
+final class ProgressBugs {
+    private ProgressBugs() {}
+
+    static final List<SeededBug> ALL = List.of(
+            bug("migration-waits-for-swap-fault", "tiny-adi-migrate", "CallsFinish")
+                    .byProgress()
+                    .in(Migrate.class, k -> new Migrate(k) {
+                        @Override
+                        public long finish(int page) {
+                            for (int mm = 0; mm < k.geometry.mms(); mm++) {
+                                boolean holdsReference =
+                                        k.calls.is(mm, CallKind.SWAPPING_IN) && k.calls.page(mm) == page;
+                                if (holdsReference && k.frames.lock(page) == FolioLock.MIGRATION) {
+                                    return ResultCode.rejected(Rejection.STILL_MIGRATING);
+                                }
+                            }
+                            return super.finish(page);
+                        }
+                    }),
+            storage("tagstorage-retries-uncounted", "tiny-storage-pinned", "CallsFinish")
+                    .byProgress()
+                    .in(Storage.class, k -> new Storage(k) {
+                        @Override
+                        public long fail(int mm, int why) {
+                            if (k.calls.is(mm, CallKind.RESERVING)
+                                    && why == BUSY
+                                    && !k.storage.empty(k.calls.block(mm))) {
+                                return ResultCode.failed(Errno.EAGAIN);
+                            }
+                            return super.fail(mm, why);
+                        }
+                    }),
+            bug("zap-leaks-uncached-slot", "tiny-unuse-prot-none", "TeardownFreesAll")
+                    .byProgress()
+                    .in(Zap.class, k -> new Zap(k) {
+                        @Override
+                        public void freeSwapAndCache(int slot) {
+                            if (k.swap.cachedAt(slot) != Ids.NO_PFN) {
+                                super.freeSwapAndCache(slot);
+                            }
+                        }
+                    }));
+}

@@ -1,0 +1,196 @@
+package dev.pagetwin.checker.model.twin;
+
+import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Result;
+import dev.pagetwin.spec.invariant.Liveness;
+import dev.pagetwin.spec.op.Finishing;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.op.Teardown;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.PriorityQueue;
+import java.util.Queue;
+import java.util.Set;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Decides the {@link Liveness} properties for one state. It searches the {@link Finishing} steps for a way to an idle machine,
+ * takes the next step of {@link Teardown}, and repeats. The result depends only on the state. Not thread-safe.
+ *
+ * @param <S> the type of a state
+ */
+public final class LivenessCheck<S extends Object> {
+    /** The limit of one search for an idle machine. A design that counts its retries has no last state. */
+    public static final int MAX_STATES = 5_000;
+
+    private static final int MAX_CLEARED = 1 << 16;
+
+    private final Stepper<S> stepper;
+    private final List<Op> finishing;
+
+    /** Idle states whose teardown has succeeded. */
+    private final Set<S> cleared = new HashSet<>();
+
+    LivenessCheck(Stepper<S> stepper, Bounds bounds) {
+        this.stepper = stepper;
+        this.finishing = Finishing.steps(bounds);
+    }
+
+    /** The check of the specification alone. */
+    public static LivenessCheck<Machine> ofSpecification(Bounds bounds) {
+        return new LivenessCheck<>(Stepper.SPECIFICATION, bounds);
+    }
+
+    /** A state on the way, with the step that led to it. */
+    private static final class Visit<S extends Object> {
+        private final S state;
+        private final Machine machine;
+        private final int work;
+        private final @Nullable Visit<S> parent;
+        private final @Nullable Op step;
+
+        /** How many of the finishing steps were tried here. */
+        private int tried;
+
+        Visit(S state, Machine machine, @Nullable Visit<S> parent, @Nullable Op step) {
+            this.state = state;
+            this.machine = machine;
+            this.work = Remaining.work(machine);
+            this.parent = parent;
+            this.step = step;
+        }
+    }
+
+    /** The reason why the state fails the check, or null if it passes. */
+    public @Nullable Stall check(S start) {
+        if (cleared.contains(start)) {
+            return null;
+        }
+        List<S> idleStates = new ArrayList<>();
+        Stall stall = tearDown(new Visit<>(start, stepper.machine(start), null, null), idleStates);
+        if (stall == null) {
+            if (cleared.size() > MAX_CLEARED) {
+                cleared.clear();
+            }
+            cleared.addAll(idleStates);
+        }
+        return stall;
+    }
+
+    private @Nullable Stall tearDown(Visit<S> start, List<S> idleStates) {
+        Visit<S> visit = start;
+        long remaining = Long.MAX_VALUE;
+        try {
+            while (true) {
+                Set<S> seen = new HashSet<>();
+                visit = finish(visit, seen);
+                if (visit.work > 0) {
+                    return unfinished(visit, seen.size() <= MAX_STATES);
+                }
+                if (cleared.contains(visit.state)) {
+                    return null;
+                }
+                idleStates.add(visit.state);
+                Op next = Teardown.next(visit.machine);
+                if (next == null || Remaining.total(visit.machine) >= remaining) {
+                    return leaks(visit, next);
+                }
+                remaining = Remaining.total(visit.machine);
+                S after = stepper.step(visit.state, next).state();
+                visit = new Visit<>(after, stepper.machine(after), visit, next);
+            }
+        } catch (RuntimeException | AssertionError | LinkageError | StackOverflowError e) {
+            Unsupported.rethrow(e);
+            Liveness broken = visit.work > 0 ? Liveness.CALLS_FINISH : Liveness.TEARDOWN_FREES_ALL;
+            return new Stall(
+                    broken,
+                    new Difference("next steps" + after(visit), "completed", "aborted by " + Thrown.text(e)),
+                    true);
+        }
+    }
+
+    /** Best-first search for an idle state. If there is none, returns the first state with the least work left. */
+    private Visit<S> finish(Visit<S> start, Set<S> seen) {
+        Queue<Visit<S>> open = new PriorityQueue<>(Comparator.comparingInt(visit -> visit.work));
+        open.add(start);
+        seen.add(start.state);
+        Visit<S> best = start;
+        while (best.work > 0 && !open.isEmpty() && seen.size() <= MAX_STATES) {
+            Visit<S> visit = open.element();
+            Op step = nextStep(visit);
+            if (step == null) {
+                open.remove();
+                continue;
+            }
+            S after = stepper.step(visit.state, step).state();
+            if (seen.add(after)) {
+                Visit<S> next = new Visit<>(after, stepper.machine(after), visit, step);
+                open.add(next);
+                best = next.work < best.work ? next : best;
+            }
+        }
+        return best;
+    }
+
+    private @Nullable Op nextStep(Visit<S> visit) {
+        while (visit.tried < finishing.size()) {
+            Op step = finishing.get(visit.tried++);
+            if (step.guard(visit.machine) == null && Finishing.counts(step, visit.machine)) {
+                return step;
+            }
+        }
+        return null;
+    }
+
+    private Stall unfinished(Visit<S> visit, boolean proven) {
+        Set<String> attempts = new LinkedHashSet<>();
+        boolean runs = false;
+        visit.tried = 0;
+        for (Op step = nextStep(visit); step != null; step = nextStep(visit)) {
+            Result result = stepper.step(visit.state, step).result();
+            runs |= !(result instanceof Result.Rejected);
+            attempts.add(Ops.kindOf(step).name() + " " + result.text());
+        }
+        String cause = attempts.isEmpty() ? "no step is enabled" : String.join(", ", attempts);
+        String work = String.join(", ", Finishing.unfinished(visit.machine));
+        return new Stall(
+                Liveness.CALLS_FINISH,
+                new Difference(
+                        work + after(visit), "finished", (runs ? "retried forever (" : "deadlocked (") + cause + ")"),
+                proven);
+    }
+
+    /** @param futile the step of teardown that freed nothing, or null if all steps are taken */
+    private @Nullable Stall leaks(Visit<S> visit, @Nullable Op futile) {
+        List<String> left = new ArrayList<>(Teardown.allocated(visit.machine));
+        stepper.leakedTags(visit.state).forEach(tags -> left.add("saved tags (" + tags + ")"));
+        if (futile != null) {
+            left.add("what " + Ops.kindOf(futile).name() + " should free");
+        }
+        return left.isEmpty()
+                ? null
+                : new Stall(
+                        Liveness.TEARDOWN_FREES_ALL,
+                        new Difference("memory in use" + after(visit), "none", String.join(", ", left)),
+                        true);
+    }
+
+    /** The steps from the checked state to this one, as in " after munmap, zap". */
+    private String after(Visit<S> end) {
+        Deque<String> names = new ArrayDeque<>();
+        for (Visit<S> visit = end; visit != null; visit = visit.parent) {
+            if (visit.step != null) {
+                names.addFirst(Ops.kindOf(visit.step).name());
+            }
+        }
+        return names.isEmpty() ? "" : " after " + String.join(", ", names);
+    }
+}

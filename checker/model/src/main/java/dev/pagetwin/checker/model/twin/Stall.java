@@ -1,0 +1,22 @@
+package dev.pagetwin.checker.model.twin;
+
+import dev.pagetwin.spec.invariant.Liveness;
+import java.util.List;
+
+/**
+ * Why the progress check of a state did not succeed.
+ *
+ * @param difference what should have happened, and what did
+ * @param proven false if the check gave up at its limit, which is no failure of the design
+ */
+public record Stall(Liveness property, Difference difference, boolean proven) {
+    /** The failure of a run that reaches the state with this step, counted from 1. */
+    public Divergence at(int step) {
+        return new Divergence(FailureClass.PROGRESS, step, List.of(difference), List.of(property.property()));
+    }
+
+    /** The property and the cause, in one line. */
+    public String text() {
+        return "breaks " + property.property() + ": " + difference.words();
+    }
+}

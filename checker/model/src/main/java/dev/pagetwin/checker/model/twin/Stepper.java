@@ -1,0 +1,71 @@
+package dev.pagetwin.checker.model.twin;
+
+import dev.pagetwin.impl.Kernel;
+import dev.pagetwin.impl.Snapshot;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Outcome;
+import dev.pagetwin.spec.Result;
+import dev.pagetwin.spec.op.Op;
+import java.util.List;
+
+/**
+ * The specification or an implementation on its own, for the {@link LivenessCheck}.
+ *
+ * @param <S> an immutable state; equal states have the same future
+ */
+interface Stepper<S extends Object> {
+    /** The specification. It has no saved tags apart from those of its slots. */
+    Stepper<Machine> SPECIFICATION = new Stepper<>() {
+        @Override
+        public Stepped<Machine> step(Machine state, Op op) {
+            Outcome outcome = op.apply(state);
+            return new Stepped<>(outcome.result(), outcome.machine());
+        }
+
+        @Override
+        public Machine machine(Machine state) {
+            return state;
+        }
+
+        @Override
+        public List<String> leakedTags(Machine state) {
+            return List.of();
+        }
+    };
+
+    /** A step's result and the state after it. */
+    record Stepped<S extends Object>(Result result, S state) {}
+
+    Stepped<S> step(S state, Op op);
+
+    /** The state in the specification's types. It may lack the ghost state. */
+    Machine machine(S state);
+
+    /** Names the saved tags that have no owner. */
+    List<String> leakedTags(S state);
+
+    /** An implementation. Every method changes the kernel's state. */
+    static Stepper<Snapshot> of(Kernel kernel, Abstraction abstraction, Bounds bounds) {
+        Machine boot = Machine.boot(bounds);
+        return new Stepper<>() {
+            @Override
+            public Stepped<Snapshot> step(Snapshot state, Op op) {
+                kernel.restore(state);
+                return new Stepped<>(Abstraction.result(Binding.of(op).ask(kernel, op)), kernel.snapshot(state));
+            }
+
+            @Override
+            public Machine machine(Snapshot state) {
+                kernel.restore(state);
+                return abstraction.machineWithActualTags(boot);
+            }
+
+            @Override
+            public List<String> leakedTags(Snapshot state) {
+                kernel.restore(state);
+                return abstraction.leakedTags();
+            }
+        };
+    }
+}

@@ -1,0 +1,29 @@
+package dev.pagetwin.spec.invariant;
+
+/** The progress properties. Unlike an {@link Invariant}, each is about the steps that can follow a state. */
+public enum Liveness {
+    /** No deadlock and no endless retry. {@code Finishing} has the steps that count. */
+    CALLS_FINISH(
+            "CallsFinish",
+            "Every started call, reclaim, migration and swapoff can finish without help from user space."),
+    /** {@code Teardown} has the steps. */
+    TEARDOWN_FREES_ALL("TeardownFreesAll", "Exit, munmap and hole punching free every page, swap slot and saved tag.");
+
+    private final String property;
+    private final String sentence;
+
+    Liveness(String property, String sentence) {
+        this.property = property;
+        this.sentence = sentence;
+    }
+
+    /** The name in reports and counterexamples. */
+    public String property() {
+        return property;
+    }
+
+    /** The property in one sentence. */
+    public String sentence() {
+        return sentence;
+    }
+}
