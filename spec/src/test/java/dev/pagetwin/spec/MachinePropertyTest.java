@@ -61,13 +61,13 @@ class MachinePropertyTest {
     /** A random run that has not begun. */
     @Provide
     Arbitrary<Walk> walks() {
-        return walks(Presets.ALL);
+        return walks(Presets.DEFAULT);
     }
 
     /** The same, but not with hundreds of granules or dozens of addresses: there are too many operations to try all. */
     @Provide
     Arbitrary<Walk> scaledWalks() {
-        return walks(Presets.ALL.stream()
+        return walks(Presets.DEFAULT.stream()
                 .filter(p -> p.bounds().granules() <= 4 && p.bounds().vas() <= 20)
                 .toList());
     }
@@ -301,7 +301,7 @@ class MachinePropertyTest {
     @Test
     void everyWayInTheTablesIsGone() {
         Set<String> gone = new TreeSet<>();
-        for (Preset preset : Presets.ALL) {
+        for (Preset preset : Presets.DEFAULT) {
             Walk walk = new Walk(preset, 1);
             for (int i = 0; i < 200; i++) {
                 Machine before = walk.machine();

@@ -109,4 +109,22 @@ public record Preset(String name, String theme, Bounds bounds, Set<String> paths
         int dash = name.indexOf('-');
         return dash < 0 ? name : name.substring(0, dash);
     }
+
+    /** The features that the preset was generated from; empty for a hand-written one. */
+    public List<String> features() {
+        return Features.in(name);
+    }
+
+    /** Whether the preset is sized for exhaustive search, and reaches every operation that it enables. */
+    public boolean isTiny() {
+        return family().equals("tiny") || !features().isEmpty();
+    }
+
+    /** The names of the enabled operations. */
+    public List<String> operations() {
+        return alphabet().stream()
+                .filter(ops -> !ops.isEmpty())
+                .map(ops -> Ops.kindOf(ops.get(0)).name())
+                .toList();
+    }
 }

@@ -5,14 +5,8 @@ import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.Profile.Claim;
 import dev.pagetwin.spec.Profile.Device;
 import dev.pagetwin.spec.Profile.SaveAt;
-import dev.pagetwin.spec.op.OpKind;
-import dev.pagetwin.spec.op.Ops;
 import dev.pagetwin.spec.tagstorage.Region;
 import dev.pagetwin.spec.tagstorage.RegionText;
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -21,7 +15,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
-import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Reads {@code presets.txt}, whose first comment describes the format. */
 final class PresetTable {
@@ -37,7 +30,7 @@ final class PresetTable {
             "sparc", new Profile(SaveAt.UNMAP, false, Device.SYNC, true));
 
     /** Data pages per page of tag storage, scaled down from {@link Region#RATIO}. */
-    private static final int RATIO = 4;
+    static final int RATIO = 4;
 
     private static final Pattern SPACES = Pattern.compile(" +");
 
@@ -47,23 +40,13 @@ final class PresetTable {
     private PresetTable() {}
 
     static List<Preset> read() {
-        try (InputStream in = require(PresetTable.class.getResourceAsStream(FILE), FILE + " is missing")) {
-            return parse(new String(in.readAllBytes(), StandardCharsets.UTF_8));
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        return parse(TableText.read(FILE));
     }
 
     /** @throws IllegalArgumentException with the line, if one is malformed */
     static List<Preset> parse(String text) {
         PresetTable table = new PresetTable();
-        for (String line : text.replaceAll(",\\R +", ", ").lines().toList()) {
-            try {
-                table.add(line);
-            } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
-                throw new IllegalArgumentException(FILE + ": " + e.getMessage() + ", in: " + line.strip(), e);
-            }
-        }
+        TableText.forEachLine(FILE, text, table::add);
         return List.copyOf(table.presets);
     }
 
@@ -74,7 +57,7 @@ final class PresetTable {
         } else if (line.startsWith(" ")) {
             String[] words = SPACES.split(line.strip(), 2);
             presets.add(with(presets.remove(presets.size() - 1), words[0], words[1]));
-        } else if (!line.isEmpty() && !line.startsWith("#")) {
+        } else {
             String[] row = SPACES.split(line);
             presets.add(new Preset(row[0], "", bounds(row), Set.of()));
         }
@@ -94,7 +77,7 @@ final class PresetTable {
         for (int i = 0; i < n.length; i++) {
             n[i] = Integer.parseInt(row[i + 1]);
         }
-        Profile profile = require(PROFILES.get(row[8]), "unknown swap profile " + row[8]);
+        Profile profile = TableText.require(PROFILES.get(row[8]), "unknown swap profile " + row[8]);
         Bounds bounds = new Bounds(n[0], n[1], n[2], n[3], n[4], n[5], n[6], profile);
         for (int i = 9; i < row.length; i++) {
             String[] pair = row[i].split("=");
@@ -109,7 +92,8 @@ final class PresetTable {
             case "order" -> b.withOrder(Integer.parseInt(value));
             case "devices" -> b.withDevices(Integer.parseInt(value));
             case "cont" -> b.withCont(Integer.parseInt(value));
-            case "regions" -> b.withRegions(require(RegionText.parse(value, RATIO, b.pages()), "malformed regions"));
+            case "regions" ->
+                b.withRegions(TableText.require(RegionText.parse(value, RATIO, b.pages()), "malformed regions"));
             case "claim" -> {
                 Claim claim = Claim.valueOf(value.toUpperCase(Locale.ROOT).replace('-', '_'));
                 yield b.withProfile(b.profile().withClaim(claim));
@@ -131,35 +115,8 @@ final class PresetTable {
         Set<String> all = new HashSet<>();
         for (String item : list.split(", ")) {
             String group = groups.get(item);
-            all.addAll(group == null ? expand(item, bounds) : disabled(group, bounds));
+            all.addAll(group == null ? TableText.disabled(item, bounds) : disabled(group, bounds));
         }
         return Set.copyOf(all);
-    }
-
-    private static List<String> expand(String item, Bounds bounds) {
-        String[] words = item.split(" |!?=");
-        OpKind kind = require(Ops.named(words[0]), "unknown operation " + words[0]);
-        if (words.length == 1) {
-            return List.of(item);
-        }
-        OpKind.Arg arg = kind.args().stream()
-                .filter(each -> each.name().equals(words[1]))
-                .findFirst()
-                .orElseThrow(() -> new IllegalArgumentException("unknown argument " + words[1]));
-        List<String> values = List.of(words[2].split("\\|"));
-        List<String> off = item.contains("!=")
-                ? arg.domain(bounds).stream()
-                        .map(Preset::text)
-                        .filter(value -> !values.contains(value))
-                        .toList()
-                : values;
-        return off.stream().map(value -> kind + " " + arg.name() + "=" + value).toList();
-    }
-
-    private static <T extends Object> T require(@Nullable T value, String error) {
-        if (value == null) {
-            throw new IllegalArgumentException(error);
-        }
-        return value;
     }
 }

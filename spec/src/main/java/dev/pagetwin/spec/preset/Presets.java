@@ -1,22 +1,58 @@
 package dev.pagetwin.spec.preset;
 
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** All presets. In a counterexample the preset name is informational; the bounds beside it are authoritative. */
+/**
+ * Presets by name: those generated from {@link Features}, and hand-written ones. In a counterexample the preset name is
+ * informational; the bounds beside it are authoritative.
+ */
 public final class Presets {
     /** In the order of {@code presets.txt}, which defines them. */
-    public static final List<Preset> ALL = PresetTable.read();
+    public static final List<Preset> HAND_WRITTEN = PresetTable.read();
+
+    /**
+     * The presets of random tests: the hand-written ones, each pair with one of the {@link Features#SUBJECTS}, and the
+     * triples. Other pairs would only take their time, since the medium presets have all operations.
+     */
+    public static final List<Preset> DEFAULT = Stream.of(
+                    HAND_WRITTEN, Features.pairs(Presets::hasSubject), Features.triples())
+            .flatMap(List::stream)
+            .toList();
 
     private Presets() {}
+
+    private static boolean hasSubject(List<String> features) {
+        return !Collections.disjoint(features, Features.SUBJECTS);
+    }
+
+    /** The names of families, features and hand-written presets, for suggestions. */
+    public static List<String> names() {
+        List<String> names = new ArrayList<>(List.of("pairs", "triples", "core"));
+        names.addAll(Features.NAMES);
+        HAND_WRITTEN.forEach(preset -> names.add(preset.name()));
+        return names;
+    }
 
     /** The preset with this name and optional release suffix ({@code @linux-6.12}), or null. */
     public static @Nullable Preset named(String name) {
         String plain = name.replaceFirst("@.*", "");
-        Preset any =
-                ALL.stream().filter(p -> p.name().equals(plain)).findFirst().orElse(null);
+        Preset any = withoutRelease(plain);
         return any == null || plain.equals(name) ? any : LinuxRelease.held(any, name.substring(plain.length() + 1));
+    }
+
+    private static @Nullable Preset withoutRelease(String name) {
+        List<String> features = Features.in(name);
+        if (!features.isEmpty()) {
+            return Features.conflict(features) == null ? Features.preset(features) : null;
+        }
+        return HAND_WRITTEN.stream()
+                .filter(p -> p.name().equals(name))
+                .findFirst()
+                .orElse(null);
     }
 
     /**
@@ -38,9 +74,21 @@ public final class Presets {
         String family = name.replaceFirst("@.*", "");
         return exact != null
                 ? List.of(exact)
-                : ALL.stream()
-                        .filter(p -> p.family().equals(family))
+                : members(family).stream()
                         .flatMap(p -> Stream.ofNullable(named(p.name() + name.substring(family.length()))))
                         .toList();
+    }
+
+    /** The members of a family, even if one of them has the name of the family; empty for an unknown name. */
+    public static List<Preset> members(String family) {
+        return switch (family) {
+            case "pairs" -> Features.pairs(pair -> true);
+            case "core" ->
+                Features.pairs(pair ->
+                        hasSubject(pair) && (Features.PTE_CHANGES.contains(pair.get(1)) || pair.contains("shmem")));
+            case "triples" -> Features.triples();
+            default ->
+                HAND_WRITTEN.stream().filter(p -> p.family().equals(family)).toList();
+        };
     }
 }

@@ -98,7 +98,7 @@ class GuardTableTest {
     @Test
     void everyRejectionInARandomRunIsDeclared() {
         Set<String> seen = new TreeSet<>();
-        for (Preset preset : Presets.ALL) {
+        for (Preset preset : Presets.DEFAULT) {
             for (long seed = 1; seed <= 16; seed++) {
                 rejectedInARandomRun(preset, seed, seen);
             }

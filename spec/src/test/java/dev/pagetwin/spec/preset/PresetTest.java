@@ -25,7 +25,7 @@ class PresetTest {
     private static final int MAX_VAS = 20;
 
     private static Stream<DynamicTest> each(Consumer<Preset> check) {
-        return each(Presets.ALL, check);
+        return each(Presets.DEFAULT, check);
     }
 
     private static Stream<DynamicTest> each(List<Preset> presets, Consumer<Preset> check) {
@@ -38,15 +38,15 @@ class PresetTest {
 
     @Test
     void namesAreUniqueAndPlain() {
-        List<String> names = Presets.ALL.stream().map(Preset::name).toList();
+        List<String> names = Presets.DEFAULT.stream().map(Preset::name).toList();
         assertThat(names).doesNotHaveDuplicates().allMatch(name -> name.matches("[a-z]+(-[a-z]+)*"));
     }
 
     @Test
     void noTwoPresetsAreTheSameMachine() {
         Set<Object> machines = new HashSet<>();
-        Presets.ALL.forEach(p -> machines.add(List.of(p.bounds(), p.paths(), p.frozen())));
-        assertThat(machines).hasSameSizeAs(Presets.ALL);
+        Presets.DEFAULT.forEach(p -> machines.add(List.of(p.bounds(), p.paths(), p.frozen())));
+        assertThat(machines).hasSameSizeAs(Presets.DEFAULT);
     }
 
     @TestFactory
@@ -76,7 +76,10 @@ class PresetTest {
     @TestFactory
     Stream<DynamicTest> theAlphabetIsEverythingThatIsNotFrozen() {
         return each(
-                Presets.ALL.stream().filter(p -> p.bounds().vas() <= MAX_VAS).toList(), preset -> {
+                Presets.DEFAULT.stream()
+                        .filter(p -> p.bounds().vas() <= MAX_VAS)
+                        .toList(),
+                preset -> {
                     List<List<Op>> alphabet = preset.alphabet();
                     assertThat(alphabet).hasSameSizeAs(Ops.KINDS);
                     for (int i = 0; i < alphabet.size(); i++) {
@@ -159,7 +162,7 @@ class PresetTest {
 
     @Test
     void eachPresetHasItsOwnDescription() {
-        assertThat(Presets.ALL.stream().map(Preset::theme).toList())
+        assertThat(Presets.DEFAULT.stream().map(Preset::theme).toList())
                 .doesNotHaveDuplicates()
                 .noneMatch(String::isBlank);
     }
@@ -171,8 +174,9 @@ class PresetTest {
                 Stream.concat(Preset.MORE.stream(), Stream.of(Preset.STORAGE)).toList();
         for (String a : paths) {
             for (String b : paths) {
-                List<Preset> both =
-                        Presets.ALL.stream().filter(p -> p.isOn(a) && p.isOn(b)).toList();
+                List<Preset> both = Presets.DEFAULT.stream()
+                        .filter(p -> p.isOn(a) && p.isOn(b))
+                        .toList();
                 assertThat(paths)
                         .as("with %s and %s", a, b)
                         .allMatch(c -> both.stream().anyMatch(p -> p.isOn(c)));
@@ -187,7 +191,7 @@ class PresetTest {
         List<Preset> tiny = Presets.family("tiny");
         assertThat(tiny).hasSizeGreaterThan(1).allMatch(p -> p.name().startsWith("tiny-"));
         assertThat(tiny)
-                .containsExactlyElementsOf(Presets.ALL.stream()
+                .containsExactlyElementsOf(Presets.DEFAULT.stream()
                         .filter(p -> p.name().startsWith("tiny-"))
                         .toList());
         assertThat(Presets.family("small"))
@@ -197,7 +201,7 @@ class PresetTest {
 
     @Test
     void aPresetIsAFamilyOfItsOwnByItsName() {
-        for (Preset preset : Presets.ALL) {
+        for (Preset preset : Presets.DEFAULT) {
             assertThat(Presets.named(preset.name())).isSameAs(preset);
             assertThat(Presets.family(preset.name())).containsExactly(preset);
         }

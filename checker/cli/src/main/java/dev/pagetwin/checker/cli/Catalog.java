@@ -17,6 +17,7 @@ import dev.pagetwin.checker.linux.setup.KernelCache;
 import dev.pagetwin.checker.linux.setup.KernelImage;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;
+import dev.pagetwin.checker.model.cex.Printer;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.ValueText;
@@ -28,7 +29,6 @@ import dev.pagetwin.spec.monitor.Monitors;
 import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Ops;
 import dev.pagetwin.spec.preset.Preset;
-import dev.pagetwin.spec.preset.Presets;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.CallType;
 import java.util.ArrayList;
@@ -61,14 +61,15 @@ record Catalog(List<String> lines, List<? extends Object> json) {
         return of(Designs.ALL, design -> List.of(design.name(), Designs.sentence(design)), DesignJson::of);
     }
 
-    public static Catalog presets() {
+    public static Catalog presets(List<Preset> presets) {
         return of(
-                Presets.ALL,
+                presets,
                 preset -> List.of(
                         preset.name(),
                         preset.theme(),
-                        joined(numbers(preset.bounds())) + " "
-                                + joined(profile(preset.bounds().profile())),
+                        Printer.bounds(preset.bounds()) + " "
+                                + Printer.profile(preset.bounds().profile()),
+                        "enabled: " + String.join(", ", preset.operations()),
                         "disabled: " + (frozen(preset).isEmpty() ? "none" : String.join(", ", frozen(preset)))),
                 PresetJson::of);
     }
@@ -330,7 +331,7 @@ record Catalog(List<String> lines, List<? extends Object> json) {
         }
     }
 
-    private record PresetJson(
+    record PresetJson(
             String name, String theme, Map<String, Integer> bounds, Map<String, String> profile, List<String> frozen) {
         static PresetJson of(Preset preset) {
             return new PresetJson(

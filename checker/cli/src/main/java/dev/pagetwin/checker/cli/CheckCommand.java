@@ -4,7 +4,6 @@ import dev.pagetwin.checker.cli.options.BudgetOptions;
 import dev.pagetwin.checker.cli.options.Command;
 import dev.pagetwin.checker.cli.options.Converters;
 import dev.pagetwin.checker.cli.options.EngineOptions;
-import dev.pagetwin.checker.cli.options.Names;
 import dev.pagetwin.checker.cli.options.Reports;
 import dev.pagetwin.checker.cli.options.SeedOptions;
 import dev.pagetwin.checker.cli.run.RandomCheck;
@@ -47,13 +46,8 @@ final class CheckCommand extends Command {
     @Mixin
     private SeedOptions seedOptions = new SeedOptions();
 
-    @Option(
-            names = "--preset",
-            paramLabel = "NAME",
-            completionCandidates = Names.OfPresets.class,
-            description = "A model size with a set of operations (see pagetwin list presets), or a family such as "
-                    + "tiny. Repeatable. Default: all that apply.")
-    private List<String> presets = new ArrayList<>();
+    @Mixin
+    private PresetOptions presets = new PresetOptions();
 
     @Option(
             names = "--resume",
@@ -104,7 +98,7 @@ final class CheckCommand extends Command {
 
     @Override
     public Integer call() {
-        target.validate(this, "--preset", "--races", "--shards");
+        target.validate(this, "--features", "--preset", "--races", "--shards");
         boolean kernel = target.wholeKernel();
         if (!kernel && threads != null) {
             reject("with --threads", "--engine", "--master", "--shards", "--conf");
@@ -123,8 +117,8 @@ final class CheckCommand extends Command {
                 seedOptions.seedOr(campaign ? new SplittableRandom().nextInt(1_000_000) : SearchSettings.DEFAULT_SEED);
         return reports.run(this, budgetOptions.budget(), seed, threads, out, context -> {
             try (@Nullable SearchCluster cluster = kernel ? engine.connect() : engine.connect(budgetOptions)) {
-                RandomCheck.Settings settings =
-                        new RandomCheck.Settings(presets, counterexamples, resume, verbose, races, target.on(cluster));
+                RandomCheck.Settings settings = new RandomCheck.Settings(
+                        presets.names(), counterexamples, resume, verbose, races, target.on(cluster));
                 return kernel
                         ? target.openKernel(this, context, settings, cluster)
                                 .check(target.compile(own, this, context), context)

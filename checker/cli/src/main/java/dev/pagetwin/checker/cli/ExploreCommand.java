@@ -9,6 +9,7 @@ import dev.pagetwin.checker.cli.run.ExhaustiveCheck;
 import dev.pagetwin.checker.cli.run.RandomCheck;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Budget;
+import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.linux.run.ExploreRequest;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.search.cluster.SearchCluster;
@@ -31,22 +32,18 @@ import picocli.CommandLine.Option;
         footer = {
             "",
             "Examples:",
-            "  pagetwin explore --preset tiny",
+            "  pagetwin explore --features swapoff,mremap",
+            "  pagetwin explore --preset pairs --preset triples --table results.tsv",
             "  pagetwin explore --bug unuse-forgets-restore --out found",
             "  pagetwin explore --preset small-mix --threads 8",
-            "  pagetwin explore --preset tiny --engine spark --master local[2]",
+            "  pagetwin explore --preset pairs --engine spark --master local[2]",
             "  pagetwin explore --linux ~/linux --patch HEAD~1..HEAD --no-functional-change"
         })
 final class ExploreCommand extends Command {
     private static final int KERNEL_DEPTH = 2;
 
-    @Option(
-            names = "--preset",
-            paramLabel = "NAME",
-            completionCandidates = Names.OfPresets.class,
-            description = "A preset, or a family of them such as tiny; may be repeated. Default: tiny, or the "
-                    + "preset of the bug.")
-    private List<String> presets = new ArrayList<>();
+    @Mixin
+    private PresetOptions presets = new PresetOptions();
 
     @Mixin
     private TargetOptions target = new TargetOptions();
@@ -85,6 +82,20 @@ final class ExploreCommand extends Command {
                     + " with --state.")
     private int depth;
 
+    @Option(
+            names = "--max-states",
+            paramLabel = "N",
+            converter = Converters.Count.class,
+            description = "Leave a preset at the first depth with more than N states in all, as INCONCLUSIVE. "
+                    + "Default: unlimited.")
+    private @Nullable Integer maxStates;
+
+    @Option(
+            names = "--table",
+            paramLabel = "FILE",
+            description = "Write the bounds, states and result of each preset as tab-separated values.")
+    private @Nullable Path table;
+
     @Mixin
     private SearchOptions search = new SearchOptions();
 
@@ -102,7 +113,8 @@ final class ExploreCommand extends Command {
 
     @Override
     public Integer call() {
-        target.validate(this, "--preset", "--bug", "--spec-only", "--symmetry");
+        target.validate(
+                this, "--features", "--preset", "--bug", "--spec-only", "--symmetry", "--max-states", "--table");
         if (target.wholeKernel()) {
             return exploreKernel();
         }
@@ -110,15 +122,18 @@ final class ExploreCommand extends Command {
         DesignOptions choice = target.design();
         SeededBug wanted = bug == null ? null : Names.bug("--bug", bug);
         checkWords(wanted);
+        Output.checkFile("--table", table);
         return reports.run(this, Budget.DEFAULT, 0, null, out, context -> {
             ExhaustiveCheck check = new ExhaustiveCheck(
                     wanted == null ? choice.design() : wanted.design(),
                     choice.compare(),
                     wanted,
-                    presets,
+                    presets.names(),
                     specOnly,
                     symmetry == Converters.OnOff.ON,
-                    depth);
+                    depth,
+                    maxStates == null ? Long.MAX_VALUE : maxStates,
+                    table);
             try (@Nullable SearchCluster cluster = search.connect(engine)) {
                 return check.run(search.explorer(), choice.on(cluster), search.words(cluster), verbose, context);
             }

@@ -5,12 +5,13 @@ import dev.pagetwin.checker.cli.options.KernelCacheOptions;
 import dev.pagetwin.checker.cli.options.KernelOptions;
 import dev.pagetwin.checker.cli.options.Names;
 import dev.pagetwin.checker.cli.options.ProgressReporter;
-import dev.pagetwin.checker.cli.run.PresetSelection;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.vm.GuestException;
+import dev.pagetwin.checker.model.design.PresetSelection;
+import dev.pagetwin.spec.preset.Presets;
 import java.util.Iterator;
 import java.util.List;
 import picocli.CommandLine;
@@ -24,6 +25,7 @@ import picocli.CommandLine.Parameters;
         header = "List designs, presets, seeded bugs, calls, kernels and more.",
         description = {
             "designs     built-in implementations of the architecture's tag hooks",
+            "features    what --features combines, such as swapoff and mremap",
             "presets     model sizes, each with a set of enabled operations",
             "bugs        seeded bugs, which pagetwin must detect",
             "ops         operations of the specification",
@@ -34,7 +36,7 @@ import picocli.CommandLine.Parameters;
             "kernels     kernels downloaded by pagetwin setup",
             "builds      kernels built by check --linux, and their workspaces"
         },
-        footer = {"", "Examples:", "  pagetwin list bugs", "  pagetwin list ops --preset tiny-fork"})
+        footer = {"", "Examples:", "  pagetwin list bugs", "  pagetwin list ops --preset swap+fork"})
 final class ListCommand extends Command {
     @Parameters(
             index = "0",
@@ -47,7 +49,8 @@ final class ListCommand extends Command {
             index = "1",
             arity = "0..1",
             paramLabel = "WORD",
-            description = "For calls: only those with this in their name.")
+            description =
+                    "For calls: only those with this in their name. For features and presets: one to show in full.")
     private String word = "";
 
     @Option(
@@ -68,7 +71,7 @@ final class ListCommand extends Command {
 
     @Override
     public Integer call() {
-        if (!list.equals("calls") && !word.isEmpty()) {
+        if (!List.of("calls", "features", "presets").contains(list) && !word.isEmpty()) {
             throw new BadInput(word + ": has no effect with list " + list);
         }
         if (!list.equals("ops")) {
@@ -84,9 +87,16 @@ final class ListCommand extends Command {
         }
         Catalog catalog = switch (list) {
             case "designs" -> Catalog.designs();
-            case "presets" -> Catalog.presets();
+            case "features" -> PresetLists.features(word);
+            case "presets" ->
+                word.isEmpty()
+                        ? PresetLists.families()
+                        : Catalog.presets(
+                                Presets.members(word).isEmpty()
+                                        ? PresetSelection.of("list presets", List.of(word))
+                                        : Presets.members(word));
             case "bugs" -> Catalog.bugs();
-            case "ops" -> Catalog.ops(PresetSelection.one(preset).bounds());
+            case "ops" -> Catalog.ops(PresetSelection.one("--preset", preset).bounds());
             case "calls" -> Catalog.calls(word);
             case "states" -> kernel.given() ? observedStates() : StateList.constraints();
             case "invariants" -> Catalog.invariants();
@@ -119,7 +129,8 @@ final class ListCommand extends Command {
     static final class Lists implements Iterable<String> {
         @Override
         public Iterator<String> iterator() {
-            return List.of("designs presets bugs ops calls states invariants promises kernels builds".split(" "))
+            return List.of("designs features presets bugs ops calls states invariants promises kernels builds"
+                            .split(" "))
                     .iterator();
         }
     }

@@ -22,15 +22,16 @@ final class OptionGroups {
             new Group("Debugging, with --linux or --kernel", "--trace --gdb --before --debug-info"),
             new Group("C source", "--source"),
             new Group(
-                    "Design and model", "--design --classpath --strict --preset --bug --spec-only --symmetry --races"),
+                    "Design and model",
+                    "--design --classpath --strict --features --preset --bug --spec-only --symmetry --races"),
             new Group(
                     "Search and budget",
-                    "--for --steps --exhaustive --depth --seed --counterexamples --threads --checkpoint --resume"),
+                    "--for --steps --exhaustive --depth --max-states --seed --counterexamples --threads --checkpoint --resume"),
             new Group("Review", "--posted --policies --pages --ratio --block --ticks"),
             new Group("Cluster", "--engine --master --shards --conf"),
             new Group(
                     "Verdict and reports",
-                    "--baseline --bisect --out --verbose --html --json --ktap --junit-xml --sarif"));
+                    "--baseline --bisect --out --verbose --html --json --ktap --junit-xml --sarif --table"));
 
     private OptionGroups() {}
 

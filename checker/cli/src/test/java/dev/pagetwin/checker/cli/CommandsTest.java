@@ -88,7 +88,7 @@ class CommandsTest {
         JsonObject json = timeless(Ran.of(args));
         assertThat(timeless(Ran.of(args))).isEqualTo(json);
         assertThat(json.get("steps").getAsLong()).isEqualTo(4000);
-        assertThat(json.getAsJsonArray("presets")).hasSize(Presets.ALL.size());
+        assertThat(json.getAsJsonArray("presets")).hasSize(Presets.DEFAULT.size());
         assertThat(json.getAsJsonArray("operations")).hasSize(Ops.KINDS.size());
     }
 
@@ -284,7 +284,7 @@ class CommandsTest {
                         "checked by --design, --source, --linux; on kernels on the state after each call",
                         "not on kernels: no kernel has dynamic tag storage",
                         "NoLostDirtyBit (monitor)");
-        assertThat(list("presets")).hasSize(Presets.ALL.size());
+        assertThat(list("presets")).hasSize(Presets.DEFAULT.size());
         assertThat(Ran.of("list", "bugs").out())
                 .contains(SeededBugs.ALL.stream().map(SeededBug::id).toList());
     }

@@ -7,6 +7,7 @@ import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.design.DesignException;
 import dev.pagetwin.checker.model.design.DesignPresets;
 import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.design.PresetSelection;
 import dev.pagetwin.checker.model.design.UserDesign;
 import dev.pagetwin.checker.model.input.CexFiles;
 import dev.pagetwin.checker.model.twin.Compare;
@@ -83,7 +84,8 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
      * Chains for your design, under the reference's core mm code.
      *
      * @param design a public class with a public constructor without arguments
-     * @param presets names from {@code pagetwin list presets}, or families such as {@code tiny}; none for all that apply
+     * @param presets combinations of features such as {@code swapoff+mremap}, or names from {@code pagetwin list presets};
+     *     none for those of {@code pagetwin check}
      * @throws BadInput if the design cannot be created, or a preset is unknown, or none applies
      */
     public static LockstepChains of(Class<? extends DesignHooks> design, String... presets) {
@@ -123,7 +125,7 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     }
 
     private static LockstepChains applying(Design design, String... names) {
-        List<Preset> asked = names.length == 0 ? Presets.ALL : presetsNamed(List.of(names));
+        List<Preset> asked = PresetSelection.of("preset", List.of(names));
         List<Preset> variants = DesignPresets.applying(asked, design).stream()
                 .flatMap(preset -> DesignPresets.forRandomRuns(preset, design).stream())
                 .toList();
@@ -302,18 +304,6 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
         if (presets.isEmpty()) {
             throw new BadInput("presets: found none, expected at least one; see pagetwin list presets");
         }
-    }
-
-    static List<Preset> presetsNamed(List<String> names) {
-        requireSome(names);
-        List<Preset> presets = new ArrayList<>();
-        for (String name : names) {
-            if (!presets.addAll(Presets.family(name))) {
-                List<String> known = Presets.ALL.stream().map(Preset::name).toList();
-                throw BadInput.unknown("preset", name, "a preset or a family", known, "list presets");
-            }
-        }
-        return presets.stream().distinct().toList();
     }
 
     private static Set<OpKind> kindsNamed(String... names) {

@@ -6,6 +6,7 @@ import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.cex.TargetReplay;
 import dev.pagetwin.checker.model.design.DesignPresets;
+import dev.pagetwin.checker.model.design.PresetSelection;
 import dev.pagetwin.checker.model.engine.Options;
 import dev.pagetwin.checker.model.search.Hunt;
 import dev.pagetwin.checker.model.search.pair.Exploration;
@@ -42,21 +43,16 @@ import org.opentest4j.TestAbortedException;
 public abstract class LockstepContract {
     private static final Path DEFAULT_COUNTEREXAMPLES = Path.of("src", "test", "counterexamples");
 
-    /** Swap with fork and swapoff, mremap, shmem with migration, racing tag initialisations, contpte and tag storage. */
-    private static final List<String> DEFAULT_EXHAUSTED = List.of(
-            "tiny-unuse",
-            "tiny-adi-mremap",
-            "tiny-shmem-migrate",
-            "tiny-tag-init",
-            "tiny-contpte",
-            "tiny-contpte-remap",
-            "tiny-storage-large",
-            "tiny-storage-swap");
+    /** The core pairs, racing tag initialisations, and folios that span tag storage blocks. */
+    private static final List<String> DEFAULT_EXHAUSTED = List.of("core", "fork+mprotect+shmem", "tiny-storage-large");
 
     /** The design, a class with a public constructor without arguments. */
     protected abstract Class<? extends DesignHooks> design();
 
-    /** The presets or families of presets to search; see {@code pagetwin list presets}. With none, which is the default, chains run in all that apply, and a few small ones are exhausted. */
+    /**
+     * What to search: combinations of features such as {@code swapoff+mremap}, or names from {@code pagetwin list presets}.
+     * With none, which is the default, chains run in the presets of {@code pagetwin check}, and {@code core} and two more are exhausted.
+     */
     protected List<String> presets() {
         return List.of();
     }
@@ -89,7 +85,7 @@ public abstract class LockstepContract {
     @Example
     public void everyStateAgrees() throws IOException {
         Design made = LockstepChains.load(design());
-        List<Preset> asked = LockstepChains.presetsNamed(presets().isEmpty() ? DEFAULT_EXHAUSTED : presets());
+        List<Preset> asked = PresetSelection.of("preset", presets().isEmpty() ? DEFAULT_EXHAUSTED : presets());
         DesignPresets.notes(asked, made).forEach(note -> System.out.println("pagetwin: " + note));
         List<Preset> presets = DesignPresets.applying(asked, made).stream()
                 .map(preset -> DesignPresets.forExhaustiveSearch(preset, made))
@@ -125,6 +121,9 @@ public abstract class LockstepContract {
         if (!all.provesProgress()) {
             throw new AssertionError(
                     preset.name() + ": the progress check gave up in " + all.progressUndecided() + " states");
+        }
+        if (all.featuresNeverMet()) {
+            throw new AssertionError("the features of " + preset.name() + " never met on one page");
         }
     }
 

@@ -62,7 +62,7 @@ class LockstepPropertyTest {
 
     @Provide
     Arbitrary<ActionChain<Twin>> everyPreset() {
-        return LockstepChains.of(Designs.reference(), Presets.ALL).withFullCoverage();
+        return LockstepChains.of(Designs.reference(), Presets.DEFAULT).withFullCoverage();
     }
 
     @Provide

@@ -49,7 +49,7 @@ class CountsOnSparkTest extends CountsLargeTest {
                 ? null
                 : only == null ? new DesignName(null, design.name(), List.of()) : new DesignName(only, "", List.of());
         return new PairModelSource(
-                question.preset().name(), name, REFERENCE, question.symmetry(), question.depth(), only);
+                question.preset().name(), name, REFERENCE, question.symmetry(), question.depth(), question.maxStates(), only);
     }
 
     private static ExplorationResult answer(Question question, @Nullable String only, SearchCluster cluster)
@@ -83,7 +83,7 @@ class CountsOnSparkTest extends CountsLargeTest {
 
     static Stream<SeededBug> someBugs() {
         List<SeededBug> tiny = SeededBugs.ALL.stream()
-                .filter(bug -> bug.preset().startsWith("tiny-") && bug.compare() == Compare.STATE)
+                .filter(bug -> Presets.get(bug.preset()).isTiny() && bug.compare() == Compare.STATE)
                 .toList();
         return IntStream.range(0, tiny.size()).filter(i -> i % ONE_BUG_IN == 0).mapToObj(tiny::get);
     }

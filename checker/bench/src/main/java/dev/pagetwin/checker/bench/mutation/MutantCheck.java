@@ -86,11 +86,12 @@ interface MutantCheck {
             replays.add(() -> replay(bug, cex));
         }
         List<MutantCheck> runs = new ArrayList<>();
-        for (Preset preset : Presets.ALL) {
+        for (Preset preset : Presets.DEFAULT) {
             runs.add(() -> randomRun(preset, Reference.MTE));
         }
-        for (Preset preset :
-                Presets.ALL.stream().filter(p -> p.name().startsWith("medium")).toList()) {
+        for (Preset preset : Presets.DEFAULT.stream()
+                .filter(p -> p.name().startsWith("medium"))
+                .toList()) {
             for (Design design : designs(preset.bounds())) {
                 Bounds own = preset.bounds()
                         .withProfile(design.profile(preset.bounds().profile()));

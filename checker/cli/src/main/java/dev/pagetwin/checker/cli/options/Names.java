@@ -7,7 +7,7 @@ import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.review.BlockReservation;
 import dev.pagetwin.checker.model.review.Review;
 import dev.pagetwin.checker.model.twin.Design;
-import dev.pagetwin.spec.preset.Preset;
+import dev.pagetwin.spec.preset.Features;
 import dev.pagetwin.spec.preset.Presets;
 import java.util.Iterator;
 import java.util.List;
@@ -35,7 +35,7 @@ public final class Names {
     }
 
     public static List<String> presets() {
-        return Presets.ALL.stream().map(Preset::name).toList();
+        return Presets.names();
     }
 
     public static List<String> seriesNames() {
@@ -72,6 +72,14 @@ public final class Names {
         @Override
         public Iterator<String> iterator() {
             return seriesNames().iterator();
+        }
+    }
+
+    /** For {@code completionCandidates}. */
+    public static final class OfFeatures implements Iterable<String> {
+        @Override
+        public Iterator<String> iterator() {
+            return Features.NAMES.iterator();
         }
     }
 }

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.cli.run;
 
+import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
@@ -10,6 +11,7 @@ import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.design.DesignPresets;
 import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.design.PresetSelection;
 import dev.pagetwin.checker.model.html.RunPages;
 import dev.pagetwin.checker.model.html.Throughput;
 import dev.pagetwin.checker.model.report.ExploreReport;
@@ -23,9 +25,9 @@ import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.preset.Preset;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -33,6 +35,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param wanted the seeded bug to look for, or null for any divergence
  * @param depth the maximum number of steps
+ * @param maxStates the number of states of a preset beyond which no further level is expanded
+ * @param table the file for the table of results, or null
  */
 public record ExhaustiveCheck(
         Design design,
@@ -41,7 +45,9 @@ public record ExhaustiveCheck(
         List<String> presets,
         boolean specOnly,
         boolean symmetry,
-        int depth) {
+        int depth,
+        long maxStates,
+        @Nullable Path table) {
     /** Searches up to the first failure. {@code engine} describes the threads or the cluster for the report. */
     public RunResult run(
             Explorer explorer, @Nullable Remote remote, String engine, boolean verbose, RunContext context) {
@@ -74,6 +80,9 @@ public record ExhaustiveCheck(
                 cex == null ? null : cex.id() + Counterexamples.ENDING,
                 left,
                 SourceNotes.untested(design));
+        if (table != null) {
+            Output.write(table, report.table());
+        }
         List<TestResult> tests = new ArrayList<>(report.tests());
         if (cex != null) {
             tests.add(Failures.found(cex, RecordedRun.of(cex, design), List.of(), context));
@@ -94,9 +103,9 @@ public record ExhaustiveCheck(
     private List<Preset> asked() {
         List<String> names = presets;
         if (names.isEmpty()) {
-            names = List.of(wanted == null ? "tiny" : wanted.preset());
+            names = wanted == null ? List.of("pairs", "triples", "tiny") : List.of(wanted.preset());
         }
-        return PresetSelection.of(names);
+        return PresetSelection.of("--preset", names);
     }
 
     private List<Question> questions() {
@@ -107,7 +116,8 @@ public record ExhaustiveCheck(
                     : DesignPresets.fitting(preset, design);
             Question all = Question.all(fitting, specOnly ? null : design, symmetric())
                     .comparing(compare)
-                    .within(depth);
+                    .within(depth)
+                    .upTo(maxStates);
             // What only results show is preceded by a state that differs, and nothing is looked at beyond that.
             boolean stops = wanted == null || wanted.compare() == Compare.RESULTS;
             questions.add(wanted == null || stops ? all : all.onlyMatching(wanted::shownBy));
@@ -115,7 +125,7 @@ public record ExhaustiveCheck(
         if (!specOnly) {
             Explorer.checkSaves(design, questions.get(0).preset());
         }
-        if (depth == Question.ANY) {
+        if (depth == Question.ANY && maxStates == Long.MAX_VALUE) {
             design.checkFinite();
         }
         return questions;
@@ -126,7 +136,13 @@ public record ExhaustiveCheck(
         DesignName name = wanted == null ? remote.design() : new DesignName(wanted.id(), "", List.of());
         String only = wanted == null || wanted.compare() == Compare.RESULTS ? null : wanted.id();
         return new PairModelSource(
-                question.preset().name(), specOnly ? null : name, name, question.symmetry(), question.depth(), only);
+                question.preset().name(),
+                specOnly ? null : name,
+                name,
+                question.symmetry(),
+                question.depth(),
+                question.maxStates(),
+                only);
     }
 
     private boolean symmetric() {
@@ -153,13 +169,13 @@ public record ExhaustiveCheck(
         if (symmetry && !symmetric()) {
             return List.of("symmetry is off: the design may keep more than the saved tags of each swap slot");
         }
-        String without = questions.stream()
+        List<String> without = questions.stream()
                 .filter(question -> symmetric() && !question.symmetry())
                 .map(question -> question.preset().name())
-                .collect(Collectors.joining(", "));
+                .toList();
         return without.isEmpty()
                 ? List.of()
-                : List.of("symmetry is off where contpte or dynamic tag storage is used: " + without);
+                : List.of("symmetry is off where contpte or dynamic tag storage is used: " + Phrases.first(3, without));
     }
 
     private static @Nullable Counterexample counterexample(ExplorationResult last, @Nullable SeededBug wanted) {

@@ -16,6 +16,7 @@ import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.design.DesignPresets;
 import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.design.PresetSelection;
 import dev.pagetwin.checker.model.html.RunPages;
 import dev.pagetwin.checker.model.html.Throughput;
 import dev.pagetwin.checker.model.input.CexFiles;
@@ -91,7 +92,7 @@ public final class RandomCheck {
     }
 
     RunResult run() {
-        List<Preset> asked = PresetSelection.of(settings.presets());
+        List<Preset> asked = PresetSelection.of("--preset", settings.presets());
         List<Preset> chosen = DesignPresets.applying(asked, design).stream()
                 .map(preset -> DesignPresets.fitting(preset, design))
                 .toList();

@@ -97,7 +97,7 @@ public record Counterexample(
         check("title", title, Texts.isText(title, Texts.VALUE));
         check("design", design, Texts.isDesign(design));
         check("bug", String.valueOf(bug), bug == null || (Texts.isName(bug) && !bug.equals("none")));
-        check("preset", preset, Texts.isName(preset));
+        check("preset", preset, Texts.isPreset(preset));
         check("source", source, Texts.isText(source, Texts.VALUE));
         check("why", why, why.isEmpty() || Texts.isText(why, Texts.VALUE));
         description = Texts.description(List.copyOf(description));

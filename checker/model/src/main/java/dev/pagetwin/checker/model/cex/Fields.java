@@ -71,6 +71,13 @@ final class Fields {
         return word.text();
     }
 
+    static String preset(Word word) throws CexException {
+        if (!Texts.isPreset(word.text())) {
+            throw word.not("the name of a preset (a-z, 0-9, - and +, at most " + Texts.NAME + ")");
+        }
+        return word.text();
+    }
+
     /** The next field, free text. */
     String text(String expected) throws CexException {
         Word phrase = next().phrase();

@@ -66,7 +66,7 @@ final class Parser {
         String design = fields.design();
         String bug = fields.name("the id of a bug, or none");
         Words words = fields.next();
-        String preset = Fields.name(words.next(), "the name of a preset");
+        String preset = Fields.preset(words.next());
         List<Integer> sizes = sizes(words);
         List<Region> regions = regions(words, sizes);
         Bounds bounds = bounds(sizes, profile(fields.next())).withRegions(regions);

@@ -15,7 +15,7 @@ import java.util.function.Function;
  * Prints the canonical form. Step columns are fixed, so changing a step gives a one-line diff. Text wider than {@link
  * Texts#WIDTH} continues on an indented line.
  */
-final class Printer {
+public final class Printer {
     static final int VERSION = 2;
     static final String RULE = "---";
 
@@ -54,7 +54,8 @@ final class Printer {
         field("source", cex.source());
     }
 
-    static String bounds(Bounds b) {
+    /** The sizes, such as {@code mms=1 vas=2}. */
+    public static String bounds(Bounds b) {
         return "mms=" + b.mms() + " vas=" + b.vas() + " pages=" + b.pages() + " slots=" + b.slots() + " granules="
                 + b.granules() + " tags=" + b.tags() + " data=" + b.data()
                 + (b.offsets() > 0 ? " offsets=" + b.offsets() : "")
@@ -66,7 +67,8 @@ final class Printer {
                         : " ratio=" + b.regions().get(0).ratio() + " regions=" + RegionText.print(b.regions()));
     }
 
-    static String profile(Profile p) {
+    /** The options, such as {@code save=unmap}. */
+    public static String profile(Profile p) {
         return "save=" + ValueText.text(p.save()) + " slotcache=" + (p.slotCache() ? "on" : "off") + " device="
                 + ValueText.text(p.device()) + (p.scrub() ? " scrub=on" : "")
                 + (p.claim() == Claim.ON_DEMAND ? "" : " claim=" + ValueText.text(p.claim()));

@@ -170,4 +170,9 @@ public final class Texts {
         String end = String.format(Locale.ROOT, "... (%d characters, %08x)", whole.length(), whole.hashCode());
         return whole.substring(0, longest - end.length()).strip() + end;
     }
+
+    /** The name of a preset, in which plus signs join features. */
+    static boolean isPreset(String text) {
+        return isName(text.replace('+', '-'));
+    }
 }

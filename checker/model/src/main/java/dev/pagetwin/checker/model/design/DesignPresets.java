@@ -79,9 +79,7 @@ public final class DesignPresets {
      */
     public static List<Preset> forRandomRuns(Preset preset, Design design) {
         Preset fitting = fitting(preset, design);
-        if (design == Designs.reference()
-                || !preset.family().equals("tiny")
-                || preset.bounds().tags() == 1) {
+        if (design == Designs.reference() || !preset.isTiny() || preset.bounds().tags() == 1) {
             return List.of(fitting);
         }
         return Stream.of(withAllTags(fitting, GRANULES), fitting, withAllTags(fitting, 1))

@@ -39,6 +39,11 @@ public interface Model {
         return List.of();
     }
 
+    /** The search ends as incomplete after the first level that takes it beyond this many states. */
+    default long maxStates() {
+        return Long.MAX_VALUE;
+    }
+
     /** The kind of key that {@link Sink} is given. */
     Keys keys();
 

@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.model.engine;
 
 import java.util.List;
+import java.util.Locale;
 
 /** Adds up the results of each level's {@link Slice}s, on threads and on Spark alike. */
 public final class SlicedSearch {
@@ -32,9 +33,9 @@ public final class SlicedSearch {
         return totals.depth();
     }
 
-    /** Whether unexpanded states remain and no violation was found. */
+    /** Whether unexpanded states remain within the limit, and no violation was found. */
     public boolean hasMore() {
-        return more;
+        return more && totals.distinct() <= model.maxStates();
     }
 
     /** Aggregates the summaries of all slices. Call once for the initial states, then after each level. */
@@ -88,6 +89,9 @@ public final class SlicedSearch {
     public SearchResult outcome(Origins origins) {
         if (Violations.isSome(violations.state()) || Violations.isSome(violations.step())) {
             return violated(new Tracer(model, origins).violation(violations, expanded));
+        }
+        if (more) {
+            return stallOr(incomplete(String.format(Locale.ROOT, "more than %,d states", model.maxStates())), origins);
         }
         return stallOr(SearchResult.of(model, totals, SearchResult.Status.EXHAUSTED, null, null), origins);
     }

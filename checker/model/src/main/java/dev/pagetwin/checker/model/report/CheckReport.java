@@ -12,6 +12,7 @@ import dev.pagetwin.spec.monitor.Monitor;
 import dev.pagetwin.spec.monitor.Monitors;
 import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.preset.Features;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
 import dev.pagetwin.spec.refinement.Refinement;
@@ -134,16 +135,17 @@ public record CheckReport(
      * @param ofDesign whether to leave out what a design's choices can make unreachable
      */
     public static List<String> neverReached(List<PresetRow> presets, Coverage coverage, boolean ofDesign) {
-        boolean every = presets.size() == Presets.ALL.size();
+        boolean every = presets.size() == Presets.DEFAULT.size();
         Set<String> leftIn = every ? Set.of() : leftIn(presets);
         Stream<String> operations = Ops.KINDS.stream().map(OpKind::name).filter(name -> {
             Coverage.Counts counts = coverage.operations().getOrDefault(name, new Coverage.Counts());
             return (every || leftIn.contains(name)) && counts.taken() + counts.failed() == 0;
         });
         if (ofDesign) {
-            // Only the tiny presets are known to reach every operation that they enable.
+            // Only tiny and generated presets are known to reach every operation that they enable.
             List<PresetRow> tiny = presets.stream()
-                    .filter(row -> row.preset().startsWith("tiny-"))
+                    .filter(row -> row.preset().startsWith("tiny-")
+                            || !Features.in(row.preset()).isEmpty())
                     .toList();
             Set<String> required = leftIn(tiny.isEmpty() ? presets : tiny);
             return operations
@@ -182,12 +184,7 @@ public record CheckReport(
 
     private static List<String> enabledIn(String name) {
         Preset preset = Presets.named(name);
-        return preset == null
-                ? List.of()
-                : preset.alphabet().stream()
-                        .filter(ops -> !ops.isEmpty())
-                        .map(ops -> Ops.kindOf(ops.get(0)).name())
-                        .toList();
+        return preset == null ? List.of() : preset.operations();
     }
 
     /** The names of all invariants and monitors. */

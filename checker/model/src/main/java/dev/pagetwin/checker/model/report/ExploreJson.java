@@ -55,6 +55,7 @@ record ExploreJson(
             long states,
             long transitions,
             int depth,
+            @Nullable Long met,
             List<Long> levels,
             long stuck,
             ProgressJson progress,
@@ -72,6 +73,7 @@ record ExploreJson(
                     outcome.distinct(),
                     outcome.transitions(),
                     row.depth(),
+                    row.question().preset().features().isEmpty() ? null : row.met(),
                     outcome.levels(),
                     row.stuck(),
                     new ProgressJson(

@@ -35,8 +35,7 @@ public record ExploreReport(
                 || !unreachableConditions().isEmpty()) {
             return Verdict.FAIL;
         }
-        boolean all = rows.stream()
-                .allMatch(row -> row.provesProgress() && claimed(row).isEmpty());
+        boolean all = rows.stream().allMatch(row -> gaps(row).isEmpty());
         return all && left.isEmpty() && untested.isEmpty() ? Verdict.PASS : Verdict.INCONCLUSIVE;
     }
 
@@ -122,12 +121,19 @@ public record ExploreReport(
 
     private static String limit(ExplorationResult row) {
         String reason = row.outcome().reason();
-        return reason == null ? "the depth of " + row.question().depth() + " steps was reached" : reason;
+        return reason == null
+                ? "the depth of " + row.question().depth() + " steps was reached"
+                : "stopped at depth " + row.depth() + ", " + reason;
     }
 
     /** The text report. */
     public List<String> lines() {
         return new ExploreText(this).lines();
+    }
+
+    /** The results as tab-separated values, without timings. */
+    public String table() {
+        return ExploreTable.of(this);
     }
 
     /** The JSON report. */
@@ -206,7 +212,18 @@ public record ExploreReport(
         if (row.failing() != null) {
             return TestResult.of(name, Verdict.FAIL, diverges());
         }
+        List<String> gaps = gaps(row);
+        return gaps.isEmpty()
+                ? TestResult.of(name, Verdict.PASS, Phrases.count(row.outcome().distinct(), "state"))
+                : TestResult.of(name, Verdict.INCONCLUSIVE, name + ", " + String.join("; ", gaps));
+    }
+
+    /** The reasons why a preset without a failure is no pass. */
+    List<String> gaps(ExplorationResult row) {
         List<String> gaps = new ArrayList<>();
+        if (row.featuresNeverMet()) {
+            gaps.add("its features never met on one page");
+        }
         if (!row.isExhausted()) {
             gaps.add(limit(row));
         }
@@ -219,8 +236,6 @@ public record ExploreReport(
         if (!claimed(row).isEmpty()) {
             gaps.add("enabled but never run: " + String.join(", ", claimed(row)));
         }
-        return gaps.isEmpty()
-                ? TestResult.of(name, Verdict.PASS, Phrases.count(row.outcome().distinct(), "state"))
-                : TestResult.of(name, Verdict.INCONCLUSIVE, name + ", " + String.join("; ", gaps));
+        return gaps;
     }
 }

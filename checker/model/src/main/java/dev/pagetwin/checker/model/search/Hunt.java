@@ -107,7 +107,7 @@ public final class Hunt {
         Counterexample raw = Counterexample.found(
                 id,
                 name(design.name(), LONGEST),
-                name(preset.name(), LONGEST),
+                name(preset),
                 preset.bounds(),
                 compare,
                 run,
@@ -181,6 +181,12 @@ public final class Hunt {
         return name(design.name(), LONGEST - end.length()) + end;
     }
 
+    /** The name of a preset in a counterexample file. */
+    private static String name(Preset preset) {
+        String features = String.join("+", preset.features());
+        return features.isEmpty() || features.length() > LONGEST ? name(preset.name(), LONGEST) : features;
+    }
+
     /** Converts a design, class or preset name to the kebab case used in counterexample files. */
     private static String name(String design, int longest) {
         String words = design.replaceAll("(?<=[a-z0-9])(?=[A-Z])", "-")
@@ -201,7 +207,7 @@ public final class Hunt {
             String id, String design, Preset preset, Compare compare, MinimisedRun minimised, String source) {
         Minimal minimal = claim(minimised, minimised.from());
         return Counterexample.found(
-                id, design, name(preset.name(), LONGEST), preset.bounds(), compare, minimised.run(), minimal, source);
+                id, design, name(preset), preset.bounds(), compare, minimised.run(), minimal, source);
     }
 
     private Counterexample described(Counterexample raw, Design design, Preset preset, long steps) {

@@ -43,7 +43,7 @@ class BugsByRefinementTest {
                 List.of(Presets.get(bug.preset())), bug.design(), Compare.REFINEMENT, 1, 1, Stop.NEVER);
         RandomSearch.Found found = ownPreset.steps(100_000, Progress.NONE);
         if (found == null) {
-            found = new ThreadedSearch(Presets.ALL, bug.design(), Compare.REFINEMENT, 1, 1, Stop.NEVER)
+            found = new ThreadedSearch(Presets.DEFAULT, bug.design(), Compare.REFINEMENT, 1, 1, Stop.NEVER)
                     .steps(500_000, Progress.NONE);
         }
         assertThat(found).as(bug.id()).isNotNull();

@@ -88,7 +88,7 @@ class ErrorTest {
                     "preset",
                     "tiny-sync",
                     "tiny_sync",
-                    "6:10: found 'tiny_sync', expected the name of a preset (a-z, 0-9 and -, at most 60)"),
+                    "6:10: found 'tiny_sync', expected the name of a preset (a-z, 0-9, - and +, at most 60)"),
             row("number too large", "mms=2", "mms=27", "6:24: found '27', expected a number from 1 to 26"),
             row("number too small", "data=2", "data=0", "6:72: found '0', expected a number from 1 to 16"),
             row(

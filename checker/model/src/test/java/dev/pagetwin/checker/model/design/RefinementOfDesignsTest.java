@@ -168,7 +168,7 @@ class RefinementOfDesignsTest {
     @Tag("slow")
     void aSeriesFailsOnlyWhereItDoesHarm(String name, String failing) throws Exception {
         Design design = design(name);
-        assertThat(DesignPresets.applying(Presets.ALL, design).stream()
+        assertThat(DesignPresets.applying(Presets.DEFAULT, design).stream()
                         .map(Preset::name)
                         .filter(preset -> search(design, preset, Compare.REFINEMENT, 2_000) != null)
                         .collect(Collectors.joining(" ")))

@@ -18,7 +18,7 @@ class GeneratorReachTest {
     @Test
     void reachesMostRejectionsAndRacesAndNoImpossibleOne() {
         Coverage coverage = new Coverage();
-        Presets.ALL.forEach(preset -> run(preset, coverage));
+        Presets.DEFAULT.forEach(preset -> run(preset, coverage));
         int rejections = 0;
         for (OpKind kind : Ops.KINDS) {
             var reasons = coverage.operations().get(kind.name()).rejected().keySet();

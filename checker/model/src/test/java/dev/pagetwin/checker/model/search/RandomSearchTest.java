@@ -30,7 +30,7 @@ class RandomSearchTest {
     @Test
     void everyOperationAndEveryPreconditionIsReachedOverThePresets() {
         Coverage all = new Coverage();
-        for (Preset preset : Presets.ALL) {
+        for (Preset preset : Presets.DEFAULT) {
             RandomSearch search = new RandomSearch(preset, Designs.reference(), Compare.STATE);
             assertThat(search.run(2, Limit.ofSteps(STEPS), Progress.NONE)).isNull();
             assertThat(search.coverage().steps()).isEqualTo(STEPS);
@@ -45,7 +45,7 @@ class RandomSearchTest {
 
     @Test
     void sameSeedGivesTheSameTraceAndAnotherSeedAnother() {
-        for (Preset preset : Presets.ALL) {
+        for (Preset preset : Presets.DEFAULT) {
             Machine boot = Machine.boot(preset.bounds());
             List<Op> trace = new Generator(preset).trace(boot, 7);
             assertThat(new Generator(preset).trace(boot, 7)).isEqualTo(trace);
@@ -71,7 +71,7 @@ class RandomSearchTest {
 
     @Test
     void mostStepsAreEnabled() {
-        for (Preset preset : Presets.ALL) {
+        for (Preset preset : Presets.DEFAULT) {
             Machine boot = Machine.boot(preset.bounds());
             Generator generator = new Generator(preset);
             int rejected = 0;

@@ -29,7 +29,7 @@ class RejectionScopeTest {
 
     @TestFactory
     Stream<DynamicTest> aScopedRejectionHoldsForAllOtherArguments() {
-        return Presets.ALL.stream()
+        return Presets.DEFAULT.stream()
                 .map(preset -> DynamicTest.dynamicTest(preset.name(), () -> {
                     List<List<Op>> alphabet = preset.alphabet();
                     for (Machine m : states(preset)) {

@@ -30,7 +30,7 @@ class FastComparisonTest {
 
     @TestFactory
     Stream<DynamicTest> singlePassCountsMatchTheAccounting() {
-        return Presets.ALL.stream()
+        return Presets.DEFAULT.stream()
                 .map(preset -> DynamicTest.dynamicTest(preset.name(), () -> assertSameCounts(preset)));
     }
 

@@ -18,8 +18,8 @@ class HarmTest {
 
     @Test
     void aCorrectStateHasNoHarmOrRisk() {
-        for (Preset preset : Presets.ALL) {
-            if (preset.family().equals("tiny")) {
+        for (Preset preset : Presets.DEFAULT) {
+            if (preset.isTiny()) {
                 Generator generator = new Generator(preset);
                 for (int seed = 0; seed < WALKS; seed++) {
                     Machine m = Machine.boot(preset.bounds());

@@ -30,7 +30,7 @@ class ReferenceLockstepTest {
 
     @TestFactory
     Stream<DynamicTest> theReferenceAgreesInEveryPreset() {
-        return Presets.ALL.stream()
+        return Presets.DEFAULT.stream()
                 .map(preset -> DynamicTest.dynamicTest(preset.name(), () -> {
                     Generator generator = new Generator(preset);
                     IntStream.range(0, 3).forEach(seed -> agrees(preset, generator, seed, Designs.reference()));
@@ -39,7 +39,7 @@ class ReferenceLockstepTest {
 
     @TestFactory
     Stream<DynamicTest> contpteAgreesInEveryPreset() {
-        return Presets.ALL.stream()
+        return Presets.DEFAULT.stream()
                 .filter(preset -> preset.bounds().contPtes() > 1)
                 .map(preset -> DynamicTest.dynamicTest(preset.name(), () -> {
                     Generator generator = new Generator(preset);

@@ -10,6 +10,8 @@ import dev.pagetwin.spec.invariant.Liveness;
 import dev.pagetwin.spec.monitor.Monitors;
 import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.preset.Meeting;
+import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.state.Call;
 import dev.pagetwin.spec.state.Folio;
 import java.util.ArrayList;
@@ -57,12 +59,21 @@ final class CoverageCounters {
     /** States whose progress check gave up. */
     static final int PROGRESS_UNDECIDED = OTHERS + 5;
 
+    /** States in which the features of the preset meet on one page. */
+    static final int MET = OTHERS + 6;
+
     /** The first of the counters for {@link Question#sometimes}, which follow {@link #NAMES}. */
-    static final int SOMETIMES = OTHERS + 6;
+    static final int SOMETIMES = OTHERS + 7;
 
     private final Oracle oracle = new Oracle();
     private final long[] before = new long[Invariants.ALL.size()];
     private final int[] seen = new int[CALLS.size()];
+
+    private final Meeting meeting;
+
+    CoverageCounters(Preset preset) {
+        this.meeting = new Meeting(preset.features());
+    }
 
     private static List<String> names() {
         List<String> names = new ArrayList<>();
@@ -77,7 +88,8 @@ final class CoverageCounters {
                 names.add("rejected " + kind.name() + " " + reason.text());
             }
         }
-        names.addAll(List.of("stuck", "cut", "unwanted", "differing", "progress searched", "progress undecided"));
+        names.addAll(
+                List.of("stuck", "cut", "unwanted", "differing", "progress searched", "progress undecided", "met"));
         return List.copyOf(names);
     }
 
@@ -127,6 +139,7 @@ final class CoverageCounters {
 
     /** Updates the counters for the state last passed to {@link #judge}. */
     void count(Machine m, Sink sink) {
+        count(meeting.happensIn(m), MET, sink);
         for (int i = 0; i < before.length; i++) {
             count(oracle.preconditions(i) > before[i], i, sink);
         }

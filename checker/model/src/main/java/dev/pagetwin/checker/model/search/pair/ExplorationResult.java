@@ -82,6 +82,16 @@ public record ExplorationResult(
         return counter(CoverageCounters.DIFFERING);
     }
 
+    /** The number of states in which the features of a generated preset meet on one page. */
+    public long met() {
+        return counter(CoverageCounters.MET);
+    }
+
+    /** Whether a generated preset was exhausted although its features never met. */
+    public boolean featuresNeverMet() {
+        return isExhausted() && met() == 0 && !question.preset().features().isEmpty();
+    }
+
     /** The design's own conditions that hold in no state. */
     public List<String> conditionsNeverMet() {
         List<String> names = question.sometimes();

@@ -16,7 +16,7 @@ abstract class MachineExpander implements Expander {
     final @Nullable Canonicalizer canon;
     final CheckedStateCache judged;
     final Descent descent;
-    final CoverageCounters coverageCounts = new CoverageCounters();
+    final CoverageCounters coverageCounts;
     final Fingerprint key = new Fingerprint();
     final Fingerprint print = new Fingerprint();
 
@@ -39,6 +39,7 @@ abstract class MachineExpander implements Expander {
         Bounds bounds = question.preset().bounds();
         this.question = question;
         this.moves = moves;
+        this.coverageCounts = new CoverageCounters(question.preset());
         this.judged = judged;
         this.descent = new Descent(moves);
         this.head = question.depth() == Question.ANY ? 0 : 1;

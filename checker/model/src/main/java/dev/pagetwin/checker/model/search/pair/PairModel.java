@@ -53,6 +53,11 @@ public final class PairModel implements Model {
     }
 
     @Override
+    public long maxStates() {
+        return question.maxStates();
+    }
+
+    @Override
     public Keys keys() {
         return Keys.FINGERPRINT;
     }

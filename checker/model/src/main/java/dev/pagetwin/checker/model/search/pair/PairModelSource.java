@@ -16,6 +16,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param fits the design whose tag-saving policy the preset adopts
  * @param symmetry whether to merge states that differ only in the numbering of ids
  * @param depth the maximum number of steps
+ * @param maxStates the number of states beyond which no further level is expanded
  * @param only the seeded bug whose divergences to report, or null for all
  */
 public record PairModelSource(
@@ -24,7 +25,9 @@ public record PairModelSource(
         DesignName fits,
         boolean symmetry,
         int depth,
-        @Nullable String only) implements ModelSource {
+        long maxStates,
+        @Nullable String only)
+        implements ModelSource {
     private static final long serialVersionUID = 1L;
 
     @Override
@@ -40,7 +43,13 @@ public record PairModelSource(
                 ? DesignPresets.forExhaustiveSearch(named, fits.design())
                 : DesignPresets.fitting(named, fits.design());
         Question all = new Question(
-                fitting, wanted == null ? null : wanted.design(), fits.compare(), symmetry, depth, any -> true);
+                fitting,
+                wanted == null ? null : wanted.design(),
+                fits.compare(),
+                symmetry,
+                depth,
+                maxStates,
+                any -> true);
         String bug = only;
         return bug == null ? all : all.onlyMatching(DesignName.named(bug)::shownBy);
     }

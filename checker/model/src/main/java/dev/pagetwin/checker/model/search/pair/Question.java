@@ -18,6 +18,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param symmetry whether to merge states that differ only in the numbering of ids; sound only if the design does not
  *     depend on that numbering
  * @param depth the maximum number of steps, or {@link #ANY}
+ * @param maxStates the number of states beyond which no further level is expanded
  * @param wanted selects the divergences that end the search; other divergences only prune their branch
  */
 public record Question(
@@ -26,6 +27,7 @@ public record Question(
         Compare compare,
         boolean symmetry,
         int depth,
+        long maxStates,
         Predicate<Divergence> wanted) {
     /** No depth limit. */
     public static final int ANY = Integer.MAX_VALUE;
@@ -37,22 +39,28 @@ public record Question(
     public static Question all(Preset preset, @Nullable Design design, boolean symmetry) {
         boolean folds = design != null && preset.bounds().cont() > 0;
         boolean stores = !preset.bounds().regions().isEmpty();
-        return new Question(preset, design, Compare.STATE, symmetry && !folds && !stores, ANY, divergence -> true);
+        return new Question(
+                preset, design, Compare.STATE, symmetry && !folds && !stores, ANY, Long.MAX_VALUE, divergence -> true);
     }
 
     /** A copy that reports only matching divergences. */
     public Question onlyMatching(Predicate<Divergence> value) {
-        return new Question(preset, design, compare, symmetry, depth, value);
+        return new Question(preset, design, compare, symmetry, depth, maxStates, value);
     }
 
     /** A copy with a depth limit. */
     public Question within(int steps) {
-        return new Question(preset, design, compare, symmetry, steps, wanted);
+        return new Question(preset, design, compare, symmetry, steps, maxStates, wanted);
+    }
+
+    /** A copy with a limit on the number of states. */
+    public Question upTo(long states) {
+        return new Question(preset, design, compare, symmetry, depth, states, wanted);
     }
 
     /** A copy that judges the design in this way. */
     public Question comparing(Compare how) {
-        return new Question(preset, design, how, symmetry, depth, wanted);
+        return new Question(preset, design, how, symmetry, depth, maxStates, wanted);
     }
 
     /** The design's own conditions that the search must reach. */

@@ -28,8 +28,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("slow")
 class BugsExploredTest {
     static Stream<SeededBug> tiny() {
-        return SeededBugs.ALL.stream()
-                .filter(bug -> bug.preset().startsWith("tiny-") && bug.compare() == Compare.STATE);
+        return SeededBugs.ALL.stream().filter(bug -> preset(bug).isTiny() && bug.compare() == Compare.STATE);
     }
 
     static Preset preset(SeededBug bug) {

@@ -90,7 +90,8 @@ class SymmetryTest {
     }
 
     void check(Question off) {
-        Question on = new Question(off.preset(), off.design(), off.compare(), true, off.depth(), off.wanted());
+        Question on = new Question(
+                off.preset(), off.design(), off.compare(), true, off.depth(), Long.MAX_VALUE, off.wanted());
         NaiveSearch orbitStates = NaiveSearch.of(on);
         List<State> states = read(off, NaiveSearch.of(off).all());
         Set<Integer> distinct = new HashSet<>();

@@ -1,0 +1,73 @@
+package dev.pagetwin.checker.cli;
+
+import dev.pagetwin.checker.model.design.PresetSelection;
+import dev.pagetwin.spec.preset.Feature;
+import dev.pagetwin.spec.preset.Features;
+import dev.pagetwin.spec.preset.Preset;
+import dev.pagetwin.spec.preset.Presets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+
+/** The lists of features and of preset families. Each fits on a screen. */
+final class PresetLists {
+    private PresetLists() {}
+
+    /** All features in a line each, or the named ones in full. */
+    static Catalog features(String names) {
+        if (!names.isEmpty()) {
+            List<String> wanted =
+                    PresetSelection.ofFeatures("list features", names).features();
+            return Catalog.of(
+                    Features.ALL.stream()
+                            .filter(feature -> wanted.contains(feature.name()))
+                            .toList(),
+                    PresetLists::inFull,
+                    feature -> feature);
+        }
+        return Catalog.of(
+                Features.ALL,
+                feature -> List.of(String.format(Locale.ROOT, "%-12s %s", feature.name(), feature.about())),
+                feature -> feature);
+    }
+
+    private static List<String> inFull(Feature feature) {
+        List<String> lines = new ArrayList<>(List.of(feature.name(), feature.about(), "needs " + feature.needs()));
+        for (String other : Features.NAMES) {
+            String conflict = Features.conflict(List.of(feature.name(), other));
+            if (conflict != null) {
+                lines.add(conflict);
+            }
+        }
+        return lines;
+    }
+
+    /** The families as text. The JSON has each of their presets. */
+    static Catalog families() {
+        List<String> lines = List.of(
+                "Generated from pagetwin list features, with names such as swap+fork:",
+                family("pairs", "every compatible pair of features"),
+                family("triples", "swap, tag-storage or contpte, with two of fork, mremap,"),
+                "                mprotect, zap, migration and swapoff; and some others",
+                family("core", "the pairs of those three with those six and with shmem"),
+                "Hand-written:",
+                family("tiny", "sizes and options that no feature has"),
+                family("small", "many operations at once, with most bounds at two"),
+                family("medium", "more processes, pages and slots, for random tests"),
+                family("large", "shared pages on an asynchronous device"),
+                family("real", "pages of 256 granules"),
+                "",
+                "By default, explore runs pairs, triples and tiny. check runs the hand-written",
+                "presets, the triples, and the pairs with swap, tag-storage or contpte.",
+                "pagetwin list presets NAME shows a preset or a family in full.");
+        List<Preset> presets = new ArrayList<>(Presets.family("pairs"));
+        presets.addAll(Presets.family("triples"));
+        presets.addAll(Presets.HAND_WRITTEN);
+        return new Catalog(lines, presets.stream().map(Catalog.PresetJson::of).toList());
+    }
+
+    private static String family(String name, String about) {
+        return String.format(
+                Locale.ROOT, "  %-8s %3d  %s", name, Presets.members(name).size(), about);
+    }
+}

@@ -1,0 +1,36 @@
+package dev.pagetwin.checker.cli;
+
+import dev.pagetwin.checker.cli.options.Names;
+import dev.pagetwin.checker.model.design.PresetSelection;
+import java.util.ArrayList;
+import java.util.List;
+import picocli.CommandLine.Option;
+
+/** The models that a design is tested in. */
+final class PresetOptions {
+    @Option(
+            names = "--features",
+            paramLabel = "A,B",
+            completionCandidates = Names.OfFeatures.class,
+            description =
+                    "Test these features together, such as swapoff,mremap; see pagetwin list features. Repeatable.")
+    private List<String> combinations = new ArrayList<>();
+
+    @Option(
+            names = "--preset",
+            paramLabel = "NAME",
+            completionCandidates = Names.OfPresets.class,
+            description = "A model size with a set of operations, or a family such as pairs. Repeatable. "
+                    + "pagetwin list presets shows the default.")
+    private List<String> presets = new ArrayList<>();
+
+    /** The names of the chosen presets and families; empty for the default. */
+    List<String> names() {
+        List<String> names = new ArrayList<>();
+        for (String features : combinations) {
+            names.add(PresetSelection.ofFeatures("--features", features).name());
+        }
+        names.addAll(presets);
+        return names;
+    }
+}

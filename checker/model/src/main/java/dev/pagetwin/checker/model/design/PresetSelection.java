@@ -1,0 +1,65 @@
+package dev.pagetwin.checker.model.design;
+
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.spec.preset.Features;
+import dev.pagetwin.spec.preset.Preset;
+import dev.pagetwin.spec.preset.Presets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Presets by the names that users give. */
+public final class PresetSelection {
+    private PresetSelection() {}
+
+    /**
+     * The preset with this name.
+     *
+     * @param where the option or parameter, for the error message
+     * @throws BadInput if there is none
+     */
+    public static Preset one(String where, String name) {
+        Preset preset = Presets.named(name);
+        if (preset != null) {
+            return preset;
+        }
+        if (name.contains("+") && !name.contains("@")) {
+            return ofFeatures(where, name);
+        }
+        throw BadInput.unknown(where, name, "a preset", Presets.names(), "list presets");
+    }
+
+    /**
+     * Expands names of presets and families; no names mean {@link Presets#DEFAULT}.
+     *
+     * @throws BadInput if a name is unknown
+     */
+    public static List<Preset> of(String where, List<String> names) {
+        List<Preset> presets = new ArrayList<>();
+        for (String name : names) {
+            List<Preset> family = Presets.family(name);
+            presets.addAll(family.isEmpty() ? List.of(one(where, name)) : family);
+        }
+        return names.isEmpty() ? Presets.DEFAULT : presets.stream().distinct().toList();
+    }
+
+    /**
+     * The preset of features that are separated by commas or plus signs.
+     *
+     * @throws BadInput if one is unknown, or two are incompatible
+     */
+    public static Preset ofFeatures(String where, String list) {
+        List<String> features =
+                Stream.of(list.split("[,+]", -1)).map(String::strip).toList();
+        for (String feature : features) {
+            if (!Features.NAMES.contains(feature)) {
+                throw BadInput.unknown(where, feature, "a feature", Features.NAMES, "list features");
+            }
+        }
+        String conflict = Features.conflict(features);
+        if (conflict != null) {
+            throw new BadInput(where + ": found '" + list + "', expected compatible features; " + conflict);
+        }
+        return Features.preset(features);
+    }
+}

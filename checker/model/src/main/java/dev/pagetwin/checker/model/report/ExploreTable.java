@@ -1,0 +1,58 @@
+package dev.pagetwin.checker.model.report;
+
+import dev.pagetwin.checker.model.cex.Printer;
+import dev.pagetwin.checker.model.search.pair.ExplorationResult;
+import dev.pagetwin.spec.preset.Features;
+import dev.pagetwin.spec.preset.Preset;
+import dev.pagetwin.spec.preset.Presets;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** An exhaustive search as tab-separated values. The same search gives the same table, on threads and on Spark. */
+final class ExploreTable {
+    private ExploreTable() {}
+
+    static String of(ExploreReport report) {
+        StringBuilder text =
+                new StringBuilder(line("features", "bounds", "states", "transitions", "depth", "met", "result"));
+        Set<String> explored = new HashSet<>();
+        for (ExplorationResult row : report.rows()) {
+            Preset preset = row.question().preset();
+            explored.add(preset.name());
+            text.append(line(
+                    preset.name(),
+                    Printer.bounds(preset.bounds()),
+                    row.outcome().distinct(),
+                    row.outcome().transitions(),
+                    row.depth(),
+                    preset.features().isEmpty() ? "-" : row.met(),
+                    result(report, row)));
+        }
+        report.left().forEach(name -> text.append(notExplored(name, "INCONCLUSIVE: interrupted")));
+        if (Presets.family("pairs").stream().allMatch(pair -> explored.contains(pair.name()))) {
+            for (List<String> pair : Features.incompatiblePairs()) {
+                text.append(notExplored(String.join("+", pair), "SKIP: " + Features.conflict(pair)));
+            }
+        }
+        return text.toString();
+    }
+
+    private static String result(ExploreReport report, ExplorationResult row) {
+        if (row.failing() != null) {
+            return "FAIL";
+        }
+        List<String> gaps = report.gaps(row);
+        return gaps.isEmpty() ? "exhausted" : "INCONCLUSIVE: " + String.join("; ", gaps);
+    }
+
+    private static String notExplored(String name, String result) {
+        return line(name, "-", "-", "-", "-", "-", result);
+    }
+
+    private static String line(Object... cells) {
+        return Stream.of(cells).map(Object::toString).collect(Collectors.joining("\t", "", "\n"));
+    }
+}

@@ -1,0 +1,222 @@
+package dev.pagetwin.spec.preset;
+
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Profile;
+import dev.pagetwin.spec.op.OpKind;
+import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.tagstorage.Region;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Reads {@code features.txt}, whose first comment describes the format, and generates presets from it. */
+final class FeatureTable {
+    static final String FILE = "features.txt";
+
+    private static final String BASE = "BASE";
+    private static final String MANY = "MANY";
+    private static final Pattern SPACES = Pattern.compile(" +");
+    private static final Set<String> OPTIONS = Set.of("async", "slot-cache", "save-at-unmap", "scrub");
+    private static final Set<String> SIZES =
+            Set.of("mms", "vas", "pages", "slots", "tags", "data", "offsets", "order", "cont", "tag-pages");
+
+    /** A line of the table. It applies if all its conditions hold, of which the first is its own feature or part. */
+    private record Rule(String key, List<String> items, List<String> conditions) {
+        boolean appliesTo(Set<String> present) {
+            return conditions.stream()
+                    .allMatch(condition -> condition.startsWith("!")
+                            ? !present.contains(condition.substring(1))
+                            : Stream.of(condition.split("\\|")).anyMatch(present::contains));
+        }
+    }
+
+    private final Map<String, Feature> features = new LinkedHashMap<>();
+    private final List<Rule> rules = new ArrayList<>();
+    private final Map<Set<String>, String> conflicts = new HashMap<>();
+    private final Set<String> defined = new HashSet<>(Set.of(MANY));
+    private final Set<String> mentioned = new TreeSet<>();
+    private final List<List<String>> triples = new ArrayList<>();
+    private String section = BASE;
+
+    private FeatureTable() {}
+
+    /** @throws IllegalArgumentException if a line is malformed, or names something that does not exist */
+    static FeatureTable parse(String text) {
+        FeatureTable table = new FeatureTable();
+        TableText.forEachLine(FILE, text, table::add);
+        table.mentioned.removeAll(table.defined);
+        if (!table.mentioned.isEmpty()) {
+            throw new IllegalArgumentException(
+                    FILE + ": unknown feature or part " + String.join(", ", table.mentioned));
+        }
+        return table;
+    }
+
+    private void add(String line) {
+        String[] words = SPACES.split(line.strip(), 2);
+        switch (words[0]) {
+            case "triples" -> {
+                for (String triple : words[1].split(", ")) {
+                    List<String> names = List.of(triple.split("\\+"));
+                    mentioned.addAll(names);
+                    triples.add(names);
+                }
+            }
+            case "part" -> begin(words[1]);
+            case "feature" -> {
+                String[] nameAndAbout = SPACES.split(words[1], 2);
+                begin(nameAndAbout[0]);
+                features.put(section, new Feature(section, nameAndAbout[1], ""));
+            }
+            case "needs" -> features.computeIfPresent(section, (name, old) -> new Feature(name, old.about(), words[1]));
+            case "never" -> {
+                String[] othersAndReason = words[1].split(": ", 2);
+                for (String other : othersAndReason[0].split(", ")) {
+                    mentioned.add(other);
+                    conflicts.put(Set.of(section, other), othersAndReason[1]);
+                }
+            }
+            default -> addRule(words[0], words[1]);
+        }
+    }
+
+    private void begin(String name) {
+        section = name;
+        defined.add(name);
+    }
+
+    private void addRule(String key, String text) {
+        String[] itemsAndConditions = text.split(" +if ");
+        List<String> items = List.of(itemsAndConditions[0].split(key.equals("size") ? " " : ", "));
+        for (String item : items) {
+            switch (key) {
+                case "uses" -> mentioned.add(item);
+                case "size" -> requireKnown(SIZES, item.split("=")[0], "bound");
+                case "set" -> requireKnown(OPTIONS, item, "option");
+                case "on", "off" -> TableText.operation(item);
+                default ->
+                    throw new IllegalArgumentException(
+                            "found " + key + ", expected needs, uses, size, set, on, off or never");
+            }
+        }
+        List<String> conditions = new ArrayList<>(List.of(section));
+        if (itemsAndConditions.length > 1) {
+            conditions.addAll(List.of(itemsAndConditions[1].split(" ")));
+            mentioned.addAll(List.of(itemsAndConditions[1].replace("!", "").split("[ |]")));
+        }
+        rules.add(new Rule(key, items, conditions));
+    }
+
+    private static void requireKnown(Set<String> known, String name, String what) {
+        if (!known.contains(name)) {
+            throw new IllegalArgumentException("unknown " + what + " " + name);
+        }
+    }
+
+    List<Feature> features() {
+        return List.copyOf(features.values());
+    }
+
+    List<List<String>> triples() {
+        return List.copyOf(triples);
+    }
+
+    /** Why two different features cannot meet on a page, or null if they can. */
+    @Nullable
+    String conflict(String first, String second) {
+        return conflicts.get(Set.of(first, second));
+    }
+
+    /** The preset of these features, which exist. */
+    Preset generate(List<String> names) {
+        Set<String> present = withParts(names);
+        Bounds bounds = bounds(items("size", present), profile(items("set", present)));
+        List<String> off = items("off", present);
+        Set<String> enabled = new HashSet<>(items("on", present));
+        off.forEach(enabled::remove);
+
+        Set<String> paths = enabled.stream()
+                .map(name -> TableText.operation(name).path())
+                .filter(Preset.MORE::contains)
+                .collect(Collectors.toUnmodifiableSet());
+        Preset whole = new Preset(String.join("+", names), String.join(" with ", names), bounds, paths, Set.of());
+        Set<String> frozen = new HashSet<>();
+        for (OpKind kind : Ops.KINDS) {
+            if (whole.isOn(kind.path()) && !enabled.contains(kind.name())) {
+                frozen.add(kind.name());
+            }
+        }
+        for (String item : off) {
+            if (enabled.contains(TableText.operation(item).name())) {
+                frozen.addAll(TableText.disabled(item, bounds));
+            }
+        }
+        return new Preset(whole.name(), whole.theme(), bounds, paths, Set.copyOf(frozen));
+    }
+
+    /** The features and all that they use. A {@code uses} line with conditions sees the parts of those without. */
+    private Set<String> withParts(List<String> names) {
+        Set<String> present = new HashSet<>(names);
+        present.add(BASE);
+        if (names.size() > 2) {
+            present.add(MANY);
+        }
+        for (Rule rule : rules) {
+            if (rule.key().equals("uses") && rule.conditions().size() == 1 && rule.appliesTo(present)) {
+                present.addAll(rule.items());
+            }
+        }
+        present.addAll(items("uses", present));
+        return present;
+    }
+
+    private List<String> items(String key, Set<String> present) {
+        return rules.stream()
+                .filter(rule -> rule.key().equals(key) && rule.appliesTo(present))
+                .flatMap(rule -> rule.items().stream())
+                .toList();
+    }
+
+    private static Profile profile(List<String> options) {
+        return new Profile(
+                options.contains("save-at-unmap") ? Profile.SaveAt.UNMAP : Profile.SaveAt.WRITEBACK,
+                options.contains("slot-cache"),
+                options.contains("async") ? Profile.Device.ASYNC : Profile.Device.SYNC,
+                options.contains("scrub"));
+    }
+
+    private static Bounds bounds(List<String> limits, Profile profile) {
+        Map<String, Integer> size = new HashMap<>();
+        for (String limit : limits) {
+            String[] nameAndValue = limit.split("=");
+            size.merge(nameAndValue[0], Integer.parseInt(nameAndValue[1]), Math::max);
+        }
+        int pages = size.getOrDefault("pages", 1);
+        int tagPages = size.getOrDefault("tag-pages", 0);
+        List<Region> regions =
+                tagPages == 0 ? List.of() : List.of(new Region(0, pages, pages, tagPages, tagPages, PresetTable.RATIO));
+        return new Bounds(
+                size.getOrDefault("mms", 1),
+                size.getOrDefault("vas", 1),
+                pages + tagPages,
+                size.getOrDefault("slots", 1),
+                1,
+                size.getOrDefault("tags", 1),
+                size.getOrDefault("data", 1),
+                profile,
+                size.getOrDefault("offsets", 0),
+                size.getOrDefault("order", 0),
+                1,
+                size.getOrDefault("cont", 0),
+                regions);
+    }
+}

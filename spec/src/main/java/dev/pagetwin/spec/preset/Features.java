@@ -1,0 +1,102 @@
+package dev.pagetwin.spec.preset;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** The features of {@code features.txt} and their combinations. A combination is a preset named like {@code swap+fork}. */
+public final class Features {
+    private static final FeatureTable TABLE = FeatureTable.parse(TableText.read(FeatureTable.FILE));
+
+    /** In the order of the table. */
+    public static final List<Feature> ALL = TABLE.features();
+
+    /** The names of {@link #ALL}. */
+    public static final List<String> NAMES = ALL.stream().map(Feature::name).toList();
+
+    /** The features that designs implement. */
+    public static final List<String> SUBJECTS = List.of("swap", "tag-storage", "contpte");
+
+    /** The features that copy, move, change or remove the PTEs of any of the {@link #SUBJECTS}. */
+    public static final List<String> PTE_CHANGES = List.of("fork", "mremap", "mprotect", "zap", "migration", "swapoff");
+
+    private static final Map<List<String>, Preset> GENERATED = new ConcurrentHashMap<>();
+
+    private Features() {}
+
+    /**
+     * The preset that combines these features, given in any order.
+     *
+     * @throws IllegalArgumentException if there is none, one is unknown, or two are incompatible
+     */
+    public static Preset preset(List<String> names) {
+        if (names.isEmpty() || !NAMES.containsAll(names)) {
+            throw new IllegalArgumentException("found " + names + ", expected some of " + NAMES);
+        }
+        String conflict = conflict(names);
+        if (conflict != null) {
+            throw new IllegalArgumentException(conflict);
+        }
+        return GENERATED.computeIfAbsent(inOrder(names), TABLE::generate);
+    }
+
+    /** A sentence that says why two of these features cannot meet on a page, or null if all can. */
+    public static @Nullable String conflict(List<String> names) {
+        for (List<String> pair : pairsOf(inOrder(names))) {
+            String reason = TABLE.conflict(pair.get(0), pair.get(1));
+            if (reason != null) {
+                return pair.get(0) + " never meets " + pair.get(1) + ": " + reason;
+            }
+        }
+        return null;
+    }
+
+    /** The features in the name of a preset; empty if that is not a list of features. */
+    public static List<String> in(String presetName) {
+        List<String> names = List.of(presetName.replaceFirst("@.*", "").split("\\+", -1));
+        return NAMES.containsAll(names) ? names : List.of();
+    }
+
+    /** The presets of the compatible pairs that match. */
+    static List<Preset> pairs(Predicate<List<String>> wanted) {
+        return pairsOf(NAMES).stream()
+                .filter(wanted)
+                .filter(pair -> conflict(pair) == null)
+                .map(Features::preset)
+                .toList();
+    }
+
+    /** The pairs that have a {@link #conflict}. */
+    public static List<List<String>> incompatiblePairs() {
+        return pairsOf(NAMES).stream().filter(pair -> conflict(pair) != null).toList();
+    }
+
+    /** Each of the {@link #SUBJECTS} with each two {@link #PTE_CHANGES}, and then the triples that the table lists. */
+    static List<Preset> triples() {
+        List<Preset> triples = new ArrayList<>();
+        for (String subject : SUBJECTS) {
+            for (List<String> pair : pairsOf(PTE_CHANGES)) {
+                triples.add(preset(List.of(subject, pair.get(0), pair.get(1))));
+            }
+        }
+        TABLE.triples().forEach(triple -> triples.add(preset(triple)));
+        return triples;
+    }
+
+    private static List<String> inOrder(List<String> names) {
+        return NAMES.stream().filter(names::contains).toList();
+    }
+
+    private static List<List<String>> pairsOf(List<String> names) {
+        List<List<String>> pairs = new ArrayList<>();
+        for (int first = 0; first < names.size(); first++) {
+            for (int second = first + 1; second < names.size(); second++) {
+                pairs.add(List.of(names.get(first), names.get(second)));
+            }
+        }
+        return pairs;
+    }
+}
