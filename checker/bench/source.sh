@@ -45,10 +45,10 @@ printf '%-32s %8s %8s %6s\n' '' 'Java, s' 'C, s' ratio
 mkdir "$work/one"
 cp "$here"/../../counterexamples/contpte/fold-ignores-siblings.cex "$work/one"
 lockstep=(check --steps 600000 --counterexamples "$work/one")
-pair 'mteswap.c, random lockstep' "$store" "${lockstep[@]}" --preset tiny-unuse --preset tiny-swap
-pair 'contpte.c, random lockstep' "$tables" "${lockstep[@]}" --preset tiny-contpte-mprotect --preset tiny-contpte-fork
-pair 'mteswap.c, exhaustive' "$store" explore --preset tiny-unuse --preset tiny-swap
-pair 'contpte.c, exhaustive' "$tables" explore --preset tiny-contpte-mprotect --preset tiny-contpte-fork
+pair 'mteswap.c, random lockstep' "$store" "${lockstep[@]}" --preset fork+swapoff --preset tiny-swap
+pair 'contpte.c, random lockstep' "$tables" "${lockstep[@]}" --preset tiny-contpte-mprotect --preset contpte+fork
+pair 'mteswap.c, exhaustive' "$store" explore --preset fork+swapoff --preset tiny-swap
+pair 'contpte.c, exhaustive' "$tables" explore --preset tiny-contpte-mprotect --preset contpte+fork
 TIMEFORMAT='from nothing to a verdict: %R s'
 time "${PAGETWIN:-$here/../pagetwin}" check --source "$store" --quiet
 echo "load after: $(cut -d' ' -f1-3 /proc/loadavg)"

@@ -35,25 +35,38 @@ final class PresetTable {
     private static final Pattern SPACES = Pattern.compile(" +");
 
     private final Map<String, String> groups = new HashMap<>();
+    private final Map<String, String> aliases = new HashMap<>();
     private final List<Preset> presets = new ArrayList<>();
 
     private PresetTable() {}
 
-    static List<Preset> read() {
+    static PresetTable read() {
         return parse(TableText.read(FILE));
     }
 
     /** @throws IllegalArgumentException with the line, if one is malformed */
-    static List<Preset> parse(String text) {
+    static PresetTable parse(String text) {
         PresetTable table = new PresetTable();
         TableText.forEachLine(FILE, text, table::add);
-        return List.copyOf(table.presets);
+        return table;
+    }
+
+    List<Preset> presets() {
+        return List.copyOf(presets);
+    }
+
+    /** The name that an alias stands for; any other name stands for itself. */
+    String resolve(String name) {
+        return aliases.getOrDefault(name, name);
     }
 
     private void add(String line) {
         if (line.startsWith("group ")) {
             String[] words = SPACES.split(line, 3);
             groups.put(words[1], words[2]);
+        } else if (line.startsWith("alias ")) {
+            String[] words = SPACES.split(line);
+            aliases.put(words[1], words[2]);
         } else if (line.startsWith(" ")) {
             String[] words = SPACES.split(line.strip(), 2);
             presets.add(with(presets.remove(presets.size() - 1), words[0], words[1]));

@@ -11,8 +11,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * informational; the bounds beside it are authoritative.
  */
 public final class Presets {
+    private static final PresetTable TABLE = PresetTable.read();
+
     /** In the order of {@code presets.txt}, which defines them. */
-    public static final List<Preset> HAND_WRITTEN = PresetTable.read();
+    public static final List<Preset> HAND_WRITTEN = TABLE.presets();
 
     /**
      * The presets of random tests: the hand-written ones, each pair with one of the {@link Features#SUBJECTS}, and the
@@ -29,6 +31,13 @@ public final class Presets {
         return !Collections.disjoint(features, Features.SUBJECTS);
     }
 
+    /** The presets that are exhausted by default: the families pairs, triples and tiny. */
+    public static List<Preset> exhaustible() {
+        return Stream.of("pairs", "triples", "tiny")
+                .flatMap(family -> members(family).stream())
+                .toList();
+    }
+
     /** The names of families, features and hand-written presets, for suggestions. */
     public static List<String> names() {
         List<String> names = new ArrayList<>(List.of("pairs", "triples", "core"));
@@ -40,7 +49,7 @@ public final class Presets {
     /** The preset with this name and optional release suffix ({@code @linux-6.12}), or null. */
     public static @Nullable Preset named(String name) {
         String plain = name.replaceFirst("@.*", "");
-        Preset any = withoutRelease(plain);
+        Preset any = withoutRelease(TABLE.resolve(plain));
         return any == null || plain.equals(name) ? any : LinuxRelease.held(any, name.substring(plain.length() + 1));
     }
 

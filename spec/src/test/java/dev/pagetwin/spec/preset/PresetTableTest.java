@@ -22,7 +22,7 @@ class PresetTableTest {
                     off    READS, mmap prot=none|ro,
                            mmap len!=2
                 """;
-        assertThat(PresetTable.parse(table))
+        assertThat(PresetTable.parse(table).presets())
                 .containsExactly(new Preset(
                         "tiny-one",
                         "one, two",

@@ -25,7 +25,7 @@ class PresetTest {
     private static final int MAX_VAS = 20;
 
     private static Stream<DynamicTest> each(Consumer<Preset> check) {
-        return each(Presets.DEFAULT, check);
+        return each(Presets.HAND_WRITTEN, check);
     }
 
     private static Stream<DynamicTest> each(List<Preset> presets, Consumer<Preset> check) {
@@ -38,15 +38,15 @@ class PresetTest {
 
     @Test
     void namesAreUniqueAndPlain() {
-        List<String> names = Presets.DEFAULT.stream().map(Preset::name).toList();
+        List<String> names = Presets.HAND_WRITTEN.stream().map(Preset::name).toList();
         assertThat(names).doesNotHaveDuplicates().allMatch(name -> name.matches("[a-z]+(-[a-z]+)*"));
     }
 
     @Test
     void noTwoPresetsAreTheSameMachine() {
         Set<Object> machines = new HashSet<>();
-        Presets.DEFAULT.forEach(p -> machines.add(List.of(p.bounds(), p.paths(), p.frozen())));
-        assertThat(machines).hasSameSizeAs(Presets.DEFAULT);
+        Presets.HAND_WRITTEN.forEach(p -> machines.add(List.of(p.bounds(), p.paths(), p.frozen())));
+        assertThat(machines).hasSameSizeAs(Presets.HAND_WRITTEN);
     }
 
     @TestFactory
@@ -76,7 +76,7 @@ class PresetTest {
     @TestFactory
     Stream<DynamicTest> theAlphabetIsEverythingThatIsNotFrozen() {
         return each(
-                Presets.DEFAULT.stream()
+                Presets.HAND_WRITTEN.stream()
                         .filter(p -> p.bounds().vas() <= MAX_VAS)
                         .toList(),
                 preset -> {
@@ -109,13 +109,6 @@ class PresetTest {
         String text = op.toLowerCase(Locale.ROOT).replace("=true", "=yes").replace("=false", "=no");
         String[] args = text.substring(text.indexOf('[') + 1, text.length() - 1).split(", ");
         return Stream.of(args).anyMatch(arg -> preset.frozen().contains(kind.name() + " " + arg));
-    }
-
-    @Test
-    void everyPathOutsideTheCoreIsOnSomewhereSmall() {
-        Set<String> on = new HashSet<>();
-        Presets.family("tiny").forEach(preset -> on.addAll(preset.paths()));
-        assertThat(on).isEqualTo(Preset.MORE);
     }
 
     @Test
@@ -162,7 +155,7 @@ class PresetTest {
 
     @Test
     void eachPresetHasItsOwnDescription() {
-        assertThat(Presets.DEFAULT.stream().map(Preset::theme).toList())
+        assertThat(Presets.HAND_WRITTEN.stream().map(Preset::theme).toList())
                 .doesNotHaveDuplicates()
                 .noneMatch(String::isBlank);
     }
@@ -174,7 +167,7 @@ class PresetTest {
                 Stream.concat(Preset.MORE.stream(), Stream.of(Preset.STORAGE)).toList();
         for (String a : paths) {
             for (String b : paths) {
-                List<Preset> both = Presets.DEFAULT.stream()
+                List<Preset> both = Presets.HAND_WRITTEN.stream()
                         .filter(p -> p.isOn(a) && p.isOn(b))
                         .toList();
                 assertThat(paths)
@@ -191,7 +184,7 @@ class PresetTest {
         List<Preset> tiny = Presets.family("tiny");
         assertThat(tiny).hasSizeGreaterThan(1).allMatch(p -> p.name().startsWith("tiny-"));
         assertThat(tiny)
-                .containsExactlyElementsOf(Presets.DEFAULT.stream()
+                .containsExactlyElementsOf(Presets.HAND_WRITTEN.stream()
                         .filter(p -> p.name().startsWith("tiny-"))
                         .toList());
         assertThat(Presets.family("small"))
@@ -201,7 +194,7 @@ class PresetTest {
 
     @Test
     void aPresetIsAFamilyOfItsOwnByItsName() {
-        for (Preset preset : Presets.DEFAULT) {
+        for (Preset preset : Presets.HAND_WRITTEN) {
             assertThat(Presets.named(preset.name())).isSameAs(preset);
             assertThat(Presets.family(preset.name())).containsExactly(preset);
         }

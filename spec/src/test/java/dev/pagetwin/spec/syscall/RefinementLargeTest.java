@@ -16,7 +16,7 @@ class RefinementLargeTest {
     private static final int MAX_STATES = Integer.getInteger("pagetwin.refinement.states", 500_000);
 
     static Stream<String> presets() {
-        return Presets.family("tiny").stream().map(Preset::name);
+        return Presets.exhaustible().stream().map(Preset::name);
     }
 
     @ParameterizedTest

@@ -43,7 +43,7 @@ class RefinementTest {
     @Provide
     Arbitrary<String> presets() {
         return Arbitraries.of(Presets.DEFAULT.stream()
-                .filter(preset -> Set.of("tiny", "small").contains(preset.family()))
+                .filter(preset -> preset.isTiny() || preset.family().equals("small"))
                 .filter(preset -> preset.bounds().mms() <= Memory.PROCESSES
                         && preset.bounds().granules() <= Content.GRANULES)
                 .map(Preset::name)
@@ -72,15 +72,15 @@ class RefinementTest {
 
     @ParameterizedTest
     @CsvSource({
-        "tiny-unuse-prot-none, STG",
+        "mprotect+swapoff, STG",
         "tiny-swap-in-free, LDG",
-        "tiny-adi-protect, MPROTECT",
-        "tiny-adi-migrate, LDG",
-        "tiny-pmd-free, FREE",
-        "tiny-pmd-mremap, MREMAP",
-        "tiny-shmem-madvise-fork, FORK",
-        "tiny-adi-pin, STORE",
-        "tiny-storage-ptrace, PTRACE_PEEK"
+        "mprotect+adi, MPROTECT",
+        "migration+adi, LDG",
+        "mprotect+thp+madv-free, FREE",
+        "mremap+thp, MREMAP",
+        "fork+shmem, FORK",
+        "adi+pin, STORE",
+        "tag-storage+mprotect+ptrace, PTRACE_PEEK"
     })
     void everyStateRefinesTheOracle(String name, CallType reached) {
         RefinementSearch search = RefinementSearch.of(Presets.named(name), 50_000, Op::step);
@@ -89,10 +89,7 @@ class RefinementTest {
     }
 
     @ParameterizedTest
-    @CsvSource({
-        "tiny-swap, stg, read tag 0",
-        "tiny-adi-protect, mprotect, expected Vma",
-        "tiny-fork, fork, one level only"
+    @CsvSource({"tiny-swap, stg, read tag 0", "mprotect+adi, mprotect, expected Vma", "swap+fork, fork, one level only"
     })
     void aStepWithoutEffectIsFound(String preset, String kind, String message) {
         assertFound(preset, kind, (op, m) -> Outcome.ok(m), message);

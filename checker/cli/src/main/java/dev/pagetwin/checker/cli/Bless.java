@@ -67,7 +67,9 @@ final class Bless {
     }
 
     private static boolean sameMachine(Counterexample old, Counterexample found) {
-        return old.bounds().equals(found.bounds()) && old.compare() == found.compare();
+        // A file keeps its own bounds when its bug moves to another preset.
+        boolean moved = !old.preset().equals(found.preset());
+        return (moved || old.bounds().equals(found.bounds())) && old.compare() == found.compare();
     }
 
     private static boolean sameSteps(Counterexample old, Counterexample found) {

@@ -33,7 +33,7 @@ import picocli.CommandLine.Option;
             "",
             "Examples:",
             "  pagetwin explore --features swapoff,mremap",
-            "  pagetwin explore --preset pairs --preset triples --table results.tsv",
+            "  pagetwin explore --table results.tsv",
             "  pagetwin explore --bug unuse-forgets-restore --out found",
             "  pagetwin explore --preset small-mix --threads 8",
             "  pagetwin explore --preset pairs --engine spark --master local[2]",

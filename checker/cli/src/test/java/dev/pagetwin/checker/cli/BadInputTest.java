@@ -66,11 +66,11 @@ class BadInputTest {
                 "--preset",
                 "vast");
         bad(
-                "pagetwin: --preset: found 'tiny-unse', expected a preset; did you mean tiny-unuse? see pagetwin list presets",
+                "pagetwin: --preset: found 'tiny-unmp', expected a preset; did you mean tiny-unmap? see pagetwin list presets",
                 "list",
                 "ops",
                 "--preset",
-                "tiny-unse");
+                "tiny-unmp");
     }
 
     @Test

@@ -46,7 +46,7 @@ class BaselineTest {
                                 "--design",
                                 BROKEN,
                                 "--preset",
-                                "tiny-unuse",
+                                "fork+swapoff",
                                 "--steps",
                                 20_000,
                                 "--seed",

@@ -24,6 +24,7 @@ import dev.pagetwin.spec.monitor.Monitors;
 import dev.pagetwin.spec.op.Load;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.preset.Features;
 import dev.pagetwin.spec.preset.Presets;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Va;
@@ -34,6 +35,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -117,7 +119,7 @@ class CommandsTest {
     void writesADescribedCounterexampleForAWrongUserDesign() throws IOException {
         String design = ForgetfulDesign.class.getName();
         Object[] args = {
-            "check", "--design", design, "--preset", "tiny-unuse", "--seed", 1, "--steps", 50_000, "--out", temp
+            "check", "--design", design, "--preset", "fork+swapoff", "--seed", 1, "--steps", 50_000, "--out", temp
         };
         Ran ran = Ran.of(args);
         assertThat(ran.code()).isEqualTo(ExitCode.FAIL);
@@ -157,7 +159,7 @@ class CommandsTest {
                 "list designs",
                 "replay counterexamples/adi",
                 "review tag-storage",
-                "explore --preset tiny-adi-pin",
+                "explore --preset adi+pin",
                 "review tag-storage --policies --pages 32 --ratio 4 --ticks 5",
             })
     void outputFitsATerminal(String command) {
@@ -284,7 +286,12 @@ class CommandsTest {
                         "checked by --design, --source, --linux; on kernels on the state after each call",
                         "not on kernels: no kernel has dynamic tag storage",
                         "NoLostDirtyBit (monitor)");
-        assertThat(list("presets")).hasSize(Presets.DEFAULT.size());
+        assertThat(list("presets"))
+                .hasSize(Stream.concat(Presets.exhaustible().stream(), Presets.DEFAULT.stream())
+                        .distinct()
+                        .toList()
+                        .size());
+        assertThat(list("features")).hasSize(Features.ALL.size());
         assertThat(Ran.of("list", "bugs").out())
                 .contains(SeededBugs.ALL.stream().map(SeededBug::id).toList());
     }

@@ -87,7 +87,7 @@ class ExampleTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"BySlot, tiny-swap-in-free", "FoldOnMap, tiny-contpte-remap", "CountedBlocks, tiny-storage-large"})
+    @CsvSource({"BySlot, tiny-swap-in-free", "FoldOnMap, contpte+mremap+mprotect", "CountedBlocks, tiny-storage-large"})
     @Tag("slow")
     void theCorrectExamplesPassInEveryState(String design, String preset) {
         Ran ran = Ran.of("explore", "--design", "example." + design, "--classpath", classes, "--preset", preset);
@@ -97,9 +97,9 @@ class ExampleTest {
     @ParameterizedTest
     @Tag("slow")
     @CsvSource(delimiter = '|', textBlock = """
-        FoldOnMap | return PteCodec.withoutCont(pte) | return PteCodec.withCont(pte) | tiny-contpte-remap | ContpteBlockIsWhole
-        FoldOnMap | env.flush(mm, first, env.contPtes()) | '' | tiny-contpte | BreakBeforeMake
-        FoldOnMap | pte = PteCodec.mkDirty(pte) | pte += 0 | tiny-contpte-age | PtesReadAsWritten
+        FoldOnMap | return PteCodec.withoutCont(pte) | return PteCodec.withCont(pte) | contpte+mremap+mprotect | ContpteBlockIsWhole
+        FoldOnMap | env.flush(mm, first, env.contPtes()) | '' | contpte+mremap | BreakBeforeMake
+        FoldOnMap | pte = PteCodec.mkDirty(pte) | pte += 0 | contpte+aging | PtesReadAsWritten
         CountedBlocks | env.takeBlock(block) | '' | tiny-storage-large | TagBlockCountMatchesUsers
         CountedBlocks | --users[block] == 0 | false | tiny-storage-swap | NoLeakedTagStorage
         CountedBlocks | env.invalidateData(block) | '' | tiny-storage-large | CachesAreCleanAtChangeOfUse
@@ -129,25 +129,21 @@ class ExampleTest {
 
     @Test
     void anotherChoiceIsANoteUnlessStrict(@TempDir Path temp) {
-        assertThat(Ran.of("explore", "--design=mte-2020-fixed", "--preset=tiny-split-protect")
+        assertThat(Ran.of("explore", "--design=mte-2020-fixed", "--preset=mprotect+split")
                         .words())
                 .contains("chooses otherwise than the reference", "PASS");
-        assertThat(Ran.of(
-                                "explore",
-                                "--design=mte-2020-fixed",
-                                "--preset=tiny-split-protect",
-                                "--strict",
-                                "--out",
-                                temp)
+        assertThat(Ran.of("explore", "--design=mte-2020-fixed", "--preset=mprotect+split", "--strict", "--out", temp)
                         .code())
                 .isEqualTo(ExitCode.FAIL);
     }
 
     @Test
     void aPresetThatDoesNotApplyIsSkippedWithTheReason() {
-        assertThat(Ran.of("explore", "--design=adi-repaired", "--preset=tiny-adi-pin", "--preset=tiny-storage")
+        assertThat(Ran.of("explore", "--design=adi-repaired", "--preset=adi+pin", "--preset=tag-storage+migration")
                         .words())
-                .contains("SKIP tiny-storage: SPARC has no dynamic tag storage", "PASS: all of 578 states in 1 preset");
+                .contains(
+                        "SKIP tag-storage+migration: SPARC has no dynamic tag storage",
+                        "PASS: all of 578 states in 1 preset");
     }
 
     static class WithStaticState extends LockstepContract {
@@ -198,7 +194,7 @@ class ExampleTest {
     static class Correct extends LockstepContract {
         @Override
         protected List<String> presets() {
-            return List.of("tiny-unuse-prot-none");
+            return List.of("mprotect+swapoff");
         }
 
         @Override

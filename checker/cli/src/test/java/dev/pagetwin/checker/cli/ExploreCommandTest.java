@@ -6,8 +6,11 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.model.cex.Counterexamples;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -49,7 +52,7 @@ class ExploreCommandTest {
         assertThat(ran.code()).isEqualTo(ExitCode.FAIL);
         Path file = temp.resolve("fork-keeps-write.cex");
         assertThat(Counterexamples.load(file).minimal().text()).isEqualTo("4 steps, shortest possible");
-        assertThat(ran.out()).contains("It diverges at step 4").contains("FAIL: tiny-fork in 4 steps");
+        assertThat(ran.out()).contains("It diverges at step 4").contains("FAIL: swap+fork in 4 steps");
         assertThat(Ran.of("replay", file).code()).isEqualTo(ExitCode.PASS);
         String text = Files.readString(file);
         Ran proven = Ran.of("shrink", "--exhaustive", file);
@@ -92,9 +95,9 @@ class ExploreCommandTest {
     @Tag("slow")
     void aWrongDesignOfOnesOwnGetsAFile() {
         String design = ForgetfulDesign.class.getName();
-        Ran ran = Ran.of("explore", "--design", design, "--preset", "tiny-unuse", "--out", temp, "--quiet");
+        Ran ran = Ran.of("explore", "--design", design, "--preset", "fork+swapoff", "--out", temp, "--quiet");
         assertThat(ran.code()).as(ran.toString()).isEqualTo(ExitCode.FAIL);
-        Path file = temp.resolve("forgetful-design-tiny-unuse-explored.cex");
+        Path file = temp.resolve("forgetful-design-fork-swapoff-explored.cex");
         assertThat(Ran.of("replay", file, "--design", design).code()).isEqualTo(ExitCode.FAIL);
     }
 
@@ -118,5 +121,40 @@ class ExploreCommandTest {
         assertThat(ran.code()).as(message).isEqualTo(ExitCode.BAD_INPUT);
         assertThat(ran.err()).contains(message);
         assertThat(ran.err().lines()).hasSize(1);
+    }
+
+    @Test
+    void aStateLimitGivesTheSameDepthOnAnyNumberOfThreads() throws IOException {
+        List<List<String>> tables = new ArrayList<>();
+        for (int threads : new int[] {1, 3}) {
+            Path table = temp.resolve(threads + ".tsv");
+            Ran ran = Ran.of(
+                    "explore",
+                    "--features=swapoff,fork",
+                    "--features=zap,mlock",
+                    "--max-states=500",
+                    "--threads",
+                    threads,
+                    "--table",
+                    table);
+            assertThat(ran.out()).contains("INCONCLUSIVE: fork+swapoff, stopped at depth");
+            tables.add(Files.readAllLines(table));
+        }
+        assertThat(tables.get(0)).hasSize(3).isEqualTo(tables.get(1));
+        assertThat(tables.get(0).get(1)).startsWith("fork+swapoff\tmms=2 ").endsWith("more than 500 states");
+        assertThat(tables.get(0).get(2)).startsWith("zap+mlock\t").endsWith("\texhausted");
+    }
+
+    @Test
+    void explainsUnknownAndIncompatibleFeatures() {
+        assertThat(Ran.of("explore", "--features=swapof,fork").err()).contains("did you mean swapoff?");
+        assertThat(Ran.of("check", "--features=shmem,thp").err()).contains("no large folios in shmem");
+    }
+
+    @Test
+    void featuresAndPresetsEachFitOnAScreen() {
+        for (String list : List.of("features", "presets")) {
+            assertThat(Ran.of("list", list).out().lines()).hasSizeBetween(5, 24).allMatch(line -> line.length() <= 80);
+        }
     }
 }

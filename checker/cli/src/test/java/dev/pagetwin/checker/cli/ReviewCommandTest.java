@@ -62,11 +62,11 @@ class ReviewCommandTest {
                 .hasSize(2);
         assertThat(strings(in(json.getAsJsonArray("questions"), "tiny-adi-pmd"), "design"))
                 .containsOnly("adi");
-        assertThat(strings(in(json.getAsJsonArray("proposals"), "tiny-adi-pin"), "answer"))
+        assertThat(strings(in(json.getAsJsonArray("proposals"), "adi+pin"), "answer"))
                 .as("asked first whether a page is pinned, nothing is saved for one")
                 .doesNotContain("FAIL")
                 .hasSize(1);
-        assertThat(strings(in(json.getAsJsonArray("proposals"), "tiny-adi-mremap"), "answer"))
+        assertThat(strings(in(json.getAsJsonArray("proposals"), "mremap+adi"), "answer"))
                 .as("what happens to a save elsewhere is as it was")
                 .containsOnly("FAIL");
     }

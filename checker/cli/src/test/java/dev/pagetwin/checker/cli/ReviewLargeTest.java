@@ -41,9 +41,9 @@ class ReviewLargeTest {
                 "tiny-contpte-mprotect",
                 "tiny-contpte-blocks",
                 "tiny-contpte-mlock",
-                "tiny-contpte-swap",
-                "tiny-contpte",
-                "tiny-contpte-remap")) {
+                "swap+contpte",
+                "contpte+mremap",
+                "contpte+mremap+mprotect")) {
             JsonArray there = ReviewCommandTest.in(json.getAsJsonArray("questions"), preset);
             assertThat(ReviewCommandTest.strings(there, "design").get(0))
                     .as(preset)
@@ -52,7 +52,7 @@ class ReviewLargeTest {
                     .as(preset)
                     .isEqualTo("PASS");
         }
-        JsonArray fork = ReviewCommandTest.in(json.getAsJsonArray("questions"), "tiny-contpte-fork");
+        JsonArray fork = ReviewCommandTest.in(json.getAsJsonArray("questions"), "contpte+fork");
         assertThat(ReviewCommandTest.strings(fork, "answer"))
                 .as("what is not exit holds, without what is")
                 .containsExactly("PASS", "PASS", "FAIL");

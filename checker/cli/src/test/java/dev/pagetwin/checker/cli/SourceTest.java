@@ -37,7 +37,7 @@ class SourceTest {
                 "--source",
                 file,
                 "--preset",
-                "tiny-unuse",
+                "fork+swapoff",
                 "--preset",
                 "tiny-sync",
                 "--steps",
@@ -57,7 +57,7 @@ class SourceTest {
 
     @Test
     void itIsExhaustedLikeTheReference() throws Exception {
-        Ran ran = Ran.of("explore", "--source", store("", ""), "--preset", "tiny-contpte-swap", "--out", temp);
+        Ran ran = Ran.of("explore", "--source", store("", ""), "--preset", "swap+contpte", "--out", temp);
         assertThat(ran.out()).containsPattern("all of 16,805 states ");
     }
 
@@ -73,7 +73,7 @@ class SourceTest {
         Ran ran = check(store("kfree\\(tags\\);", ""));
         assertThat(ran.code()).isEqualTo(ExitCode.FAIL);
         assertThat(ran.out()).containsPattern("tagstore.c:[0-9]+: a block of 128 bytes is leaked");
-        Path file = temp.resolve("tagstore-c-tiny-unuse-seed1.cex");
+        Path file = temp.resolve("tagstore-c-fork-swapoff-seed1.cex");
         assertThat(Files.readString(file)).contains("tagstore.c:");
         assertThat(Ran.of("replay", file, "--source", temp.resolve("tagstore.c"))
                         .code())
@@ -87,7 +87,7 @@ class SourceTest {
         Ran replay = Ran.of("replay", "--source", broken, "unuse-forgets-restore");
         assertThat(replay.code()).isEqualTo(ExitCode.FAIL);
         assertThat(replay.out()).contains("FAIL: ", "step 10");
-        Ran check = Ran.of("check", "--source", broken, "--preset", "tiny-unuse", "--steps", 1, "--out", temp);
+        Ran check = Ran.of("check", "--source", broken, "--preset", "fork+swapoff", "--steps", 1, "--out", temp);
         assertThat(check.code()).isEqualTo(ExitCode.FAIL);
         assertThat(check.words()).containsPattern("tagstore.c fails \\d+ replayed counterexamples");
     }
@@ -237,8 +237,8 @@ class SourceTest {
     @Test
     void aPatchThatNeverRanIsIncomplete() throws Exception {
         store("\\A", "#define IDLE 1\nint idle(void) { return IDLE; }\n");
-        Object[] check = {"check", "--preset", "tiny-unuse", "--steps", 3000, "--seed", 1, "--out", temp};
-        Object[] explore = {"explore", "--preset", "tiny-contpte-swap", "--out", temp};
+        Object[] check = {"check", "--preset", "fork+swapoff", "--steps", 3000, "--seed", 1, "--out", temp};
+        Object[] explore = {"explore", "--preset", "swap+contpte", "--out", temp};
         Object[] replay = {"replay", "unuse-forgets-restore"};
         for (Object[] command : List.of(check, explore, replay)) {
             Ran ran = patched("tagstore.c", "#define IDLE 2", command);
@@ -273,7 +273,7 @@ class SourceTest {
                 "--patch",
                 patch,
                 "--preset",
-                "tiny-unuse",
+                "fork+swapoff",
                 "--out",
                 temp);
         assertThat(ran.err()).containsOnlyOnce("pagetwin: ").contains("applied with fuzz: tagstore.c:");

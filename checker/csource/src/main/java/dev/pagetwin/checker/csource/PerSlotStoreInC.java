@@ -36,7 +36,7 @@ final class PerSlotStoreInC extends StoreInC {
 
     /** Runs a short random test of whether the store's only state is the saved tags of each slot. */
     static boolean fits(SourceCompiler code) {
-        Bounds bounds = Presets.family("tiny-unuse").get(0).bounds();
+        Bounds bounds = Presets.family("fork+swapoff").get(0).bounds();
         PerSlotStoreInC store = new PerSlotStoreInC(code);
         Twin twin = new Twin(bounds, Reference.boot(bounds, store, Paths.REFERENCE), Compare.STATE, Observer.NONE);
         Random random = new Random(1);

@@ -114,11 +114,11 @@ class LockstepChainsTest {
     @Test
     void theSeedDecidesTheChainsAndTriesTheirNumber() {
         LockstepChains chains =
-                LockstepChains.of("mte", "tiny-swap", "tiny-fork").withMaxSteps(20);
+                LockstepChains.of("mte", "tiny-swap", "swap+fork").withMaxSteps(20);
         Jqwik.Result result = run(chains);
         assertThat(result.failure()).isNull();
         int steps = tried.stream().mapToInt(List::size).sum();
-        assertThat(result.report()).contains("(30) presets", "tiny-fork", "(" + steps + ") operations", "(rejected)");
+        assertThat(result.report()).contains("(30) presets", "swap+fork", "(" + steps + ") operations", "(rejected)");
         List<List<String>> first = List.copyOf(tried);
         assertThat(first).hasSize(30).doesNotHaveDuplicates().allMatch(chain -> chain.size() <= 20);
         run(chains);
@@ -186,7 +186,7 @@ class LockstepChainsTest {
 
     @Test
     void theCoverageCheckNamesWhatWasNotTested() {
-        LockstepChains withoutSwapoff = LockstepChains.of("mte", "tiny-unuse")
+        LockstepChains withoutSwapoff = LockstepChains.of("mte", "fork+swapoff")
                 .only("mmap", "fault", "unuse")
                 .withMaxSteps(10);
         assertThat(run(withoutSwapoff).failure()).isNull();
@@ -264,7 +264,7 @@ class LockstepChainsTest {
     void badInputGetsOneLine() {
         LockstepChains chains = LockstepChains.of("mte", "tiny-swap");
         assertThatThrownBy(() -> LockstepChains.of("mte", "tiny-swop")).hasMessageContaining("did you mean tiny-swap?");
-        assertThatThrownBy(() -> LockstepChains.of("adi", "tiny-storage"))
+        assertThatThrownBy(() -> LockstepChains.of("adi", "tag-storage+migration"))
                 .hasMessageContaining("found no preset that applies");
         assertThatThrownBy(() -> LockstepChains.of("mtx", "tiny")).hasMessageContaining("did you mean mte?");
         assertThatThrownBy(() -> chains.without("forc")).hasMessageContaining("did you mean fork?");

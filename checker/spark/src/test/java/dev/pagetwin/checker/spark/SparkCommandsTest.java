@@ -28,7 +28,7 @@ class SparkCommandsTest {
 
     private static Object[] explore(Object... more) {
         Object[] args = new Object[5 + more.length];
-        System.arraycopy(new Object[] {"explore", "--preset", "tiny-adi-protect", "--engine", "spark"}, 0, args, 0, 5);
+        System.arraycopy(new Object[] {"explore", "--preset", "mprotect+adi", "--engine", "spark"}, 0, args, 0, 5);
         System.arraycopy(more, 0, args, 5, more.length);
         return args;
     }
@@ -78,14 +78,14 @@ class SparkCommandsTest {
                 "--engine flink: found an unknown engine, expected local or spark",
                 "explore",
                 "--preset",
-                "tiny-adi-protect",
+                "mprotect+adi",
                 "--engine",
                 "flink");
     }
 
     @Test
     void exploreGivesTheSameResultForAnyShardCount() {
-        Ran here = Ran.of("explore", "--preset", "tiny-adi-protect", "--json");
+        Ran here = Ran.of("explore", "--preset", "mprotect+adi", "--json");
         for (int shards : new int[] {1, 3, 64}) {
             Ran there = Ran.of(explore("--json", "--shards", shards));
             assertThat(there.err()).isEmpty();
@@ -143,7 +143,7 @@ class SparkCommandsTest {
             "--preset",
             "tiny-swap",
             "--preset",
-            "tiny-fork",
+            "swap+fork",
             "--steps",
             "50001",
             "--json",

@@ -71,10 +71,10 @@ class TwoWorkersTest {
     void presetsBugsAndJobsGiveTheSameResultsAsLocally() throws IOException {
         try (SearchCluster cluster = connect(Duration.ofSeconds(1))) {
             for (PairModelSource recipe : List.of(
-                    recipe("tiny-adi-mremap", null),
-                    recipe("tiny-adi-protect", null),
-                    recipe("tiny-unuse", "unuse-forgets-restore"),
-                    recipe("tiny-fork", "cow-reuses-shared-page"))) {
+                    recipe("mremap+adi", null),
+                    recipe("mprotect+adi", null),
+                    recipe("fork+swapoff", "unuse-forgets-restore"),
+                    recipe("swap+fork", "cow-reuses-shared-page"))) {
                 SearchResult found = cluster.explore(recipe, ProgressListener.NONE);
                 assertThat(found).as(recipe.toString()).hasToString(here(recipe));
                 assertThat(found.violation() != null).isEqualTo(recipe.only() != null);
@@ -96,8 +96,8 @@ class TwoWorkersTest {
 
     @Test
     void executorsKilledAtThreeLevelsChangeNothing() throws IOException {
-        PairModelSource holds = recipe("tiny-adi-protect", null);
-        PairModelSource fails = recipe("tiny-unuse", "unuse-forgets-restore");
+        PairModelSource holds = recipe("mprotect+adi", null);
+        PairModelSource fails = recipe("fork+swapoff", "unuse-forgets-restore");
         for (Duration every : List.of(Duration.ZERO, Duration.ofHours(1))) {
             try (SearchCluster cluster = connect(every)) {
                 assertThat(killing(cluster, holds, Set.of(4, 10, 16))).hasToString(here(holds));

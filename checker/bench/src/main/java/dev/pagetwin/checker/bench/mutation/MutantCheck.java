@@ -62,14 +62,14 @@ interface MutantCheck {
 
     /** Tiny presets of at most some thousand states, each of which takes less than half a second. */
     List<String> SMALLEST = List.of(
-            "tiny-storage-ptrace",
+            "tag-storage+mprotect+ptrace",
             "tiny-storage-odd",
             "tiny-storage-start",
             "tiny-storage-order",
-            "tiny-split-protect",
-            "tiny-storage-two",
+            "mprotect+split",
+            "tag-storage+fork+mprotect",
             "tiny-storage-beside",
-            "tiny-adi-migrate");
+            "migration+adi");
 
     /** Tag stores whose behaviour differs only with thousands of swapped-out pages. */
     List<Supplier<ArchHooks>> LARGE = List.of(MteSwapTags::new, MteSlab::new, MteCompressed::new, MteSpilled::new);

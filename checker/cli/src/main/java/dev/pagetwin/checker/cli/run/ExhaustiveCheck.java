@@ -25,6 +25,7 @@ import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.preset.Preset;
+import dev.pagetwin.spec.preset.Presets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -101,11 +102,10 @@ public record ExhaustiveCheck(
     }
 
     private List<Preset> asked() {
-        List<String> names = presets;
-        if (names.isEmpty()) {
-            names = wanted == null ? List.of("pairs", "triples", "tiny") : List.of(wanted.preset());
+        if (presets.isEmpty()) {
+            return wanted == null ? Presets.exhaustible() : List.of(Presets.get(wanted.preset()));
         }
-        return PresetSelection.of("--preset", names);
+        return PresetSelection.of("--preset", presets);
     }
 
     private List<Question> questions() {

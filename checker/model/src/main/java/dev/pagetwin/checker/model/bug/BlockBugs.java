@@ -54,14 +54,14 @@ final class BlockBugs {
                             super.release(block, Math.min(users(block), 1));
                         }
                     }),
-            storage("tagstorage-last-page-keeps-block", "tiny-storage", "TagBlockCountMatchesUsers")
+            storage("tagstorage-last-page-keeps-block", "tag-storage+migration", "TagBlockCountMatchesUsers")
                     .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         protected void release(@PfnNo int block, int less) {
                             super.release(block, Math.min(less, users(block) - 1));
                         }
                     }),
-            storage("tagstorage-second-page-not-counted", "tiny-storage-protect", "TagBlockCountMatchesUsers")
+            storage("tagstorage-second-page-not-counted", "tag-storage+mprotect+migration", "TagBlockCountMatchesUsers")
                     .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         protected void take(@PfnNo int block, int more) {

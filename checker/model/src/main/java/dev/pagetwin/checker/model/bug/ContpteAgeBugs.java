@@ -16,7 +16,7 @@ final class ContpteAgeBugs {
     private ContpteAgeBugs() {}
 
     static final List<SeededBug> ALL = List.of(
-            contpte("cold-clears-dirty", "tiny-contpte-age", AGREEMENT)
+            contpte("cold-clears-dirty", "contpte+aging", AGREEMENT)
                     .from("review of " + Subjects.LAZYFREE)
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
@@ -24,7 +24,7 @@ final class ContpteAgeBugs {
                             return (flags | flag) != 0;
                         }
                     }),
-            contpte("cold-not-atomic", "tiny-contpte-age", AGREEMENT)
+            contpte("cold-not-atomic", "contpte+aging", AGREEMENT)
                     .from("review of " + Subjects.LAZYFREE)
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
@@ -42,14 +42,14 @@ final class ContpteAgeBugs {
                             return va + 1;
                         }
                     }),
-            contpte("convert-forgets-young", "tiny-contpte-age", AGREEMENT)
+            contpte("convert-forgets-young", "contpte+mprotect", AGREEMENT)
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected boolean keepsYoung(int mm, int first) {
                             return false;
                         }
                     }),
-            contpte("ptep-get-forgets-young", "tiny-contpte-age", AGREEMENT)
+            contpte("ptep-get-forgets-young", "contpte+aging", AGREEMENT)
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected long gathered(int mm, int va, long word) {
@@ -57,14 +57,14 @@ final class ContpteAgeBugs {
                             return PteCodec.isYoung(word) ? pte : PteCodec.mkOld(pte);
                         }
                     }),
-            contpte("reference-clears-one", "tiny-contpte-age", AGREEMENT)
+            contpte("reference-clears-one", "contpte+aging", AGREEMENT)
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected void clearYoungOfBlock(int mm, int va) {
                             write(mm, va, PteCodec.mkOld(word(mm, va)));
                         }
                     }),
-            contpte("reference-unfolds-one", "tiny-contpte-age", "BreakBeforeMake")
+            contpte("reference-unfolds-one", "contpte+aging", "BreakBeforeMake")
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected void clearYoungOfBlock(int mm, int va) {

@@ -31,28 +31,28 @@ final class ContpteBugs {
                             return true;
                         }
                     }),
-            contpte("fold-ignores-siblings", "tiny-contpte-protect", AGREEMENT)
+            contpte("fold-ignores-siblings", "contpte+mprotect", AGREEMENT)
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected boolean isUniform(int mm, int va, long pte) {
                             return true;
                         }
                     }),
-            contpte("fold-ignores-attribute", "tiny-contpte-protect", AGREEMENT)
+            contpte("fold-ignores-attribute", "contpte+mprotect", AGREEMENT)
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected boolean matches(long word, long expected) {
                             return super.matches(PteCodec.withAttrOf(word, expected), expected);
                         }
                     }),
-            contpte("fold-accepts-prot-none", "tiny-contpte-protect", AGREEMENT)
+            contpte("fold-accepts-prot-none", "contpte+mprotect", AGREEMENT)
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected boolean isFoldable(long pte) {
                             return PteCodec.isPresent(pte);
                         }
                     }),
-            contpte("convert-forgets-dirty", "tiny-contpte-protect", AGREEMENT)
+            contpte("convert-forgets-dirty", "contpte+mprotect", AGREEMENT)
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected boolean clearBlock(int mm, int first) {
@@ -60,13 +60,13 @@ final class ContpteBugs {
                             return false;
                         }
                     }),
-            contpte("convert-forgets-flush", "tiny-contpte", "BreakBeforeMake")
+            contpte("convert-forgets-flush", "contpte+zap", "BreakBeforeMake")
                     .from("synthetic: the TLB flush elision of commit 83bbd6be7d17 without its precondition")
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected void flushBlock(int mm, int first) {}
                     }),
-            contpte("convert-forgets-device", "tiny-contpte", "BreakBeforeMake")
+            contpte("convert-forgets-device", "contpte+zap", "BreakBeforeMake")
                     .from("synthetic: the TLB flush elision of commit 83bbd6be7d17 without its precondition")
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
@@ -83,12 +83,12 @@ final class ContpteBugs {
                             }
                         }
                     }),
-            contpte("set-forgets-unfold", "tiny-contpte", "ContpteBlockIsWhole")
+            contpte("set-forgets-unfold", "contpte+zap", "ContpteBlockIsWhole")
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected void tryUnfold(int mm, int va) {}
                     }),
-            contpte("set-keeps-cont", "tiny-contpte", "ContpteBlockIsWhole")
+            contpte("set-keeps-cont", "contpte+mremap", "ContpteBlockIsWhole")
                     .from("synthetic, from the review of v2 of " + Subjects.CONTPTE)
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
@@ -116,19 +116,19 @@ final class ContpteBugs {
                             }
                         }
                     }),
-            contpte("wrprotect-loses-dirty", "tiny-contpte-fork", AGREEMENT)
+            contpte("wrprotect-loses-dirty", "contpte+fork", AGREEMENT)
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected long wrprotected(long word) {
                             return super.wrprotected(PteCodec.softwareOnly(word));
                         }
                     }),
-            contpte("wrprotect-keeps-cont", "tiny-contpte-fork", "ContpteBlockIsUniform")
+            contpte("wrprotect-keeps-cont", "contpte+fork", "ContpteBlockIsUniform")
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected void unfoldToProtect(int mm, int va, int count) {}
                     }),
-            contpte("wrprotect-flushes-late", "tiny-contpte-fork", "BlockFlushedBeforeSet")
+            contpte("wrprotect-flushes-late", "contpte+fork", "BlockFlushedBeforeSet")
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         public void wrprotectAll(int mm, int va, int count) {
@@ -141,7 +141,7 @@ final class ContpteBugs {
                             flushed(mm, va, count);
                         }
                     }),
-            contpte("set-keeps-rdonly", "tiny-contpte", "DirtyForHardware")
+            contpte("set-keeps-rdonly", "contpte+mremap", "DirtyForHardware")
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected long stripped(long pte) {
@@ -154,7 +154,7 @@ final class ContpteBugs {
                         @Override
                         protected void flushFlags(int mm, int va) {}
                     }),
-            contpte("contpte-v2-exit-keeps-cont", "tiny-contpte-fork", "ContpteBlockIsWhole")
+            contpte("contpte-v2-exit-keeps-cont", "contpte+fork", "ContpteBlockIsWhole")
                     .from("v1 and v2 of " + Subjects.CONTPTE)
                     .in(ContpteDesign.V2));
 }

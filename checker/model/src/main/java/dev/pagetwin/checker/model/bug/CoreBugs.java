@@ -24,66 +24,66 @@ final class CoreBugs {
     private CoreBugs() {}
 
     static final List<SeededBug> ALL = List.of(
-            bug("fork-forgets-swap-duplicate", "tiny-fork", "SwapCountMatchesEntries")
+            bug("fork-forgets-swap-duplicate", "swap+fork", "SwapCountMatchesEntries")
                     .in(Fork.class, k -> new Fork(k) {
                         @Override
                         protected boolean duplicate(int slot) {
                             return true;
                         }
                     }),
-            bug("fork-skips-swap-entries", "tiny-fork", "EmptyEntryReadsZero").in(Fork.class, k -> new Fork(k) {
+            bug("fork-skips-swap-entries", "swap+fork", "EmptyEntryReadsZero").in(Fork.class, k -> new Fork(k) {
                 @Override
                 protected void copySwap(int mm, int child, int va, long pte) {
                     setParent(mm, va, PteCodec.swapShared(pte));
                 }
             }),
-            bug("fork-ignores-wipeonfork", "tiny-madvise-fork", AGREEMENT).in(Fork.class, k -> new Fork(k) {
+            bug("fork-ignores-wipeonfork", "fork+zero-page", AGREEMENT).in(Fork.class, k -> new Fork(k) {
                 @Override
                 protected boolean needsCopy(int mm, int va) {
                     return !VmaFlags.shared(k.mms.vma(mm, Ids.vpn(va)));
                 }
             }),
-            bug("fork-keeps-write", "tiny-fork", "WritablePageHasOneOwner").in(Fork.class, k -> new Fork(k) {
+            bug("fork-keeps-write", "swap+fork", "WritablePageHasOneOwner").in(Fork.class, k -> new Fork(k) {
                 @Override
                 protected long wrprotect(long pte) {
                     return pte;
                 }
             }),
-            bug("cow-reuses-shared-page", "tiny-fork", "WritablePageHasOneOwner")
+            bug("cow-reuses-shared-page", "swap+fork", "WritablePageHasOneOwner")
                     .in(Cow.class, k -> new Cow(k) {
                         @Override
                         protected boolean reusable(int pfn) {
                             return true;
                         }
                     }),
-            visible("cow-forgets-data", "tiny-pin", "ProgramReadsItsData").in(Cow.class, k -> new Cow(k) {
+            visible("cow-forgets-data", "fork+pin", "ProgramReadsItsData").in(Cow.class, k -> new Cow(k) {
                 @Override
                 protected void copyPage(int to, int from, boolean tagged) {
                     copyTags(to, from, tagged);
                 }
             }),
-            visible("mprotect-makes-shared-writable", "tiny-protect", "WritablePageHasOneOwner")
+            visible("mprotect-makes-shared-writable", "fork+mprotect", "WritablePageHasOneOwner")
                     .in(Mprotect.class, k -> new Mprotect(k) {
                         @Override
                         protected boolean isAlone(int pfn) {
                             return true;
                         }
                     }),
-            bug("cow-map-forgets-put", "tiny-fork", "RefcountMatchesReferences").in(Cow.class, k -> new Cow(k) {
+            bug("cow-map-forgets-put", "swap+fork", "RefcountMatchesReferences").in(Cow.class, k -> new Cow(k) {
                 @Override
                 protected void replace(int mm, int va, long pte, int from, int to) {
                     super.replace(mm, va, pte, from, to);
                     k.frames.get(from);
                 }
             }),
-            bug("cow-map-forgets-pte-same", "tiny-fork", "SwapCountMatchesEntries")
+            bug("cow-map-forgets-pte-same", "swap+fork", "SwapCountMatchesEntries")
                     .in(Cow.class, k -> new Cow(k) {
                         @Override
                         protected boolean unchanged(long pte, int from) {
                             return true;
                         }
                     }),
-            bug("cow-map-puts-original-twice", "tiny-fork", "MappedPageIsAllocated")
+            bug("cow-map-puts-original-twice", "swap+fork", "MappedPageIsAllocated")
                     .in(Cow.class, k -> new Cow(k) {
                         @Override
                         protected void replace(int mm, int va, long pte, int from, int to) {

@@ -12,7 +12,7 @@ final class HugeBugs {
     private HugeBugs() {}
 
     static final List<SeededBug> ALL = List.of(
-            bug("pmd-split-keeps-head-tags-only", "tiny-pmd", "ExposedTagsAreValid")
+            bug("pmd-split-keeps-head-tags-only", "mprotect+thp", "ExposedTagsAreValid")
                     .in(Pmd.class, k -> new Pmd(k) {
                         @Override
                         protected long pteAfterSplit(long pte, int distance) {
@@ -22,20 +22,21 @@ final class HugeBugs {
                             return pte;
                         }
                     }),
-            bug("pmd-split-forgets-references", "tiny-pmd", "RefcountMatchesReferences")
+            bug("pmd-split-forgets-references", "mprotect+thp", "RefcountMatchesReferences")
                     .in(Pmd.class, k -> new Pmd(k) {
                         @Override
                         protected void getMappings(int pfn, int more) {}
                     }),
-            bug("pmd-fault-tags-head-only", "tiny-pmd", "ExposedTagsAreValid").in(Pmd.class, k -> new Pmd(k) {
-                @Override
-                protected void syncTags(int mm, int va, long pte, int distance) {
-                    if (distance == 0) {
-                        super.syncTags(mm, va, pte, distance);
-                    }
-                }
-            }),
-            bug("pmd-protect-forgets-tags", "tiny-pmd", "ExposedTagsAreValid")
+            bug("pmd-fault-tags-head-only", "mprotect+thp", "ExposedTagsAreValid")
+                    .in(Pmd.class, k -> new Pmd(k) {
+                        @Override
+                        protected void syncTags(int mm, int va, long pte, int distance) {
+                            if (distance == 0) {
+                                super.syncTags(mm, va, pte, distance);
+                            }
+                        }
+                    }),
+            bug("pmd-protect-forgets-tags", "mprotect+thp", "ExposedTagsAreValid")
                     .from("synthetic, based on commit adfb6609c680")
                     .in(Pmd.class, k -> new Pmd(k) {
                         @Override
@@ -51,7 +52,7 @@ final class HugeBugs {
                             }
                         }
                     }),
-            bug("pmd-part-unmapped-unsplit", "tiny-pmd", "PmdMapsOneFolio").in(Pmd.class, k -> new Pmd(k) {
+            bug("pmd-part-unmapped-unsplit", "zap+thp", "PmdMapsOneFolio").in(Pmd.class, k -> new Pmd(k) {
                 @Override
                 public void splitAcross(int mm, int first, int last) {}
             }),
@@ -64,12 +65,12 @@ final class HugeBugs {
                             }
                         }
                     }),
-            bug("pmd-fork-keeps-exclusive", "tiny-pmd-fork", "ExclusivePageHasOneOwner")
+            bug("pmd-fork-keeps-exclusive", "fork+migration+thp", "ExclusivePageHasOneOwner")
                     .in(Pmd.class, k -> new Pmd(k) {
                         @Override
                         protected void clearExclusive(int pfn, int pages) {}
                     }),
-            bug("pmd-split-writable-migration-entry", "tiny-pmd-fork", "WritablePageHasOneOwner")
+            bug("pmd-split-writable-migration-entry", "fork+migration+thp", "WritablePageHasOneOwner")
                     .in(Pmd.class, k -> new Pmd(k) {
                         @Override
                         protected long pteAfterSplit(long pte, int distance) {
@@ -81,11 +82,11 @@ final class HugeBugs {
                                     : pte;
                         }
                     }),
-            bug("pmd-move-leaves-old", "tiny-pmd-mremap", "PmdMapsOneFolio").in(Pmd.class, k -> new Pmd(k) {
+            bug("pmd-move-leaves-old", "mremap+thp", "PmdMapsOneFolio").in(Pmd.class, k -> new Pmd(k) {
                 @Override
                 protected void clearOld(int mm, int from) {}
             }),
-            visible("pmd-protect-loses-dirty", "tiny-pmd-free", "EmptyEntryReadsZero")
+            visible("pmd-protect-loses-dirty", "mprotect+thp+madv-free", "EmptyEntryReadsZero")
                     .from("fixed in Linux 6.12.111 by \"x86/mm: Fix user-space data loss with MADV_FREE and THP\"")
                     .in(Pmd.class, k -> new Pmd(k) {
                         @Override

@@ -66,7 +66,7 @@ final class LargeBugs {
                     return k.frames.slot(head) == slot && super.hasUsers(slot);
                 }
             }),
-            bug("split-forgets-tail-flag", "tiny-split", "NoLostTags")
+            bug("split-forgets-tail-flag", "swap+split", "NoLostTags")
                     .from("prevented by \"Preserve the PG_arch_2 flag in __split_huge_page_tail\"")
                     .in(Split.class, k -> new Split(k) {
                         @Override
@@ -75,7 +75,7 @@ final class LargeBugs {
                             k.frames.clearTagFlags(tail);
                         }
                     }),
-            bug("split-gives-tails-the-first-flag", "tiny-split-protect", "NoLostTags")
+            bug("split-gives-tails-the-first-flag", "mprotect+split", "NoLostTags")
                     .from("reproduces on Linux 6.1, 6.12 and 7.2")
                     .in(Split.class, k -> new Split(k) {
                         @Override
@@ -99,7 +99,7 @@ final class LargeBugs {
                             }
                         }
                     }),
-            bug("split-ignores-references", "tiny-split", AGREEMENT).in(Split.class, k -> new Split(k) {
+            bug("split-ignores-references", "swap+split", AGREEMENT).in(Split.class, k -> new Split(k) {
                 @Override
                 protected boolean held(int pfn, boolean busy) {
                     return false;
@@ -114,19 +114,19 @@ final class LargeBugs {
                             }
                         }
                     }),
-            visible("collapse-forgets-tags", "tiny-collapse", "ProgramReadsItsTags")
+            visible("collapse-forgets-tags", "zap+collapse", "ProgramReadsItsTags")
                     .in(Collapse.class, k -> new Collapse(k) {
                         @Override
                         protected void copyTags(int to, int from) {}
                     }),
-            bug("collapse-flags-a-hole", "tiny-collapse", "FlagAfterTags").in(Collapse.class, k -> new Collapse(k) {
+            bug("collapse-flags-a-hole", "swap+collapse", "FlagAfterTags").in(Collapse.class, k -> new Collapse(k) {
                 @Override
                 protected void clearPage(int to) {
                     super.clearPage(to);
                     k.frames.setTagged(to);
                 }
             }),
-            bug("collapse-abort-forgets-unlock", "tiny-collapse", AGREEMENT).in(Collapse.class, k -> new Collapse(k) {
+            bug("collapse-abort-forgets-unlock", "swap+collapse", AGREEMENT).in(Collapse.class, k -> new Collapse(k) {
                 @Override
                 protected void abandonSources(int mm, int first, int last) {}
             }),

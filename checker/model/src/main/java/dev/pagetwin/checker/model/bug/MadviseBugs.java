@@ -18,29 +18,31 @@ final class MadviseBugs {
     private MadviseBugs() {}
 
     static final List<SeededBug> ALL = List.of(
-            visible("stg-after-free-is-lost", "tiny-free", "EmptyEntryReadsZero")
+            visible("stg-after-free-is-lost", "swap+fork+madv-free", "EmptyEntryReadsZero")
                     .in(Stg.class, k -> new Stg(k) {
                         @Override
                         protected void dirty(int mm, int va) {}
                     }),
-            bug("discard-ignores-dirty", "tiny-free", "EmptyEntryReadsZero").in(LazyFree.class, k -> new LazyFree(k) {
-                @Override
-                protected boolean written(int pfn) {
-                    return false;
-                }
-            }),
-            bug("discard-ignores-references", "tiny-free", AGREEMENT).in(LazyFree.class, k -> new LazyFree(k) {
-                @Override
-                protected boolean held(int pfn, boolean busy) {
-                    return false;
-                }
-            }),
-            bug("madv-free-leaks-slot", "tiny-free", "SwapCountMatchesEntries")
+            bug("discard-ignores-dirty", "swap+fork+madv-free", "EmptyEntryReadsZero")
+                    .in(LazyFree.class, k -> new LazyFree(k) {
+                        @Override
+                        protected boolean written(int pfn) {
+                            return false;
+                        }
+                    }),
+            bug("discard-ignores-references", "swap+fork+madv-free", AGREEMENT)
+                    .in(LazyFree.class, k -> new LazyFree(k) {
+                        @Override
+                        protected boolean held(int pfn, boolean busy) {
+                            return false;
+                        }
+                    }),
+            bug("madv-free-leaks-slot", "swap+fork+madv-free", "SwapCountMatchesEntries")
                     .in(LazyFree.class, k -> new LazyFree(k) {
                         @Override
                         protected void freeSwapAndCache(int slot) {}
                     }),
-            bug("madv-free-ignores-other-mappers", "tiny-free", "OnlyLazyFreeIsDiscardable")
+            bug("madv-free-ignores-other-mappers", "swap+fork+madv-free", "OnlyLazyFreeIsDiscardable")
                     .from("derived from madvise_free_pte_range; reproduces on Linux 6.1 and 6.12")
                     .in(LazyFree.class, k -> new LazyFree(k) {
                         @Override
@@ -49,25 +51,25 @@ final class MadviseBugs {
                             return !needsLock || super.mappedOnce(pfn);
                         }
                     }),
-            bug("willneed-frees-saved-tags", "tiny-willneed", "NoLostTags").in(Willneed.class, k -> new Willneed(k) {
+            bug("willneed-frees-saved-tags", "swap+fork", "NoLostTags").in(Willneed.class, k -> new Willneed(k) {
                 @Override
                 protected void read(int slot, int pfn) {
                     super.read(slot, pfn);
                     k.arch.swapInvalidatePage(slot);
                 }
             }),
-            bug("offline-frees-page", "tiny-offline", AGREEMENT).in(SoftOffline.class, k -> new SoftOffline(k) {
+            bug("offline-frees-page", "swap+migration", AGREEMENT).in(SoftOffline.class, k -> new SoftOffline(k) {
                 @Override
                 protected void takeOffBuddy(int pfn) {}
             }),
-            bug("offline-forgets-migration-entries", "tiny-offline", "MigrationEntryPageIsLocked")
+            bug("offline-forgets-migration-entries", "swap+migration", "MigrationEntryPageIsLocked")
                     .in(SoftOffline.class, k -> new SoftOffline(k) {
                         @Override
                         protected boolean hasMigrationEntries(int pfn) {
                             return false;
                         }
                     }),
-            bug("unmap-ignores-mlock", "tiny-mlock", AGREEMENT).in(Reclaim.class, k -> new Reclaim(k) {
+            bug("unmap-ignores-mlock", "swap+fork+mlock", AGREEMENT).in(Reclaim.class, k -> new Reclaim(k) {
                 @Override
                 protected @Nullable Rejection notLocked(int mm, int va) {
                     return null;

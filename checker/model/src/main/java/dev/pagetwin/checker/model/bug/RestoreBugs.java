@@ -14,13 +14,13 @@ final class RestoreBugs {
     private RestoreBugs() {}
 
     static final List<SeededBug> ALL = List.of(
-            bug("unuse-forgets-restore", "tiny-unuse", "ProgramReadsItsTags")
+            bug("unuse-forgets-restore", "fork+swapoff", "ProgramReadsItsTags")
                     .from("synthetic, from the review of " + Subjects.ADI_FIX)
                     .in(Unuse.class, k -> new Unuse(k) {
                         @Override
                         protected void restore(long pte, int slot, int pfn) {}
                     }),
-            bug("unuse-restore-skips-prot-none", "tiny-unuse-prot-none", "NoLostTags")
+            bug("unuse-restore-skips-prot-none", "mprotect+swapoff", "NoLostTags")
                     .from("derived from unuse_pte; reproduces on Linux 6.1")
                     .in(Unuse.class, k -> new Unuse(k) {
                         @Override
@@ -93,7 +93,7 @@ final class RestoreBugs {
                             }
                         }
                     }),
-            bug("swap-in-map-forgets-pte-same", "tiny-unuse", "SwapCountMatchesEntries")
+            bug("swap-in-map-forgets-pte-same", "fork+swapoff", "SwapCountMatchesEntries")
                     .in(SwapIn.class, k -> new SwapIn(k) {
                         @Override
                         protected boolean pteSame(int mm, int va, int slot) {

@@ -28,10 +28,10 @@ final class SeriesBugs {
             adi("adi-zap-leaks-tags", "tiny-adi", "NoLeakedTagStorage")
                     .from("review of " + Subjects.ADI_FIX)
                     .in(AdiDesign.POSTED),
-            adi("adi-failed-unmap-leaks-tags", "tiny-adi-pin", "NoLeakedTagStorage")
+            adi("adi-failed-unmap-leaks-tags", "adi+pin", "NoLeakedTagStorage")
                     .from("review of " + Subjects.ADI_FIX)
                     .in(AdiDesign.POSTED),
-            adi("adi-migration-leaks-tags", "tiny-adi-migrate", "NoLeakedTagStorage")
+            adi("adi-migration-leaks-tags", "migration+adi", "NoLeakedTagStorage")
                     .from("review of " + Subjects.ADI_FIX)
                     .in(AdiDesign.POSTED),
             adi("adi-split-leaks-tags", "tiny-pmd-migrate", "NoLeakedTagStorage")

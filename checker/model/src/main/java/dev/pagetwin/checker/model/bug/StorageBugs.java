@@ -27,7 +27,7 @@ final class StorageBugs {
     private StorageBugs() {}
 
     static final List<SeededBug> ALL = List.of(
-            storage("tagstorage-free-if-tagged", "tiny-storage", "TagBlockCountMatchesUsers")
+            storage("tagstorage-free-if-tagged", "tag-storage+migration", "TagBlockCountMatchesUsers")
                     .from("RFC v2 of " + Subjects.TAG_STORAGE)
                     .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
@@ -35,7 +35,7 @@ final class StorageBugs {
                             return frames.tagged(head);
                         }
                     }),
-            storage("tagstorage-failure-is-success", "tiny-storage", "TagBlockHoldsTagsOrData")
+            storage("tagstorage-failure-is-success", "tag-storage+migration", "TagBlockHoldsTagsOrData")
                     .from("derived from RFC v2 of " + Subjects.TAG_STORAGE)
                     .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
@@ -44,7 +44,7 @@ final class StorageBugs {
                             setReserved(head, frames.pages(head));
                         }
                     }),
-            storage("tagstorage-signal-is-success", "tiny-storage-protect", AGREEMENT)
+            storage("tagstorage-signal-is-success", "tag-storage+mprotect+migration", AGREEMENT)
                     .from("derived from RFC v2 of " + Subjects.TAG_STORAGE)
                     .in(Storage.class, k -> new Storage(k) {
                         @Override
@@ -55,7 +55,7 @@ final class StorageBugs {
                             }
                         }
                     }),
-            storage("tagstorage-failed-claim-keeps-blocks", "tiny-storage-protect", AGREEMENT)
+            storage("tagstorage-failed-claim-keeps-blocks", "tag-storage+mprotect+migration", AGREEMENT)
                     .in(Storage.class, k -> new Storage(k) {
                         @Override
                         protected void abort(@PfnNo int pfn, int why) {}
@@ -89,7 +89,7 @@ final class StorageBugs {
                             return false;
                         }
                     }),
-            storage("tagstorage-tags-storage", "tiny-storage-protect", AGREEMENT)
+            storage("tagstorage-tags-storage", "tag-storage+mprotect+migration", AGREEMENT)
                     .from("RFC v2 of " + Subjects.TAG_STORAGE)
                     .in(Storage.class, k -> new Storage(k) {
                         @Override
@@ -97,14 +97,14 @@ final class StorageBugs {
                             return super.hasRoom(pfn) || k.storage.isStorage(pfn);
                         }
                     }),
-            storage("tagstorage-maps-unreserved", "tiny-storage-protect", AGREEMENT)
+            storage("tagstorage-maps-unreserved", "tag-storage+mprotect+migration", AGREEMENT)
                     .in(Storage.class, k -> new Storage(k) {
                         @Override
                         protected boolean hasRoom(@PfnNo int pfn) {
                             return true;
                         }
                     }),
-            storage("tagstorage-pte-not-prot-none", "tiny-storage-ptrace", "AccessibleTagsHaveStorage")
+            storage("tagstorage-pte-not-prot-none", "tag-storage+mprotect+ptrace", "AccessibleTagsHaveStorage")
                     .from("synthetic: omits a safeguard of " + Subjects.TAG_STORAGE)
                     .in(Mapping.class, k -> new Mapping(k) {
                         @Override
@@ -112,7 +112,10 @@ final class StorageBugs {
                             return pte;
                         }
                     }),
-            storage("tagstorage-prot-none-loses-attribute", "tiny-storage-ptrace", "PteWithoutStorageIsProtNone")
+            storage(
+                            "tagstorage-prot-none-loses-attribute",
+                            "tag-storage+mprotect+ptrace",
+                            "PteWithoutStorageIsProtNone")
                     .in(Mapping.class, k -> new Mapping(k) {
                         @Override
                         protected long waiting(long pte) {
@@ -127,7 +130,7 @@ final class StorageBugs {
                             return VmaFlags.changed(vma, prot, mte);
                         }
                     }),
-            storage("tagstorage-storage-counts-as-reserved", "tiny-storage", "StorageIsNotTagged")
+            storage("tagstorage-storage-counts-as-reserved", "tag-storage+migration", "StorageIsNotTagged")
                     .in(PageAlloc.class, k -> new PageAlloc(k) {
                         @Override
                         protected void prepNewPage(@PfnNo int pfn, boolean zero, boolean zeroTags) {
@@ -137,14 +140,14 @@ final class StorageBugs {
                             }
                         }
                     }),
-            storage("tagstorage-two-claims", "tiny-storage-two", "TagReservationsAreSerialised")
+            storage("tagstorage-two-claims", "tag-storage+fork+mprotect", "TagReservationsAreSerialised")
                     .in(Storage.class, k -> new Storage(k) {
                         @Override
                         protected boolean claimedByAnother() {
                             return false;
                         }
                     }),
-            storage("tagstorage-poke-unreserved", "tiny-storage-ptrace", AGREEMENT)
+            storage("tagstorage-poke-unreserved", "tag-storage+mprotect+ptrace", AGREEMENT)
                     .from("RFC v2 of " + Subjects.TAG_STORAGE)
                     .in(Ptrace.class, k -> new Ptrace(k) {
                         @Override
@@ -152,7 +155,7 @@ final class StorageBugs {
                             return PteCodec.isWaiting(pte) || super.followsWrite(pte);
                         }
                     }),
-            storage("tagstorage-peek-unreserved", "tiny-storage-ptrace", AGREEMENT)
+            storage("tagstorage-peek-unreserved", "tag-storage+mprotect+ptrace", AGREEMENT)
                     .from("RFC v2 of " + Subjects.TAG_STORAGE)
                     .in(Ptrace.class, k -> new Ptrace(k) {
                         @Override
@@ -160,7 +163,7 @@ final class StorageBugs {
                             return null;
                         }
                     }),
-            storage("tagstorage-takes-tagged", "tiny-storage", AGREEMENT)
+            storage("tagstorage-takes-tagged", "tag-storage+migration", AGREEMENT)
                     .from("synthetic: omits a safeguard of " + Subjects.TAG_STORAGE)
                     .in(PageAlloc.class, k -> new PageAlloc(k) {
                         @Override
@@ -168,39 +171,40 @@ final class StorageBugs {
                             return true;
                         }
                     }),
-            storage("tagstorage-data-under-claim", "tiny-storage-two", AGREEMENT)
+            storage("tagstorage-data-under-claim", "tag-storage+fork+mprotect", AGREEMENT)
                     .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         public boolean unavailableForData(@PfnNo int frame, boolean anyTaggedVma) {
                             return isStorage(frame) && users(around(frame)) > 0;
                         }
                     }),
-            storage("tagstorage-claims-data", "tiny-storage", AGREEMENT)
+            storage("tagstorage-claims-data", "tag-storage+migration", AGREEMENT)
                     .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         public boolean empty(@PfnNo int block) {
                             return true;
                         }
                     }),
-            storage("tagstorage-longterm-pin", "tiny-storage-pinned", AGREEMENT).in(Pin.class, k -> new Pin(k) {
-                @Override
-                protected boolean refusesLongTerm(@PfnNo int pfn) {
-                    return false;
-                }
-            }),
-            storage("tagstorage-dirty-data-lines", "tiny-storage", "CachesAreCleanAtChangeOfUse")
+            storage("tagstorage-longterm-pin", "tag-storage+mprotect+pin", AGREEMENT)
+                    .in(Pin.class, k -> new Pin(k) {
+                        @Override
+                        protected boolean refusesLongTerm(@PfnNo int pfn) {
+                            return false;
+                        }
+                    }),
+            storage("tagstorage-dirty-data-lines", "tag-storage+migration", "CachesAreCleanAtChangeOfUse")
                     .from("synthetic: omits a safeguard of " + Subjects.TAG_STORAGE)
                     .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         protected void invalidateData(@PfnNo int block) {}
                     }),
-            storage("tagstorage-dirty-tag-lines", "tiny-storage", "CachesAreCleanAtChangeOfUse")
+            storage("tagstorage-dirty-tag-lines", "tag-storage+migration", "CachesAreCleanAtChangeOfUse")
                     .from("synthetic: omits a safeguard of " + Subjects.TAG_STORAGE)
                     .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         protected void invalidateTags(@PfnNo int pfn) {}
                     }),
-            storage("tagstorage-prot-none-keeps-cont", "tiny-storage-contpte", "ContpteBlockIsWhole")
+            storage("tagstorage-prot-none-keeps-cont", "tag-storage+contpte", "ContpteBlockIsWhole")
                     .in(PageTables.class, k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         public void set(int mm, @VpnNo int va, long pte) {

@@ -19,21 +19,21 @@ final class TagBugs {
     private TagBugs() {}
 
     static final List<SeededBug> ALL = List.of(
-            bug("mprotect-only-sets-flag", "tiny-protect", "ClearingPrecedesFlag")
+            bug("mprotect-only-sets-flag", "swap+fork+mprotect", "ClearingPrecedesFlag")
                     .inHooks(() -> new MteSwapTags() {
                         @Override
                         public void clearTags(int pfn) {
                             env().setTagged(pfn);
                         }
                     }),
-            bug("allocator-flags-every-page", "tiny-reuse", "NoStaleTags").inHooks(() -> new MteSwapTags() {
+            bug("allocator-flags-every-page", "swap+mremap", "NoStaleTags").inHooks(() -> new MteSwapTags() {
                 @Override
                 public void prepNewPage(int pfn, boolean zero, boolean zeroTags) {
                     super.prepNewPage(pfn, zero, zeroTags);
                     env().setTagged(pfn);
                 }
             }),
-            bug("tag-init-does-not-zero", "tiny-reuse", "FlagAfterTags")
+            bug("tag-init-does-not-zero", "swap+mremap", "FlagAfterTags")
                     .from("synthetic, based on commit c4c597f1b367")
                     .inHooks(() -> new MteSwapTags() {
                         @Override
@@ -41,13 +41,13 @@ final class TagBugs {
                             env().tryTagLock(pfn);
                         }
                     }),
-            bug("set-pte-forgets-tags", "tiny-protect", "ExposedTagsAreValid")
+            bug("set-pte-forgets-tags", "swap+fork+mprotect", "ExposedTagsAreValid")
                     .from("synthetic, based on commit adfb6609c680")
                     .in(Mapping.class, k -> new Mapping(k) {
                         @Override
                         protected void syncTags(int mm, int va, long pte) {}
                     }),
-            bug("tag-lock-ignored", "tiny-protect", "TagLockHasOneHolder")
+            bug("tag-lock-ignored", "swap+fork+mprotect", "TagLockHasOneHolder")
                     .from("fixed in Linux 6.2 by commit d77e59a8fccd")
                     .in(Row.hooks(Wipe::new).with(Mapping.class, k -> new Mapping(k) {
                         @Override
@@ -67,11 +67,11 @@ final class TagBugs {
                         }
                     }),
             bug("tag-init-loser-clears", "tiny-tag-init", "ProgramReadsItsTags").inHooks(Wipe::new),
-            visible("cow-forgets-tags", "tiny-fork", "ProgramReadsItsTags").in(Cow.class, k -> new Cow(k) {
+            visible("cow-forgets-tags", "swap+fork", "ProgramReadsItsTags").in(Cow.class, k -> new Cow(k) {
                 @Override
                 protected void copyTags(int to, int from, boolean tagged) {}
             }),
-            bug("copy-sets-flag-early", "tiny-fork", "FlagAfterTags")
+            bug("copy-sets-flag-early", "swap+fork", "FlagAfterTags")
                     .from("the ordering bug described in commit e059853d14ca")
                     .inHooks(() -> new MteSwapTags() {
                         @Override
@@ -80,7 +80,7 @@ final class TagBugs {
                             env().copyTags(to, from);
                         }
                     }),
-            bug("copy-flags-untagged-page", "tiny-protect", "FlagAfterTags")
+            bug("copy-flags-untagged-page", "swap+fork+mprotect", "FlagAfterTags")
                     .from("synthetic, based on commit a8e5e5146ad0")
                     .inHooks(() -> new MteSwapTags() {
                         @Override
@@ -89,7 +89,7 @@ final class TagBugs {
                             env().setTagged(to);
                         }
                     }),
-            bug("new-page-keeps-tags", "tiny-reuse", "FlagAfterTags").inHooks(() -> new MteSwapTags() {
+            bug("new-page-keeps-tags", "swap+mremap", "FlagAfterTags").inHooks(() -> new MteSwapTags() {
                 @Override
                 public void prepNewPage(int pfn, boolean zero, boolean zeroTags) {
                     if (zeroTags) {
@@ -97,7 +97,7 @@ final class TagBugs {
                     }
                 }
             }),
-            bug("free-keeps-flag", "tiny-reuse", "FreePageHasNoState").inHooks(() -> new MteSwapTags() {
+            bug("free-keeps-flag", "swap+mremap", "FreePageHasNoState").inHooks(() -> new MteSwapTags() {
                 @Override
                 public void freePagesPrepare(int pfn) {}
             }),
@@ -107,12 +107,12 @@ final class TagBugs {
                     return VmaFlags.of(prot, mte);
                 }
             }),
-            bug("poke-forgets-dirty", "tiny-ptrace", "OnlyLazyFreeIsDiscardable")
+            bug("poke-forgets-dirty", "swap+madv-free+ptrace", "OnlyLazyFreeIsDiscardable")
                     .in(Ptrace.class, k -> new Ptrace(k) {
                         @Override
                         protected void markDirty(int pfn) {}
                     }),
-            bug("poke-writes-read-only-page", "tiny-ptrace", AGREEMENT).in(Ptrace.class, k -> new Ptrace(k) {
+            bug("poke-writes-read-only-page", "zap+ptrace", AGREEMENT).in(Ptrace.class, k -> new Ptrace(k) {
                 @Override
                 protected boolean followsWrite(long pte) {
                     return PteCodec.isPresent(pte) && PteCodec.prot(pte).readable();

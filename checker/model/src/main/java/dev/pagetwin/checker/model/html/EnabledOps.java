@@ -33,7 +33,9 @@ record EnabledOps(String name, int all, int possible, List<String> examples, Map
 
     /** The operations that the counterexample's preset allows, by kind; empty if there are too many. */
     static List<List<Op>> alphabet(Counterexample cex) {
-        Preset preset = Presets.named(cex.preset());
+        Preset named = Presets.named(cex.preset());
+        // The successor of a former preset may lack some of the steps.
+        Preset preset = named != null && named.name().equals(cex.preset()) ? named : null;
         if (preset != null && size(Ops.KINDS, cex.bounds()) <= MAX) {
             return preset.withBounds(cex.bounds()).alphabet();
         }

@@ -38,13 +38,13 @@ public record Review(
                     new Withheld("swapoff maps the page (unuse_pte): are the tags back?", "adi-swapoff")
                             .in(AdiDesign.POSTED, "tiny-adi", Compare.STATE, "ProgramReadsItsTags"),
                     new Withheld("A fault maps the page: are tags restored first?", "adi-fault")
-                            .in(AdiDesign.POSTED, "tiny-adi-mremap", Compare.STATE, "FlagAfterTags"),
+                            .in(AdiDesign.POSTED, "mremap+adi", Compare.STATE, "FlagAfterTags"),
                     concern("Migration succeeds or fails: are saved tags freed?", "adi-migration-leaks-tags"),
                     concern("The swap entry is zapped: are saved tags freed?", "adi-zap-leaks-tags"),
                     new Withheld("mremap moves the swap entry: do its tags follow?", "adi-mremap")
-                            .in(AdiDesign.POSTED, "tiny-adi-mremap", Compare.STATE, "NoLostTags"),
+                            .in(AdiDesign.POSTED, "mremap+adi", Compare.STATE, "NoLostTags"),
                     new Withheld("mprotect: does a program see only its own tags?", "adi-mprotect")
-                            .in(AdiDesign.POSTED, "tiny-adi-protect", Compare.RESULTS, "ProgramReadsItsTags"),
+                            .in(AdiDesign.POSTED, "mprotect+adi", Compare.RESULTS, "ProgramReadsItsTags"),
                     new Withheld("fork copies the swap entry: does the child get tags?", "adi-fork")
                             .in(AdiDesign.POSTED, "tiny-adi", Compare.STATE, "NoLostTags"),
                     new Withheld("shmem is swapped out: are its tags saved?", "adi-shmem")
@@ -66,14 +66,14 @@ public record Review(
                     concern("Tags restored in the swap cache: are they saved again?", "mte-cached-forgets-drop"),
                     concern("The tags are restored twice: is it harmless?", "mte-2020-restores-over-newer-tags"),
                     new Concern("Readahead reads an unmapped page: are tags kept?", "NoLostTags", "tiny-pair"),
-                    new Concern("fork: does the child get the tags?", "ProgramReadsItsTags", "tiny-fork"),
-                    new Concern("The slot is reused: are old saved tags replaced?", "NoStaleTags", "tiny-reuse"),
+                    new Concern("fork: does the child get the tags?", "ProgramReadsItsTags", "swap+fork"),
+                    new Concern("The slot is reused: are old saved tags replaced?", "NoStaleTags", "swap+mremap"),
                     new Concern("Saving tags fails: are page and PTEs unchanged?", "NoLostTags", "tiny-pair"),
                     new Concern("The swap entry is zapped: are saved tags freed?", "NoLeakedTagStorage", "tiny-pair"),
-                    new Concern("swapoff maps the page (unuse_pte): tags back?", "ProgramReadsItsTags", "tiny-unuse"),
+                    new Concern("swapoff maps the page (unuse_pte): tags back?", "ProgramReadsItsTags", "fork+swapoff"),
                     new Concern("mremap moves the swap entry: do its tags follow?", "NoLostTags", "tiny-mremap"),
-                    new Concern("The page migrates: do its tags follow?", "NoLostTags", "tiny-remap"),
-                    new Concern("shmem is swapped in without a PTE: tags restored?", "NoLostTags", "tiny-shmem")));
+                    new Concern("The page migrates: do its tags follow?", "NoLostTags", "swap+fork+migration"),
+                    new Concern("shmem is swapped in without a PTE: tags restored?", "NoLostTags", "swapoff+shmem")));
 
     private static final Review CONTPTE = new Review(
             "contpte",
@@ -101,27 +101,27 @@ public record Review(
                     posted(
                             "try_to_unmap_one clears one PTE: are the rest valid?",
                             "ContpteBlockIsWhole",
-                            "tiny-contpte-swap"),
+                            "swap+contpte"),
                     posted(
                             "mremap to another alignment: is CONT left behind?",
                             "ContpteBlockIsAligned",
-                            "tiny-contpte"),
+                            "contpte+mremap"),
                     posted(
                             "mremap to a congruent address: is it folded again?",
                             "ContpteBlockIsAligned",
-                            "tiny-contpte-remap"),
+                            "contpte+mremap+mprotect"),
                     posted(
                             "PTEs are remapped one by one: folded when all match?",
                             "ContpteBlockIsUniform",
-                            "tiny-contpte-swap"),
+                            "swap+contpte"),
                     posted(
                             "The folio migrates: is the new mapping contpte?",
                             "ContpteBlockIsOneFolio",
-                            "tiny-contpte-migrate"),
+                            "contpte+migration+split"),
                     posted(
                             "The folio is split: do its PTEs stay unfolded?",
                             "ContpteBlockIsOneFolio",
-                            "tiny-contpte-migrate"),
+                            "contpte+migration+split"),
                     posted(
                             "MADV_FREE of a folio: is only that folio cleaned?",
                             SeededBug.AGREEMENT,
@@ -129,11 +129,11 @@ public record Review(
                     new Concern(
                             "fork copies part of a block: is the rest unchanged?",
                             "ContpteBlockIsUniform",
-                            "tiny-contpte-fork"),
+                            "contpte+fork"),
                     new Concern(
                             "COW replaces a page in a block: is it unfolded?",
                             "ContpteBlockIsOneFolio",
-                            "tiny-contpte-fork"),
+                            "contpte+fork"),
                     concern("exit clears PTEs one by one: does the block stay valid?", "contpte-v2-exit-keeps-cont"),
                     new Withheld("Is every device fault resolved?", "contpte-v2-device")
                             .in(ContpteDesign.V2, "tiny-contpte-four", Compare.STATE, SeededBug.AGREEMENT),

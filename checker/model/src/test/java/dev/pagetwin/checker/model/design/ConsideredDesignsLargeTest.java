@@ -9,7 +9,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("nightly")
 class ConsideredDesignsLargeTest {
     @ParameterizedTest
-    @ValueSource(strings = {"tiny-swap", "tiny-pair", "tiny-unuse"})
+    @ValueSource(strings = {"tiny-swap", "tiny-pair", "fork+swapoff"})
     void tagsMayGoBackToThePageInTheSwapCacheIfTheyAreSavedAgain(String preset) throws IOException {
         ConsideredDesignsTest.check(preset);
     }

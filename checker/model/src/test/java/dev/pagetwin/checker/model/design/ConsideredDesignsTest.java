@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("slow")
 class ConsideredDesignsTest {
     @ParameterizedTest
-    @ValueSource(strings = "tiny-migrate")
+    @ValueSource(strings = "swap+mprotect+migration")
     void tagsMayGoBackToThePageInTheSwapCacheIfTheyAreSavedAgain(String preset) throws IOException {
         check(preset);
     }

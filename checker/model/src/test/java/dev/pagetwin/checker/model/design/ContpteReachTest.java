@@ -102,17 +102,17 @@ class ContpteReachTest {
 
     @Test
     void anAlignedMoveUnfoldsAndFoldsAgain() {
-        assertThat(after("tiny-contpte", 2, Va.of(2))).containsExactly("unfold 0", "fold 2");
+        assertThat(after("contpte+mremap", 2, Va.of(2))).containsExactly("unfold 0", "fold 2");
     }
 
     @Test
     void aMoveThatIsNotAsAlignedStaysUnfolded() {
-        assertThat(after("tiny-contpte", 2, Va.of(3))).containsExactly("unfold 0");
+        assertThat(after("contpte+mremap", 2, Va.of(3))).containsExactly("unfold 0");
     }
 
     @Test
     void anAlignedMoveInABatchConvertsNothing() {
-        assertThat(folded("tiny-contpte", 1, new Mremap(A, V0, 2, 2, Va.of(2)), new Batch.Move(A)))
+        assertThat(folded("contpte+mremap", 1, new Mremap(A, V0, 2, 2, Va.of(2)), new Batch.Move(A)))
                 .isEmpty();
     }
 
@@ -139,10 +139,9 @@ class ContpteReachTest {
 
     @Test
     void forkInABatchConvertsNothingAndAWriteAfterItUnfolds() {
-        assertThat(folded("tiny-contpte-fork", 1, new Fork(A, B), new Batch.Fork(A)))
-                .isEmpty();
+        assertThat(folded("contpte+fork", 1, new Fork(A, B), new Batch.Fork(A))).isEmpty();
         assertThat(folded(
-                        "tiny-contpte-fork",
+                        "contpte+fork",
                         1,
                         new Fork(A, B),
                         new Batch.Fork(A),
@@ -156,7 +155,7 @@ class ContpteReachTest {
         Op first = new Reclaim.Unmap(A, V0, Alloc.OK, Alloc.OK);
         Op second = new Reclaim.Unmap(A, V1, Alloc.OK, Alloc.OK);
         assertThat(folded(
-                        "tiny-contpte-swap",
+                        "swap+contpte",
                         1,
                         new Reclaim.AddToSwap(P0, SlotId.of(0)),
                         first,
@@ -172,7 +171,7 @@ class ContpteReachTest {
     @Test
     void aFolioThatMigratesIsFoldedAtItsNewPlace() {
         assertThat(folded(
-                        "tiny-contpte-migrate",
+                        "contpte+migration+split",
                         1,
                         new Migrate.Isolate(P0),
                         new Migrate.Unmap(A, V0),
@@ -187,7 +186,7 @@ class ContpteReachTest {
     @Test
     void pagesOfAFolioThatWasSplitStayUnfolded() {
         assertThat(folded(
-                        "tiny-contpte-migrate",
+                        "contpte+migration+split",
                         1,
                         new Migrate.Isolate(P0),
                         new Migrate.Unmap(A, V0),

@@ -132,7 +132,7 @@ class RefinementOfDesignsTest {
 
     @Test
     void aConditionThatNoStateMeetsFails() throws Exception {
-        ExplorationResult explored = explore(design("WithProperties"), "tiny-unuse-prot-none", Compare.REFINEMENT);
+        ExplorationResult explored = explore(design("WithProperties"), "mprotect+swapoff", Compare.REFINEMENT);
         assertThat(new ExploreReport("", List.of(), false, List.of(explored), null, null, List.of(), List.of())
                         .sentence())
                 .isEqualTo("FAIL: no state of 1 preset meets @Sometimes MoreRecordsThanSlots");

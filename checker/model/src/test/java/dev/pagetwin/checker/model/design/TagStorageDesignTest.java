@@ -33,8 +33,8 @@ class TagStorageDesignTest {
         "tiny-storage-order, 2",
         "tiny-storage-odd, 2",
         "tiny-storage-start, 2",
-        "tiny-storage-protect, 5",
-        "tiny-storage-ptrace, 5"
+        "tag-storage+mprotect+migration, 5",
+        "tag-storage+mprotect+ptrace, 5"
     })
     void v2Diverges(String preset, int steps) throws IOException {
         assertThat(divergesAfter(TagStorageDesign.V2, preset)).isEqualTo(steps);
@@ -53,7 +53,7 @@ class TagStorageDesignTest {
 
     @Test
     void v2AndV3HaveNoEffectWithFixedTagStorage() throws IOException {
-        assertThat(divergesAfter(TagStorageDesign.V2, "tiny-contpte")).isNull();
-        assertThat(divergesAfter(TagStorageDesign.V3, "tiny-contpte")).isNull();
+        assertThat(divergesAfter(TagStorageDesign.V2, "contpte+mremap")).isNull();
+        assertThat(divergesAfter(TagStorageDesign.V3, "contpte+mremap")).isNull();
     }
 }

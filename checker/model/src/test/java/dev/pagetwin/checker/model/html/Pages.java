@@ -116,7 +116,7 @@ public final class Pages {
     /** An unshrunk run: at least this many random steps before swapoff may start, then on to the divergence. */
     public static Counterexample longRun(int least) {
         SeededBug bug = bug("unuse-forgets-restore");
-        Preset preset = Objects.requireNonNull(Presets.named("tiny-unuse"));
+        Preset preset = Objects.requireNonNull(Presets.named("fork+swapoff"));
         List<Op> alphabet = preset.alphabet().stream().flatMap(List::stream).toList();
         for (long seed = 1; ; seed++) {
             Random random = new Random(seed);

@@ -78,4 +78,16 @@ class ExploreReportTest {
         assertThat(never.getAsJsonArray("rejections").size())
                 .isEqualTo(report.rejectionsNeverGiven().size());
     }
+
+    @Test
+    void featuresThatNeverMeetAreInconclusive() throws IOException {
+        Preset whole = Presets.get("zap+swapoff");
+        assertThat(report(whole, false, Question.ANY).verdict()).isEqualTo(Verdict.PASS);
+        Set<String> frozen = new HashSet<>(whole.frozen());
+        frozen.add("reclaim.add-to-swap");
+        ExploreReport report =
+                report(new Preset(whole.name(), "nothing in swap", whole.bounds(), frozen), false, Question.ANY);
+        assertThat(report.sentence()).isEqualTo("INCONCLUSIVE: zap+swapoff, its features never met on one page");
+        assertThat(report.table()).endsWith("\t0\tINCONCLUSIVE: its features never met on one page\n");
+    }
 }

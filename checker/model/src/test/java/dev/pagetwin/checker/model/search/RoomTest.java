@@ -31,7 +31,7 @@ class RoomTest {
 
     /** Whether a random run in one of these small presets reaches the condition. */
     private static boolean happens(Predicate<Preset> where, Sight sight) {
-        return Presets.family("tiny").stream().filter(where).anyMatch(preset -> {
+        return Presets.exhaustible().stream().filter(where).anyMatch(preset -> {
             Generator generator = new Generator(preset);
             for (int seed = 0; seed < WALKS; seed++) {
                 Machine m = Machine.boot(preset.bounds());

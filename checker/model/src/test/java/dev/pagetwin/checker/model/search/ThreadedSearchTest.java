@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class ThreadedSearchTest {
-    private static final List<Preset> PRESETS = Stream.of("tiny-unuse", "tiny-shmem", "tiny-pair")
+    private static final List<Preset> PRESETS = Stream.of("fork+swapoff", "swapoff+shmem", "tiny-pair")
             .map(Presets::named)
             .toList();
 

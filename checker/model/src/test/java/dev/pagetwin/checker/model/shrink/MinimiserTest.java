@@ -114,7 +114,7 @@ class MinimiserTest {
             "swap-in.read mm=A page=p0 bypass=no",
             "swap-in.map mm=A"
         };
-        assertShortest(Case.of("tiny-fork", SHARED), shortest);
+        assertShortest(Case.of("swap+fork", SHARED), shortest);
         assertShortest(Case.of(WIDE, SHARED), shortest);
     }
 
@@ -134,7 +134,7 @@ class MinimiserTest {
 
     @Test
     void neverSlipsToAnotherFailureClass() {
-        Case of = Case.of("tiny-fork", SHARED, CRASH);
+        Case of = Case.of("swap+fork", SHARED, CRASH);
         FailureIdentity crash = new FailureIdentity(FailureClass.CRASH, List.of());
         for (int seed = 1; seed <= SEEDS; seed++) {
             assertThat(of.minimise(of.walk(DIVERGENCE, seed), DIVERGENCE).ops()).hasSize(12);
@@ -153,7 +153,7 @@ class MinimiserTest {
 
     @Test
     void keepsTheFirstViolatedPropertyUnlessOnlyTheClassMatters() {
-        Case of = Case.of("tiny-fork", SHARED, ALONE);
+        Case of = Case.of("swap+fork", SHARED, ALONE);
         List<Op> ops = of.walk(new FailureIdentity(FailureClass.DIVERGENCE, SHARED.breaks()), 1);
         var target = Objects.requireNonNull(of.toy.run(ops).divergence());
         assertThat(FailureIdentity.of(target))
@@ -167,7 +167,7 @@ class MinimiserTest {
     @Test
     @Tag("slow")
     void sameInSameOutAndASecondTimeChangesNothing() {
-        for (Case of : List.of(Case.of("tiny-swap", ALONE), Case.of("tiny-unuse", SHARED))) {
+        for (Case of : List.of(Case.of("tiny-swap", ALONE), Case.of("fork+swapoff", SHARED))) {
             for (int seed = 1; seed <= 3; seed++) {
                 List<Op> ops = of.walk(DIVERGENCE, 100 + seed);
                 MinimisedRun once = of.minimise(ops, DIVERGENCE);

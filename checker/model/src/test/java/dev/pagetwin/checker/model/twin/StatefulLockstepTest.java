@@ -41,9 +41,9 @@ class StatefulLockstepTest {
     private static final int MAX_STEPS = 150;
     private static final String SWAP_OUT = "mmap|fault|stg|reclaim.(add-to-swap|unmap|writeback|drop)";
     private static final Scenario SWAPOFF =
-            new Scenario("tiny-unuse", SWAP_OUT + "|readahead|swapoff(.interrupt)?|unuse");
+            new Scenario("fork+swapoff", SWAP_OUT + "|readahead|swapoff(.interrupt)?|unuse");
     private static final Scenario ZAP = new Scenario("tiny-sync", SWAP_OUT + "|munmap|zap");
-    private static final Scenario MREMAP = new Scenario("tiny-contpte", "mmap|large.fault|mremap.*");
+    private static final Scenario MREMAP = new Scenario("contpte+mremap", "mmap|large.fault|mremap.*");
 
     @Property(seed = "1", tries = 100)
     void referenceMatchesSpecification(@ForAll("reference") ActionChain<Twin> chain) {

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 /** PTEs that wait for tag storage are not folded into a contpte block until the wait ends. */
 class WaitingBlockTest {
     private static final Bounds BOUNDS =
-            Objects.requireNonNull(Presets.named("tiny-storage-contpte")).bounds();
+            Objects.requireNonNull(Presets.named("tag-storage+contpte")).bounds();
 
     private final Kernel kernel = Designs.reference().boot(BOUNDS);
 

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 
 /** A rejected operation must have no side effects. */
 class RejectionTest {
-    private static final Preset PRESET = Objects.requireNonNull(Presets.named("tiny-fork"));
+    private static final Preset PRESET = Objects.requireNonNull(Presets.named("swap+fork"));
 
     /** The reference design with exit replaced. */
     private static Design design(boolean honest) {

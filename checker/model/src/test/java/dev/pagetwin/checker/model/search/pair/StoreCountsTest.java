@@ -16,8 +16,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class StoreCountsTest {
     @ParameterizedTest
     @CsvSource({
-        "tiny-shmem-migrate, 11804, 82174, 31",
-        "tiny-contpte-swap, 16805, 156951, 32",
+        "swap+migration+shmem, 11804, 82174, 31",
+        "swap+contpte, 16805, 156951, 32",
         "tiny-storage-swap, 20263, 126464, 43"
     })
     void everyStoreAgreesInEveryState(String name, long states, long transitions, int depth) throws IOException {

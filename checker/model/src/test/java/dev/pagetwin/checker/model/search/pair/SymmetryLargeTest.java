@@ -13,9 +13,9 @@ class SymmetryLargeTest {
     @ParameterizedTest
     @CsvSource({
         "tiny-unmap, 100",
-        "tiny-unuse, 13",
+        "fork+swapoff, 13",
         "tiny-shmem-beside, 9",
-        "tiny-shmem-migrate, 100",
+        "swap+migration+shmem, 100",
         "test-large, 4",
         "test-wide, 5"
     })
@@ -25,7 +25,7 @@ class SymmetryLargeTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"tiny-unmap, 100", "tiny-unuse, 13", "tiny-migrate, 100", "test-wide, 5"})
+    @CsvSource({"tiny-unmap, 100", "fork+swapoff, 13", "swap+mprotect+migration, 100", "test-wide, 5"})
     void aStateForEachOrbitOfTheSpecification(String name, int depth) {
         symmetry.check(Question.all(SymmetryTest.preset(name), null, false).within(depth));
     }
