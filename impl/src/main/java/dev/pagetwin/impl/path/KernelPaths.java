@@ -66,6 +66,8 @@ public class KernelPaths {
     public final MigrateAlloc migrateAlloc;
     public final TaggedAlloc taggedAlloc;
     public final TagInit tagInit;
+    public final WritableSwapIn writableSwapIn;
+    public final LargeReuse largeReuse;
 
     protected KernelPaths(Geometry geometry, Tuning tuning, ArchHooks design, Paths paths) {
         core = new Core(geometry, tuning, design, paths);
@@ -123,5 +125,8 @@ public class KernelPaths {
         migrateAlloc = paths.make(MigrateAlloc.class, core, k -> new MigrateAlloc(k, migrate));
         taggedAlloc = paths.make(TaggedAlloc.class, core, TaggedAlloc::new);
         tagInit = paths.make(TagInit.class, core, k -> new TagInit(k, mprotect));
+        writableSwapIn =
+                paths.make(WritableSwapIn.class, core, k -> new WritableSwapIn(k, swapIn, largeSwapIn, swapInFree));
+        largeReuse = paths.make(LargeReuse.class, core, LargeReuse::new);
     }
 }

@@ -102,6 +102,11 @@ public class LargeSwapIn extends KernelPath {
 
     /** Maps the whole folio if its swap entries are unchanged. Otherwise maps one page or fails with EAGAIN. */
     public long map(int mm) {
+        return map(mm, false);
+    }
+
+    /** @param writable whether an exclusive page gets a writable PTE */
+    long map(int mm, boolean writable) {
         Rejection no = mapGuard(mm);
         if (no != null) {
             return ResultCode.rejected(no);
@@ -116,7 +121,7 @@ public class LargeSwapIn extends KernelPath {
         boolean held = bypass || k.frames.slot(pfn) == slot;
         if (held && ptesSame(mm, va - before, slot - before, pages)) {
             k.calls.end(mm);
-            mapFolio(mm, Ids.vpn(va - before), Ids.slot(slot - before), head, bypass);
+            mapFolio(mm, Ids.vpn(va - before), Ids.slot(slot - before), head, bypass, writable);
             return ResultCode.OK;
         }
         if (bypass) {
@@ -126,7 +131,7 @@ public class LargeSwapIn extends KernelPath {
             return ResultCode.failed(Errno.EAGAIN);
         }
         if (!held || !swapIn.pteSame(mm, va, slot) || inUse(pfn)) {
-            return swapIn.map(mm);
+            return swapIn.map(mm, writable);
         }
         k.calls.end(mm);
         k.release.deleteFromSwapCache(pfn);
@@ -178,7 +183,7 @@ public class LargeSwapIn extends KernelPath {
      * Maps the folio, restoring tags before {@code swap_free} can drop them. The first mapping inherits the fault's
      * reference.
      */
-    private void mapFolio(int mm, @VpnNo int va, @SlotNo int slot, @PfnNo int head, boolean bypass) {
+    private void mapFolio(int mm, @VpnNo int va, @SlotNo int slot, @PfnNo int head, boolean bypass, boolean writable) {
         int pages = k.frames.pages(head);
         boolean exclusive = swapIn.exclusive(k.mms.pte(mm, va), bypass);
         restore(slot, head);
@@ -190,7 +195,7 @@ public class LargeSwapIn extends KernelPath {
             }
             k.arch.restoreOne(mm, at, k.mapping.swappedIn(mm, at, pfn), Ids.slot(slot + i), pfn);
             k.mapping.prepareRemap(pfn, exclusive);
-            swapIn.install(mm, at, Ids.slot(slot + i), pfn);
+            swapIn.install(mm, at, Ids.slot(slot + i), pfn, writable);
             k.release.swapFree(Ids.slot(slot + i));
         }
         if (bypass) {

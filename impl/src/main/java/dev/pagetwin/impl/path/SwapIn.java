@@ -136,6 +136,11 @@ public class SwapIn extends KernelPath {
      * PTE changed.
      */
     public long map(int mm) {
+        return map(mm, false);
+    }
+
+    /** @param writable whether an exclusive page gets a writable PTE */
+    long map(int mm, boolean writable) {
         Rejection no = maps(mm);
         if (no != null) {
             return ResultCode.rejected(no);
@@ -153,7 +158,7 @@ public class SwapIn extends KernelPath {
         k.calls.end(mm);
         if (folioUnchanged(pfn, slot, bypass) && pteSame(mm, va, slot)) {
             k.mapping.prepareRemap(pfn, exclusive(k.mms.pte(mm, va), bypass));
-            mapPage(mm, va, slot, pfn, bypass);
+            mapPage(mm, va, slot, pfn, bypass, writable);
             return ResultCode.OK;
         }
         k.release.put(pfn);
@@ -180,10 +185,10 @@ public class SwapIn extends KernelPath {
     /**
      * Maps the page, restoring tags before {@code swap_free} can drop them. The mapping inherits the fault's reference.
      */
-    protected void mapPage(int mm, @VpnNo int va, @SlotNo int slot, @PfnNo int pfn, boolean bypass) {
+    protected void mapPage(int mm, @VpnNo int va, @SlotNo int slot, @PfnNo int pfn, boolean bypass, boolean writable) {
         restore(slot, pfn, bypass);
         k.arch.restoreOne(mm, va, k.mapping.swappedIn(mm, va, pfn), slot, pfn);
-        install(mm, va, slot, pfn);
+        install(mm, va, slot, pfn, writable);
         swapFree(slot);
         if (bypass) {
             unclaim(slot);
@@ -199,8 +204,16 @@ public class SwapIn extends KernelPath {
         return bypass || PteCodec.swapExclusive(entry);
     }
 
-    protected void install(int mm, @VpnNo int va, @SlotNo int slot, @PfnNo int pfn) {
+    /** Whether a store needs no COW. */
+    protected boolean mayWrite(@PfnNo int pfn) {
+        return k.frames.anonExclusive(pfn);
+    }
+
+    protected void install(int mm, @VpnNo int va, @SlotNo int slot, @PfnNo int pfn, boolean writable) {
         long pte = k.mapping.swappedIn(mm, va, pfn);
+        if (writable && mayWrite(pfn)) {
+            pte = PteCodec.present(pfn, VmaFlags.prot(k.mms.vma(mm, va)), PteCodec.isTagged(pte), false);
+        }
         k.mapping.map(mm, va, pte);
         k.arch.doSwapPage(mm, va, pte, slot, pfn);
     }

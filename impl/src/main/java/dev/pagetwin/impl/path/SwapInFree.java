@@ -58,6 +58,11 @@ public class SwapInFree extends KernelPath {
 
     /** {@code set_pte_at} over a swap entry whose slot may have been reused. */
     public long setPte(int mm) {
+        return setPte(mm, false);
+    }
+
+    /** @param writable whether an exclusive page gets a writable PTE */
+    long setPte(int mm, boolean writable) {
         Rejection no = k.guards.inCall(mm, CallKind.INSTALLING);
         if (no != null) {
             return ResultCode.rejected(no);
@@ -68,7 +73,7 @@ public class SwapInFree extends KernelPath {
         k.calls.end(mm);
         k.mms.setPte(mm, va, k.swap.entry(slot, true));
         k.mapping.prepareRemap(pfn, true);
-        swapIn.install(mm, va, slot, pfn);
+        swapIn.install(mm, va, slot, pfn, writable);
         return ResultCode.OK;
     }
 }

@@ -22,7 +22,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public final class Cow {
     private Cow() {}
 
-    private static @Nullable Rejection guard(Machine m, MmId mm, Va va) {
+    /** Preconditions of a write fault on a present PTE. */
+    static @Nullable Rejection guard(Machine m, MmId mm, Va va) {
         Rejection no = Guards.canBeginFault(m, mm, va);
         if (no != null) {
             return no;
@@ -42,7 +43,7 @@ public final class Cow {
 
     /**
      * Whether the reference count proves a single owner ({@code wp_can_reuse_anon_folio}): one mapping, plus at most a
-     * swap cache reference that can be dropped. Never true for large folios or KSM pages.
+     * swap cache reference that can be dropped. Never true for KSM pages; for large folios see {@link LargeReuse}.
      */
     static boolean sole(Machine m, Pfn page) {
         int cache = m.folio(page).cached() ? 1 : 0;

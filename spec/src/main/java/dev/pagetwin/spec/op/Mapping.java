@@ -55,7 +55,7 @@ final class Mapping {
         return m.page(page).exclusive() && Folios.pins(m, page) > 0;
     }
 
-    /** The PTE that swap-in installs: never writable, so a write faults again. */
+    /** The read-only PTE that swapoff and swap-in install; {@link WritableSwapIn} can make it writable. */
     static Pte.Present swappedIn(Vma vma, Pfn page) {
         return new Pte.Present(page, vma.prot().min(Prot.RO), vma.mte(), false);
     }

@@ -132,7 +132,9 @@ public sealed interface Op
                 MigrateAlloc,
                 TaggedAlloc.Small,
                 TaggedAlloc.Large,
-                TagInit {
+                TagInit,
+                WritableSwapIn,
+                LargeReuse {
 
     /** The first failed precondition, or null if the step is enabled. Arguments must be within the bounds. */
     @Nullable

@@ -101,7 +101,8 @@ public final class SwapIn {
                 LargeSwapIn.Read.class,
                 SwapIn.Map.class,
                 LargeSwapIn.Map.class,
-                Shmem.SwapIn.class
+                Shmem.SwapIn.class,
+                WritableSwapIn.class
             })
     public record Lookup(MmId mm, Va va) implements Op {
         @Override

@@ -14,11 +14,16 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * releases; {@code tiny-large-swap-in@linux-7.3} restricts a preset to one.
  */
 public enum LinuxRelease {
-    /** No large folio swap-in. Splits go to order 0 and never remap to the zero page. */
+    /**
+     * No swap-in or reuse of large folios, and a read swaps in read-only. Splits go to order 0 and never remap to the zero
+     * page.
+     */
     LINUX_6_1(
             "linux-6.1",
             "large-swap-in.read",
             "large-swap-in.map",
+            "writable-swap-in",
+            "large-reuse",
             "zero-page.remap",
             "split into=2",
             "split into=3",
@@ -28,8 +33,8 @@ public enum LinuxRelease {
             "split into=7",
             "split into=8",
             "split uneven=yes"),
-    /** Large folio swap-in only with swap cache bypass. No uneven splits. */
-    LINUX_6_12("linux-6.12", "large-swap-in.read bypass=no", "split uneven=yes"),
+    /** Large folio swap-in only with swap cache bypass. No reuse of large folios, and no uneven splits. */
+    LINUX_6_12("linux-6.12", "large-swap-in.read bypass=no", "large-reuse", "split uneven=yes"),
     /** No swap cache bypass and no swap slot cache. A fault sets the PTE before it frees the slot. */
     LINUX_7_3(
             "linux-7.3",
@@ -59,6 +64,11 @@ public enum LinuxRelease {
                 .filter(release -> release.text.equals(text))
                 .findFirst()
                 .orElse(null);
+    }
+
+    /** The release of a kernel with this {@code uname -r}, or null if the model does not follow it. */
+    public static @Nullable LinuxRelease ofKernel(String uname) {
+        return named("linux-" + uname.replaceFirst("^(\\d+\\.\\d+).*", "$1"));
     }
 
     /** Whether this release has the operation. */

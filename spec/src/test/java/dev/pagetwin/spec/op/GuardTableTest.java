@@ -44,6 +44,8 @@ class GuardTableTest {
             new KsmTest(),
             new LargeTest(),
             new LargeSwapInTest(),
+            new WritableSwapInTest(),
+            new LargeReuseTest(),
             new SplitTest(),
             new CollapseTest(),
             new PtraceTest(),

@@ -8,6 +8,7 @@ import dev.pagetwin.spec.op.Cow;
 import dev.pagetwin.spec.op.Dma;
 import dev.pagetwin.spec.op.Exit;
 import dev.pagetwin.spec.op.Fork;
+import dev.pagetwin.spec.op.LargeReuse;
 import dev.pagetwin.spec.op.LazyFree;
 import dev.pagetwin.spec.op.Ldg;
 import dev.pagetwin.spec.op.Load;
@@ -140,6 +141,8 @@ record DirectCalls(Script script, Bounds bounds) {
         } else if (op instanceof Cow.Copy fault) {
             return page(CallType.POPULATE_WRITE, fault.mm(), fault.va());
         } else if (op instanceof ZeroPage.Cow fault) {
+            return page(CallType.POPULATE_WRITE, fault.mm(), fault.va());
+        } else if (op instanceof LargeReuse fault) {
             return page(CallType.POPULATE_WRITE, fault.mm(), fault.va());
         } else if (op instanceof Pmd.Reuse fault) {
             return page(CallType.POPULATE_WRITE, fault.mm(), fault.va());

@@ -7,6 +7,7 @@ import static dev.pagetwin.checker.model.bug.SeededBug.AGREEMENT;
 import dev.pagetwin.impl.arch.mte.MteSwapTags;
 import dev.pagetwin.impl.path.Collapse;
 import dev.pagetwin.impl.path.FreeSwap;
+import dev.pagetwin.impl.path.LargeReuse;
 import dev.pagetwin.impl.path.LargeSwapIn;
 import dev.pagetwin.impl.path.Mapping;
 import dev.pagetwin.impl.path.Migrate;
@@ -130,6 +131,13 @@ final class LargeBugs {
                 @Override
                 protected void abandonSources(int mm, int first, int last) {}
             }),
+            bug("large-reuse-ignores-other-processes", "tiny-large-reuse", "ExclusivePageHasOneOwner")
+                    .in(LargeReuse.class, k -> new LargeReuse(k) {
+                        @Override
+                        protected boolean mappedByOthers(int mm, int pfn) {
+                            return false;
+                        }
+                    }),
             bug("large-swap-in-restores-first-page", "tiny-large-swap-in", "ProgramReadsItsTags")
                     .in(LargeSwapIn.class, k -> new LargeSwapIn(k) {
                         @Override

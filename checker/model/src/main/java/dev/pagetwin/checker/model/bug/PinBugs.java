@@ -57,6 +57,13 @@ final class PinBugs {
                             return true;
                         }
                     }),
+            bug("swap-in-maps-shared-page-writable", "tiny-writable-swap-in", "WritableMeansExclusive")
+                    .in(SwapIn.class, k -> new SwapIn(k) {
+                        @Override
+                        protected boolean mayWrite(int pfn) {
+                            return true;
+                        }
+                    }),
             bug("remap-forgets-exclusive", "swap+mprotect+migration", "WritableMeansExclusive")
                     .in(Migrate.class, k -> new Migrate(k) {
                         @Override

@@ -40,13 +40,13 @@ final class RestoreBugs {
                     .from("introduced by commit c145e0b47c77, fixed by " + Subjects.RESTORE_FIX)
                     .in(SwapIn.class, k -> new SwapIn(k) {
                         @Override
-                        protected void mapPage(int mm, int va, int slot, int pfn, boolean bypass) {
+                        protected void mapPage(int mm, int va, int slot, int pfn, boolean bypass, boolean writable) {
                             swapFree(slot);
                             if (bypass) {
                                 unclaim(slot);
                             }
                             restore(slot, pfn, bypass);
-                            install(mm, va, slot, pfn);
+                            install(mm, va, slot, pfn, writable);
                         }
                     }),
             bug("restore-deferred-to-set-pte", "tiny-swap-in-free", "ProgramReadsItsTags")

@@ -84,13 +84,13 @@ public record Mte2020Design(String name, Supplier<ArchHooks> hooks, Paths paths)
         }
 
         @Override
-        protected void mapPage(int mm, int va, int slot, int pfn, boolean bypass) {
+        protected void mapPage(int mm, int va, int slot, int pfn, boolean bypass, boolean writable) {
             restore(slot, pfn, bypass);
             swapFree(slot);
             if (bypass) {
                 unclaim(slot);
             }
-            install(mm, va, slot, pfn);
+            install(mm, va, slot, pfn, writable);
         }
     }
 

@@ -1,0 +1,26 @@
+package dev.pagetwin.impl.path;
+
+import dev.pagetwin.impl.mm.CallKind;
+
+/** The end of {@code do_swap_page} when it maps an exclusive page writable. */
+public class WritableSwapIn extends KernelPath {
+    private final SwapIn swapIn;
+    private final LargeSwapIn largeSwapIn;
+    private final SwapInFree swapInFree;
+
+    public WritableSwapIn(Core k, SwapIn swapIn, LargeSwapIn largeSwapIn, SwapInFree swapInFree) {
+        super(k);
+        this.swapIn = swapIn;
+        this.largeSwapIn = largeSwapIn;
+        this.swapInFree = swapInFree;
+    }
+
+    /** Ends the swap fault in progress. Fails with EAGAIN if the folio or PTE changed. */
+    public long writableSwapIn(int mm, boolean large) {
+        if (large) {
+            return largeSwapIn.map(mm, true);
+        }
+        boolean slotFreed = k.guards.inCall(mm, CallKind.INSTALLING) == null;
+        return slotFreed ? swapInFree.setPte(mm, true) : swapIn.map(mm, true);
+    }
+}

@@ -1,0 +1,72 @@
+package dev.pagetwin.spec.op;
+
+import static dev.pagetwin.spec.id.Rejection.MMAP_LOCKED;
+import static dev.pagetwin.spec.id.Rejection.NOT_ACCESSIBLE;
+import static dev.pagetwin.spec.id.Rejection.NOT_LARGE;
+import static dev.pagetwin.spec.id.Rejection.NOT_MAPPED;
+import static dev.pagetwin.spec.id.Rejection.NOT_PERMITTED;
+import static dev.pagetwin.spec.id.Rejection.NOT_PRESENT;
+import static dev.pagetwin.spec.id.Rejection.NO_SUCH_MM;
+import static dev.pagetwin.spec.id.Rejection.PMD_MAPPED;
+import static dev.pagetwin.spec.id.Rejection.SHARED;
+
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Outcome;
+import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Pte;
+import dev.pagetwin.spec.state.Va;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * A write fault reuses a page of a large folio that only this process refers to
+ * ({@code __wp_can_reuse_large_anon_folio}). Linux 7.3 does so where 6.12 copies. The folio leaves the swap cache, and
+ * only this page becomes exclusive. Locks: as for {@code cow.reuse}.
+ */
+@Operation(
+        text = "{mm} reuses the page of its large folio at {va}",
+        rejects = {
+            NO_SUCH_MM,
+            MMAP_LOCKED,
+            NOT_MAPPED,
+            NOT_PERMITTED,
+            NOT_PRESENT,
+            PMD_MAPPED,
+            NOT_ACCESSIBLE,
+            NOT_LARGE,
+            SHARED
+        },
+        trigger = "a write that changes nothing")
+public record LargeReuse(MmId mm, Va va) implements Op {
+    @Override
+    public @Nullable Rejection guard(Machine m) {
+        Rejection no = Cow.guard(m, mm, va);
+        if (no != null) {
+            return no;
+        }
+        Pfn page = m.mm(mm).presentAt(va).page();
+        if (!m.folio(page).large()) {
+            return NOT_LARGE;
+        }
+        return m.page(page).exclusive() || sole(m, page) ? null : SHARED;
+    }
+
+    /**
+     * Whether the only references are this process's PTEs and a swap cache that can be freed. The last mapped page of a
+     * folio is copied all the same, which frees the folio.
+     */
+    private boolean sole(Machine m, Pfn page) {
+        Pfn head = m.head(page);
+        int own = m.mm(mm)
+                .ptes()
+                .count(pte -> pte instanceof Pte.Present p && m.head(p.page()).equals(head));
+        int cache = m.folio(page).cached() ? m.folio(page).pages() : 0;
+        return own > 1 && m.references(page) == own + cache && (cache == 0 || Release.canFreeSwap(m, page));
+    }
+
+    @Override
+    public Outcome step(Machine m) {
+        return new Cow.Reuse(mm, va).step(m);
+    }
+}
