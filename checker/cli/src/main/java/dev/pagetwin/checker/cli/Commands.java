@@ -20,7 +20,8 @@ public final class Commands {
             CompletionCommand.class,
             HelpCommand.class,
             HuntCommand.class,
-            InjectCommand.class);
+            InjectCommand.class,
+            ConformCommand.class);
 
     private Commands() {}
 

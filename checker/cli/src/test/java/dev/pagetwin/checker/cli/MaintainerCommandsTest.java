@@ -31,7 +31,7 @@ class MaintainerCommandsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"hunt", "inject"})
+    @ValueSource(strings = {"hunt", "inject", "conform"})
     void isHiddenButHasHelp(String command) {
         assertThat(Ran.of("help").out()).contains("  check ").doesNotContain("  " + command + " ");
         String help = Ran.of(command, "--help").out();

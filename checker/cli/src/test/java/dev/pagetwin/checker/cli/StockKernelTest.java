@@ -192,4 +192,12 @@ class StockKernelTest {
         assertThat(run(ExitCode.INCONCLUSIVE, "run", "--kernel=6.12", test).words())
                 .contains("pagetwin's probe: munmap", "--linux can inject them");
     }
+
+    @Test
+    void theModelConforms() {
+        assertThat(run(ExitCode.PASS, "conform", "--kernel=6.12", "--verbose").out())
+                .contains(
+                        "both   swap-entry no-folio exclusive saved-tags swap-count=1\n",
+                        "PASS: the model follows Linux 6.12.");
+    }
 }

@@ -1,0 +1,77 @@
+package dev.pagetwin.checker.linux.conform;
+
+import dev.pagetwin.spec.page.AbstractPage;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * A change of state that Linux has shown, and that no choice of the model explains.
+ *
+ * @param program the calls that lead to it; the last one makes the change
+ * @param address the first page that differs, such as {@code A0}
+ * @param model that page in the closest of the model's results, or null if the model cannot finish the call
+ */
+record Mismatch(
+        Program program,
+        String address,
+        AbstractPage before,
+        AbstractPage linux,
+        @Nullable AbstractPage model) {
+    /** Compares the pages of Linux with each result of the model. None of those may be equal to them. */
+    static Mismatch closest(
+            Program program, List<AbstractPage> before, List<AbstractPage> linux, Set<List<AbstractPage>> results) {
+        if (results.isEmpty()) {
+            return new Mismatch(program, address(0, linux), before.get(0), linux.get(0), null);
+        }
+        List<AbstractPage> closest =
+                Collections.min(results, Comparator.comparingInt(result -> distance(linux, result)));
+        int page = 0;
+        while (linux.get(page).equals(closest.get(page))) {
+            page++;
+        }
+        return new Mismatch(program, address(page, linux), before.get(page), linux.get(page), closest.get(page));
+    }
+
+    private static String address(int index, List<AbstractPage> pages) {
+        int perProcess = pages.size() / CallSpace.PROCESSES;
+        return Arg.MM.text(index / perProcess) + index % perProcess;
+    }
+
+    private static int distance(List<AbstractPage> linux, List<AbstractPage> model) {
+        int words = 0;
+        for (int i = 0; i < linux.size(); i++) {
+            words += onlyIn(linux.get(i), model.get(i)).size()
+                    + onlyIn(model.get(i), linux.get(i)).size();
+        }
+        return words;
+    }
+
+    private static List<String> onlyIn(AbstractPage page, AbstractPage other) {
+        List<String> words = new ArrayList<>(page.words());
+        words.removeAll(other.words());
+        return words;
+    }
+
+    /**
+     * What all mismatches of one kind share: the call, the PTE and folio before it, and the words that Linux has (+) and
+     * lacks (-) beside the model. An example is {@code load on swap-entry no-folio: +writable -read-only}.
+     */
+    String title() {
+        Call call = program.calls().get(program.calls().size() - 1);
+        String subject = call.type().text() + " on " + AbstractPage.of(before.pte(), before.folio()) + ":";
+        if (model == null) {
+            return subject + " the model cannot finish the call";
+        }
+        StringBuilder title = new StringBuilder(subject);
+        onlyIn(linux, model).forEach(word -> title.append(" +").append(word));
+        onlyIn(model, linux).forEach(word -> title.append(" -").append(word));
+        return title.toString();
+    }
+}

@@ -1,0 +1,16 @@
+package dev.pagetwin.checker.linux.conform;
+
+import dev.pagetwin.spec.page.AbstractPage;
+import dev.pagetwin.spec.syscall.Call;
+import java.util.List;
+
+/** A kernel that shows the state of its pages. */
+public interface PageSource {
+    /**
+     * Makes calls after the setup of a space. The system call specification must define each of them.
+     *
+     * @return the pages of process A by address, and then those of B
+     * @throws Unsupported if the calls fail on the kernel, or its state cannot be read
+     */
+    List<AbstractPage> after(CallSpace space, List<Call> calls);
+}

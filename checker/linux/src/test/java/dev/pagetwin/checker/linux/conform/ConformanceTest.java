@@ -1,0 +1,117 @@
+package dev.pagetwin.checker.linux.conform;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.pagetwin.checker.common.report.Colours;
+import dev.pagetwin.checker.common.result.Progress;
+import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.linux.observe.PageState;
+import dev.pagetwin.checker.linux.vm.GuestState;
+import dev.pagetwin.spec.page.AbstractPage;
+import dev.pagetwin.spec.page.AbstractPage.Backing;
+import dev.pagetwin.spec.page.AbstractPage.Entry;
+import dev.pagetwin.spec.page.AbstractPage.Flag;
+import dev.pagetwin.spec.preset.LinuxRelease;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** The comparison, on a kernel that shows the given states of page A0, one after each call. */
+class ConformanceTest {
+    private static final AbstractPage WRITABLE = AbstractPage.of(Entry.WRITABLE, Backing.ANON)
+            .with(Flag.EXCLUSIVE, true)
+            .with(Flag.TAGGED_PTE, true)
+            .with(Flag.MTE_TAGGED, true)
+            .withMapcount(1);
+    private static final AbstractPage SWAPPED = AbstractPage.absent(Entry.SWAP_ENTRY, false)
+            .with(Flag.EXCLUSIVE, true)
+            .withSlot(1, true);
+    private static final String NO_SAVED_TAGS = "madvise.pageout on writable anon: -saved-tags";
+
+    private static Conformance afterStore(LinuxRelease release, String calls, AbstractPage... shown) {
+        List<AbstractPage> states = new ArrayList<>(List.of(AbstractPage.EMPTY, WRITABLE));
+        states.addAll(List.of(shown));
+        PageSource linux = (space, made) ->
+                List.of(states.get(made.size() - 1), AbstractPage.EMPTY, AbstractPage.EMPTY, AbstractPage.EMPTY);
+        Conformance conformance = new Conformance(linux, release::takes, Progress.NONE);
+        conformance.search(new CallSpace(
+                "test", Program.parse("setup pages=2; mmap mte=yes; store data=1; " + calls), List.of(), 0));
+        return conformance;
+    }
+
+    private static Conformance afterStore(String calls, AbstractPage... shown) {
+        return afterStore(LinuxRelease.LINUX_6_12, calls, shown);
+    }
+
+    @Test
+    void reclaimMayTakeAPageOrLeaveIt() {
+        assertThat(afterStore("madvise.pageout", SWAPPED).mismatches).isEmpty();
+        assertThat(afterStore("madvise.pageout", WRITABLE).mismatches).isEmpty();
+    }
+
+    @Test
+    void aReachableStateMustComeFromTheRightCall() {
+        assertThat(afterStore("load", SWAPPED).mismatches).hasSize(1);
+        assertThat(afterStore("madvise.pageout; swapoff", SWAPPED, WRITABLE).mismatches)
+                .containsOnlyKeys("swapoff on swap-entry no-folio: +writable -read-only");
+    }
+
+    @Test
+    void aCallThatMustChangeThePageMayNotLeaveIt() {
+        assertThat(afterStore("mprotect prot=ro", WRITABLE).mismatches)
+                .containsOnlyKeys("mprotect on writable anon: +writable -read-only");
+    }
+
+    @Test
+    void theModelHasOnlyTheOperationsOfTheRelease() {
+        String calls = "madvise.pageout; load";
+        assertThat(afterStore(calls, SWAPPED, WRITABLE).mismatches).isEmpty();
+        assertThat(afterStore(LinuxRelease.LINUX_6_1, calls, SWAPPED, WRITABLE).mismatches)
+                .containsOnlyKeys("load on swap-entry no-folio: +writable -read-only");
+    }
+
+    @Test
+    void aDifferenceFailsUnlessALimitListsIt() {
+        Conformance search = afterStore("madvise.pageout", SWAPPED.with(Flag.SAVED_TAGS, false));
+        ConformanceReport report = new ConformanceReport(search, List.of());
+        assertThat(report.verdict()).isEqualTo(Verdict.FAIL);
+        assertThat(report.lines(Colours.PLAIN))
+                .contains("difference: " + NO_SAVED_TAGS + " (1 call)", "  model      " + SWAPPED);
+        assertThat(report.states())
+                .contains(
+                        "Linux  swap-entry no-folio exclusive swap-count=1", "model  " + SWAPPED, "both   " + WRITABLE);
+        assertThat(new ConformanceReport(search, List.of(new ModelLimit("known", List.of(NO_SAVED_TAGS)))).verdict())
+                .isEqualTo(Verdict.PASS);
+    }
+
+    @Test
+    void aLimitThatIsNotSeenFails() {
+        ConformanceReport report = new ConformanceReport(
+                afterStore("madvise.pageout", SWAPPED), List.of(new ModelLimit("known", List.of(NO_SAVED_TAGS))));
+        assertThat(report.verdict()).isEqualTo(Verdict.FAIL);
+        assertThat(report.lines(Colours.PLAIN)).contains("  " + NO_SAVED_TAGS + " (stale: not seen)");
+    }
+
+    @Test
+    void eachLimitHasAReasonAndNamesKnownReleases() {
+        for (Section limit : Section.read("limits.txt")) {
+            assertThat(limit.values("why")).isNotEmpty();
+            assertThat(limit.body())
+                    .hasSizeGreaterThan(limit.values("why").size())
+                    .allMatch(line -> line.matches("(why|all|linux-6.12|linux-7.3) .+"));
+        }
+    }
+
+    @Test
+    void aKernelThatCannotBeReadIsNoDifference() {
+        assertThatThrownBy(() -> Btf.parse(new byte[0]))
+                .isInstanceOf(Unsupported.class)
+                .hasMessageContaining("CONFIG_DEBUG_INFO_BTF");
+        GuestState nothing = new GuestState(List.of(), List.of(), List.of());
+        assertThatThrownBy(() -> GuestPages.of(nothing, new PageState(0, 0, 1, 0, 0, 1, 1, 0), 3))
+                .isInstanceOf(Unsupported.class);
+    }
+}
