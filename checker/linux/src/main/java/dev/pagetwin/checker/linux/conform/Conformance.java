@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.linux.conform;
 
 import dev.pagetwin.checker.common.result.Progress;
+import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.FolioLock;

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.conform;
 
+import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.spec.page.AbstractPage;
 import dev.pagetwin.spec.syscall.Call;
 import java.util.List;
