@@ -61,7 +61,7 @@ final class BlockBugs {
                             super.release(block, Math.min(less, users(block) - 1));
                         }
                     }),
-            storage("tagstorage-second-page-not-counted", "tag-storage+mprotect+migration", "TagBlockCountMatchesUsers")
+            storage("tagstorage-second-page-not-counted", "tiny-storage-protect", "TagBlockCountMatchesUsers")
                     .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         protected void take(@PfnNo int block, int more) {

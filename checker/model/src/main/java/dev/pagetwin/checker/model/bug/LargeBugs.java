@@ -131,7 +131,7 @@ final class LargeBugs {
                 @Override
                 protected void abandonSources(int mm, int first, int last) {}
             }),
-            bug("large-reuse-ignores-other-processes", "tiny-large-reuse", "ExclusivePageHasOneOwner")
+            bug("large-reuse-ignores-other-processes", "contpte+fork", "ExclusivePageHasOneOwner")
                     .in(LargeReuse.class, k -> new LargeReuse(k) {
                         @Override
                         protected boolean mappedByOthers(int mm, int pfn) {

@@ -57,7 +57,7 @@ final class PinBugs {
                             return true;
                         }
                     }),
-            bug("swap-in-maps-shared-page-writable", "tiny-writable-swap-in", "WritableMeansExclusive")
+            bug("swap-in-maps-shared-page-writable", "swap+ksm", "WritableMeansExclusive")
                     .in(SwapIn.class, k -> new SwapIn(k) {
                         @Override
                         protected boolean mayWrite(int pfn) {

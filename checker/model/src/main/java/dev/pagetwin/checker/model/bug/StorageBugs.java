@@ -27,7 +27,7 @@ final class StorageBugs {
     private StorageBugs() {}
 
     static final List<SeededBug> ALL = List.of(
-            storage("tagstorage-free-if-tagged", "tag-storage+migration", "TagBlockCountMatchesUsers")
+            storage("tagstorage-free-if-tagged", "tag-storage+zap", "TagBlockCountMatchesUsers")
                     .from("RFC v2 of " + Subjects.TAG_STORAGE)
                     .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override

@@ -29,6 +29,9 @@ public record ExploreReport(
         List<String> left,
         List<String> untested) {
 
+    /** The last line names at most this many limits; the results of the tests have all. */
+    private static final int NAMED_LIMITS = 3;
+
     /** The verdict before any baseline is applied. */
     public Verdict verdict() {
         if (rows.stream().anyMatch(row -> row.failing() != null)
@@ -106,7 +109,7 @@ public record ExploreReport(
                 "all of " + Phrases.count(states, "state") + " in " + Phrases.count(rows.size(), "preset")
                         + ", no divergence, deadlock or leak";
             case FAIL -> unreachableConditions().isEmpty() ? diverges() : unreachable();
-            case INCONCLUSIVE, SKIP -> String.join("; ", limits());
+            case INCONCLUSIVE, SKIP -> firstLimits();
         };
     }
 
@@ -183,6 +186,14 @@ public record ExploreReport(
 
     static long perSecond(long n, ExplorationResult row) {
         return row.nanos() == 0 ? 0 : Math.round(n * 1e9 / row.nanos());
+    }
+
+    private String firstLimits() {
+        List<String> limits = limits();
+        return limits.size() <= NAMED_LIMITS
+                ? String.join("; ", limits)
+                : String.join("; ", limits.subList(0, NAMED_LIMITS)) + "; and " + (limits.size() - NAMED_LIMITS)
+                        + " more";
     }
 
     private List<String> limits() {

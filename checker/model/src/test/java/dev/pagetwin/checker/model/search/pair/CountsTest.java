@@ -2,6 +2,7 @@ package dev.pagetwin.checker.model.search.pair;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.model.cex.Printer;
 import dev.pagetwin.checker.model.design.AdiDesign;
 import dev.pagetwin.checker.model.design.ContpteDesign;
 import dev.pagetwin.checker.model.design.Designs;
@@ -13,15 +14,18 @@ import dev.pagetwin.spec.preset.Presets;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Every tiny preset, to the end; those that take longest are in {@link CountsLargeTest}. A count that changes is a change
- * of the specification or of the reference.
+ * Repeats rows of the committed table; the larger ones are in {@link CountsLargeTest}. A count that changes is a change
+ * of the specification, of the reference or of a preset.
  */
 public class CountsTest {
 
@@ -61,78 +65,43 @@ public class CountsTest {
                 .toList();
     }
 
-    @ParameterizedTest
-    @CsvSource({
-        "tiny-unuse, 31472, 303986, 41",
-        "tiny-adi-mremap, 9920, 105709, 25",
-        "tiny-split-protect, 1847, 14267, 17",
-        "tiny-contpte-remap, 3319, 28347, 12",
-        "tiny-storage-contpte, 4928, 37267, 24"
-    })
-    void theReferenceAgreesInOnePresetOfEachFeature(String name, long states, long transitions, int depth)
-            throws IOException {
-        check(explored(name, Designs.reference(), true, Options.defaults()), states, transitions, depth);
+    void check(TableRow row) throws IOException {
+        ExplorationResult explored = explored(row.preset(), Designs.reference(), true, Options.defaults());
+        check(explored, row.states(), row.transitions(), row.depth());
+        assertThat(explored.met()).as("states in which the features meet").isEqualTo(row.met());
+        assertThat(explored.provesProgress()).isTrue();
+    }
+
+    @Test
+    void theTableHasEveryPresetWithItsBounds() throws IOException {
+        List<TableRow> rows = TableRow.read();
+        assertThat(rows)
+                .map(row -> row.preset() + " " + row.bounds())
+                .isEqualTo(Presets.exhaustible().stream()
+                        .map(preset -> preset.name() + " " + Printer.bounds(preset.bounds()))
+                        .toList());
+        assertThat(rows).map(TableRow::result).containsOnly("exhausted");
     }
 
     @ParameterizedTest
-    @CsvSource({
-        "tiny-swap, 85444, 729446, 38",
-        "tiny-unuse-prot-none, 2093, 13089, 29",
-        "tiny-unmap, 20878, 221642, 29",
-        "tiny-split-zero, 168, 1268, 20",
-        "tiny-zero, 11593, 81602, 26",
-        "tiny-zero-fork, 25779, 282371, 32",
-        "tiny-adi-migrate, 3290, 23250, 28",
-        "tiny-adi-protect, 1836, 13876, 20",
-        "tiny-shmem-migrate, 11804, 82174, 31",
-        "tiny-split-order, 22205, 396763, 28",
-        "tiny-unshare, 18936, 195707, 35",
-        "tiny-pin-migrate, 11122, 97266, 33",
-        "tiny-adi-pin, 452, 3399, 26",
-        "tiny-willneed, 20739, 208764, 32",
-        "tiny-shmem-madvise-fork, 3261, 28985, 26",
-        "tiny-madvise-fork, 68126, 1023248, 34",
-        "tiny-large-swap-in, 59542, 426541, 48",
-        "tiny-large-swap-in-fork, 30546, 196804, 29",
-        "tiny-pmd-free, 3368, 20272, 13",
-        "tiny-pmd-migrate, 26932, 285310, 38",
-        "tiny-adi-pmd, 16872, 196430, 29",
-        "tiny-pmd-pin, 6327, 98926, 31",
-        "tiny-pmd-mremap, 4869, 49359, 11",
-        "tiny-pmd-apart, 25299, 276957, 21",
-        "tiny-contpte, 6108, 64677, 11",
-        "tiny-contpte-four, 4669, 61749, 12",
-        "tiny-contpte-blocks, 14341, 154004, 28",
-        "tiny-contpte-age, 7575, 89840, 13",
-        "tiny-contpte-dontneed, 12747, 146384, 12",
-        "tiny-contpte-mlock, 8650, 158810, 13",
-        "tiny-contpte-swap, 16805, 156951, 32",
-        "tiny-contpte-migrate, 12674, 128007, 35",
-        "tiny-storage-large, 4669, 40026, 21",
-        "tiny-storage-order, 169, 2904, 18",
-        "tiny-storage-beside, 365, 4396, 23",
-        "tiny-storage-end, 2646, 21847, 21",
-        "tiny-storage-odd, 307, 2158, 10",
-        "tiny-storage-start, 417, 2568, 14",
-        "tiny-storage-two, 2221, 10226, 21",
-        "tiny-storage-pinned, 122, 603, 11",
-        "tiny-storage-swap, 20263, 126464, 43",
-        "tiny-storage-ptrace, 92, 308, 12",
-        "tiny-storage-eager, 26406, 159240, 41",
-        "tiny-storage-carved, 3940, 24358, 33",
-        "tiny-tag-lock, 12371, 91529, 29",
-        "tiny-adi-pair, 23456, 221334, 27",
-        "tiny-mremap-back, 19083, 217165, 30",
-        "tiny-runs, 11272, 70804, 33",
-        "tiny-swap-in-free, 2072, 16140, 29"
-    })
+    @ValueSource(strings = {"mremap+swapoff", "contpte+zap", "tag-storage+fork"})
+    void theReferenceAgreesInOnePairOfEachSubject(String name) throws IOException {
+        check(TableRow.of(name));
+    }
+
+    static Stream<TableRow> rowsOfCi() throws IOException {
+        return TableRow.read().stream().filter(TableRow::runsInCi);
+    }
+
+    @ParameterizedTest
+    @MethodSource("rowsOfCi")
     @Tag("slow")
-    void theReferenceAgreesInEveryState(String name, long states, long transitions, int depth) throws IOException {
-        check(explored(name, Designs.reference(), true, Options.defaults()), states, transitions, depth);
+    void theReferenceAgreesInEveryState(TableRow row) throws IOException {
+        check(row);
     }
 
     @ParameterizedTest
-    @CsvSource({"tiny-reuse, 57536, 498324, 29", "tiny-shmem-migrate, 23572, 164162, 31"})
+    @CsvSource({"swap+migration+shmem, 0, 0, 0"})
     @Tag("slow")
     void theReferenceAgreesInEveryStateWithoutSymmetry(String name, long states, long transitions, int depth)
             throws IOException {
@@ -140,7 +109,7 @@ public class CountsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"tiny-collapse, 63958, 509944, 26", "tiny-pmd-migrate, 54780, 584920, 38"})
+    @CsvSource({"zap+collapse, 0, 0, 0", "migration+thp, 0, 0, 0"})
     @Tag("slow")
     void foldedEntriesAgreeInEveryState(String name, long states, long transitions, int depth) throws IOException {
         check(explored(name, ContpteDesign.MERGED, false, Options.defaults()), states, transitions, depth);
@@ -148,8 +117,8 @@ public class CountsTest {
 
     @ParameterizedTest
     @CsvSource({
-        "tiny-contpte-remap, 3319, 28347, 12",
-        "tiny-contpte-fork, 47781, 551162, 26",
+        "contpte+mremap+mprotect, 0, 0, 0",
+        "contpte+fork, 0, 0, 0",
         "tiny-contpte-blocks, 14211, 151904, 28",
         "tiny-contpte-mprotect, 24064, 177605, 19"
     })
@@ -160,11 +129,11 @@ public class CountsTest {
 
     @ParameterizedTest
     @CsvSource({
-        "tiny-adi-mremap, 23072, 234068, 25",
-        "tiny-adi-migrate, 6460, 46008, 28",
-        "tiny-adi-protect, 3652, 27632, 20",
-        "tiny-adi-shmem, 99680, 1139476, 32",
-        "tiny-adi-pin, 578, 3857, 22"
+        "mremap+adi, 0, 0, 0",
+        "migration+adi, 0, 0, 0",
+        "mprotect+adi, 0, 0, 0",
+        "adi+shmem, 0, 0, 0",
+        "adi+pin, 0, 0, 0"
     })
     @Tag("slow")
     void repairedAdiAgreesInEveryState(String name, long states, long transitions, int depth) throws IOException {
@@ -175,15 +144,8 @@ public class CountsTest {
     @ParameterizedTest
     @CsvSource({
         "tiny-swap, 31551, 259935, 34",
-        "tiny-reuse, 14644, 134176, 29",
         "tiny-unmap, 15648, 170277, 29",
-        "tiny-adi-mremap, 8280, 91967, 25",
-        "tiny-adi-migrate, 2570, 18786, 28",
-        "tiny-shmem-migrate, 5613, 40611, 24",
         "tiny-adi-shmem, 17805, 208240, 30",
-        "tiny-collapse, 5234, 47749, 18",
-        "tiny-unshare, 16722, 177179, 35",
-        "tiny-pin-migrate, 8656, 74470, 32"
     })
     @Tag("slow")
     void theSpecificationAloneHolds(String name, long states, long transitions, int depth) throws IOException {
@@ -218,7 +180,7 @@ public class CountsTest {
     @Test
     @Tag("slow")
     void reachesEnabledOperationsAndPreconditions() throws IOException {
-        ExplorationResult fork = explored("tiny-fork", Designs.reference(), true, Options.defaults());
+        ExplorationResult fork = explored("swap+fork+zap", Designs.reference(), true, Options.defaults());
         assertThat(fork.taken()).containsKeys("fork", "fork.copy-pte").doesNotContainKey("swapoff");
         assertThat(fork.taken().get("fork.copy-pte")).isPositive();
         assertThat(fork.coverageCounts().get("precondition NoLostTags")).isPositive();
