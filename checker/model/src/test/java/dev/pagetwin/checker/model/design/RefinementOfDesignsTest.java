@@ -23,11 +23,13 @@ import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.spec.Profile;
+import dev.pagetwin.spec.op.Ops;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
 import java.io.IOException;
 import java.util.List;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -164,15 +166,19 @@ class RefinementOfDesignsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"adi-repaired, ''", "mte-2020-fixed, tiny-swap-in-free"})
+    @CsvSource({"adi-repaired, ''", "mte-2020-fixed, swap-in-free"})
     @Tag("slow")
-    void aSeriesFailsOnlyWhereItDoesHarm(String name, String failing) throws Exception {
+    void aSeriesFailsOnlyWhereItDoesHarm(String name, String failingPath) throws Exception {
         Design design = design(name);
         assertThat(DesignPresets.applying(Presets.DEFAULT, design).stream()
-                        .map(Preset::name)
-                        .filter(preset -> search(design, preset, Compare.REFINEMENT, 2_000) != null)
+                        .flatMap(preset -> Stream.ofNullable(new RandomSearch(
+                                        DesignPresets.forRandomRuns(preset, design), design, Compare.REFINEMENT)
+                                .run(1, Limit.ofSteps(2_000), Progress.NONE)))
+                        .map(found -> Ops.kindOf(found.ops().get(found.ops().size() - 1))
+                                .path())
+                        .distinct()
                         .collect(Collectors.joining(" ")))
-                .isEqualTo(failing);
+                .isEqualTo(failingPath);
     }
 
     @ParameterizedTest

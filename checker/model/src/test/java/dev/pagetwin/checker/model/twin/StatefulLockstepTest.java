@@ -86,7 +86,7 @@ class StatefulLockstepTest {
     @ShrinksTo(breaks = "ContpteBlockIsWhole", trace = """
             mmap mm=A va=v0 len=2 prot=rw mte=yes
             large.fault mm=A va=v0 order=1 page=p0
-            mremap mm=A va=v1 len=1 size=2 to=v2
+            mremap mm=A va=v1 len=1 size=1 to=v3
             mremap.move-pte mm=A table=ok
             """)
     void findsContpteBlockBrokenAfterMremap(@ForAll("mremapBug") ActionChain<Twin> chain) {
