@@ -43,15 +43,16 @@ import org.opentest4j.TestAbortedException;
 public abstract class LockstepContract {
     private static final Path DEFAULT_COUNTEREXAMPLES = Path.of("src", "test", "counterexamples");
 
-    /** The core pairs, racing tag initialisations, and folios that span tag storage blocks. */
-    private static final List<String> DEFAULT_EXHAUSTED = List.of("core", "fork+mprotect+shmem", "tiny-storage-large");
+    /** The core pairs, swapoff of a shared slot, racing tag initialisations, and folios that span tag storage blocks. */
+    private static final List<String> DEFAULT_EXHAUSTED =
+            List.of("core", "fork+swapoff", "tiny-tag-init", "tiny-storage-large");
 
     /** The design, a class with a public constructor without arguments. */
     protected abstract Class<? extends DesignHooks> design();
 
     /**
      * What to search: combinations of features such as {@code swapoff+mremap}, or names from {@code pagetwin list presets}.
-     * With none, which is the default, chains run in the presets of {@code pagetwin check}, and {@code core} and two more are exhausted.
+     * With none, which is the default, chains run in the presets of {@code pagetwin check}, and {@code core} and three more are exhausted.
      */
     protected List<String> presets() {
         return List.of();

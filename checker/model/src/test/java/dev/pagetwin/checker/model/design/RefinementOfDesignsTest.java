@@ -165,8 +165,9 @@ class RefinementOfDesignsTest {
         assertThat(Designs.ALL).allMatch(design -> design.profile(carved).claim() == Profile.Claim.ALWAYS);
     }
 
+    /** The paths of the failing steps. Both of those here set the PTE after {@code swap-in-free.slot} has freed the slot. */
     @ParameterizedTest
-    @CsvSource({"adi-repaired, ''", "mte-2020-fixed, swap-in-free"})
+    @CsvSource({"adi-repaired, ''", "mte-2020-fixed, swap-in-free writable-swap-in"})
     @Tag("slow")
     void aSeriesFailsOnlyWhereItDoesHarm(String name, String failingPath) throws Exception {
         Design design = design(name);

@@ -47,7 +47,11 @@ public class CountsTest {
         assertThat(List.of(outcome.distinct(), outcome.transitions(), (long) explored.depth()))
                 .as("states, transitions, depth")
                 .containsExactly(states, transitions, (long) depth);
-        assertThat(explored.stuck()).as("stuck states").isZero();
+        assertThat(explored.provesProgress()).as("progress").isTrue();
+        // A generated preset without munmap has final states: all is written, and no frame is free.
+        if (explored.question().preset().features().isEmpty()) {
+            assertThat(explored.stuck()).as("stuck states").isZero();
+        }
         assertThat(explored.operationsNeverTaken())
                 .as("left in but never taken")
                 .isEmpty();
@@ -69,7 +73,6 @@ public class CountsTest {
         ExplorationResult explored = explored(row.preset(), Designs.reference(), true, Options.defaults());
         check(explored, row.states(), row.transitions(), row.depth());
         assertThat(explored.met()).as("states in which the features meet").isEqualTo(row.met());
-        assertThat(explored.provesProgress()).isTrue();
     }
 
     @Test
