@@ -81,7 +81,16 @@ class CountsOnSparkTest extends CountsLargeTest {
         }
     }
 
-    static Stream<SeededBug> someBugs() {
+    @Test
+void aDeadlockHasTheTraceThatItHasHere() throws IOException {
+        SeededBug bug = Objects.requireNonNull(SeededBugs.named("migration-waits-for-swap-fault"));
+        Question question = Question.all(Presets.get(bug.preset()), bug.design(), true).onlyMatching(bug::shownBy).within(bug.shortest() + 4);
+        ExplorationResult spark = answer(question, bug.id(), here.cluster());
+        assertThat(spark.compare()).isEqualTo(Compare.PROGRESS);
+        assertThat(spark.outcome()).hasToString(Exploration.of(question, Options.defaults()).outcome().toString());
+}
+
+static Stream<SeededBug> someBugs() {
         List<SeededBug> tiny = SeededBugs.ALL.stream()
                 .filter(bug -> Presets.get(bug.preset()).isTiny() && bug.compare() == Compare.STATE)
                 .toList();

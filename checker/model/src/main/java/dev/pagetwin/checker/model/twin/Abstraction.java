@@ -409,12 +409,12 @@ final class Abstraction {
     /** Copies into the specification's state the dirty bits that contpte spread across a folio. */
     Machine adopted(Machine spec) {
         Machine out = spec;
-        for (MmId id : view.folds() ? spec.bounds().mmIds() : List.<MmId>of()) {
-            Mm twin = spec.mms().get(id);
-            for (Va va : twin == null ? List.<Va>of() : spec.bounds().vaIds()) {
-                Pte.Present exact = spec.mm(id).present(va);
-                if (exact != null && !exact.dirty() && view.pteDirty(id.index(), va.index())) {
-                    out = out.withPte(id, va, exact.withDirty(true));
+        for (int mm = 0; view.folds() && mm < bounds.mms(); mm++) {
+            Mm twin = spec.mms().get(MmId.of(mm));
+            for (int va = 0; twin != null && va < bounds.vas(); va++) {
+                Pte.Present exact = twin.present(Va.of(va));
+                if (exact != null && !exact.dirty() && view.pteDirty(mm, va)) {
+                    out = out.withPte(MmId.of(mm), Va.of(va), exact.withDirty(true));
                 }
             }
         }

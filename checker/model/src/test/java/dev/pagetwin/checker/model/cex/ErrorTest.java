@@ -169,12 +169,12 @@ class ErrorTest {
                     "compare",
                     "compare  results",
                     "compare  everything",
-                    "8:10: found 'everything', expected state or refinement or results"),
+                    "8:10: found 'everything', expected state or refinement or results or progress"),
             row(
                     "verdict",
                     "verdict  diverges",
                     "verdict  fails",
-                    "9:10: found 'fails', expected diverges or violates or inconsistent or crashes"),
+                    "9:10: found 'fails', expected diverges or violates or inconsistent or crashes or stalls"),
             row(
                     "breaks",
                     "NoLostTags,",

@@ -3,6 +3,11 @@ package dev.pagetwin.checker.model.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.pagetwin.checker.model.bug.SeededBug;
+import dev.pagetwin.checker.model.bug.SeededBugs;
+import dev.pagetwin.checker.model.search.pair.PairModel;
+import dev.pagetwin.checker.model.search.pair.Question;
+import dev.pagetwin.spec.preset.Presets;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -265,5 +270,16 @@ class SlicesTest {
             assertThat(found).isEqualTo(keys);
             assertThat(arrivals.in(new long[][] {run}).cardinality()).isEqualTo(keys.size());
         }
+    }
+
+    @Test
+    void theFirstStateThatStallsIsFound() throws IOException {
+        SeededBug bug = SeededBugs.named("migration-waits-for-swap-fault");
+        Model model = new PairModel(Question.all(Presets.get(bug.preset()), bug.design(), true)
+                .onlyMatching(bug::shownBy)
+                .within(bug.shortest() + 4));
+        SearchResult result = sliced(model, 7);
+        assertThat(result.violation().ofProgress()).isTrue();
+        assertThat(result).hasToString(here(model).toString());
     }
 }

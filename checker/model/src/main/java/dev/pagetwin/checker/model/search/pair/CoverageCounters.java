@@ -32,7 +32,7 @@ final class CoverageCounters {
 
     private static final int LIVENESS = MONITORS + Monitors.ALL.size();
     private static final int RACES = LIVENESS + Liveness.values().length;
-    private static final int REJECTIONS = RACES + races().size();
+    static final int REJECTIONS = RACES + races().size();
     private static final int OTHERS = REJECTIONS + Ops.KINDS.size() * REASONS;
 
     /** The names of all counters. */

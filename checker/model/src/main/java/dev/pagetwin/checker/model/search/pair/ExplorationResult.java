@@ -104,11 +104,13 @@ public record ExplorationResult(
         return outcome.counters().get(number);
     }
 
-    /** Coverage counts by name: property preconditions, races and rejections. */
+    /** Coverage counts by name: property preconditions, races, and the rejections that were given. */
     public Map<String, Long> coverageCounts() {
         Map<String, Long> counts = new TreeMap<>();
         for (int i = 0; i < CoverageCounters.STUCK; i++) {
-            counts.put(CoverageCounters.NAMES.get(i), outcome.counters().get(i));
+            if (i < CoverageCounters.REJECTIONS || counter(i) > 0) {
+                counts.put(CoverageCounters.NAMES.get(i), counter(i));
+            }
         }
         return counts;
     }
@@ -152,7 +154,7 @@ public record ExplorationResult(
 
     private List<String> neverMet(String group, Set<String> but) {
         Map<String, Long> counts = new LinkedHashMap<>();
-        for (int i = 0; i < CoverageCounters.STUCK; i++) {
+        for (int i = 0; i < CoverageCounters.REJECTIONS; i++) {
             String name = CoverageCounters.NAMES.get(i);
             if (name.startsWith(group) && !but.contains(name)) {
                 counts.put(name.substring(group.length()), counter(i));

@@ -171,11 +171,11 @@ final class PairExpander extends MachineExpander {
             return false;
         }
         moved = after != snapshot;
-        if (!moved && next == machine && judge.isCounted()) {
+        if (!moved && (next == machine || next.equals(machine)) && judge.isCounted()) {
             sink.stays(action);
             return true;
         }
-        stuck = stuck && (moves.looks(action) || (!moved && next.equals(machine)));
+        stuck = stuck && moves.looks(action);
         return next(action, next, after, sink);
     }
 

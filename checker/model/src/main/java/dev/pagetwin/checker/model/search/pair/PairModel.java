@@ -18,6 +18,8 @@ public final class PairModel implements Model {
 
     private final Question question;
     private final ActionTable moves;
+    private final List<String> actions;
+    private final List<String> counters;
     private final CheckedStateCache judged;
 
     /** @throws IllegalArgumentException if the preset has too many operations */
@@ -30,6 +32,9 @@ public final class PairModel implements Model {
         this.judged = new CheckedStateCache(judged);
         this.question = question;
         this.moves = new ActionTable(question.preset());
+        this.actions = moves.names();
+        this.counters = Stream.concat(CoverageCounters.NAMES.stream(), question.sometimes().stream())
+                .toList();
     }
 
     @Override
@@ -43,13 +48,12 @@ public final class PairModel implements Model {
 
     @Override
     public List<String> actions() {
-        return moves.names();
+        return actions;
     }
 
     @Override
     public List<String> counters() {
-        return Stream.concat(CoverageCounters.NAMES.stream(), question.sometimes().stream())
-                .toList();
+        return counters;
     }
 
     @Override

@@ -194,6 +194,6 @@ public class CountsTest {
                 .isPositive();
         assertThat(fork.coverageCounts().get("race copying with swapoff")).isZero();
         assertThat(fork.coverageCounts().get("rejected fork mm-exists")).isPositive();
-        assertThat(fork.coverageCounts().get("rejected store out-of-range")).isZero();
+        assertThat(fork.coverageCounts()).doesNotContainKey("rejected store out-of-range");
     }
 }
