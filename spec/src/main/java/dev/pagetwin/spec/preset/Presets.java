@@ -17,11 +17,11 @@ public final class Presets {
     public static final List<Preset> HAND_WRITTEN = TABLE.presets();
 
     /**
-     * The presets of random tests: the hand-written ones, each pair with one of the {@link Features#SUBJECTS}, and the
+     * The presets of random tests: the hand-written ones, each pair with fork or one of the {@link Features#SUBJECTS}, and the
      * triples. Other pairs would only take their time, since the medium presets have all operations.
      */
     public static final List<Preset> DEFAULT = Stream.of(
-                    HAND_WRITTEN, Features.pairs(Presets::hasSubject), Features.triples())
+                    HAND_WRITTEN, Features.pairs(pair -> hasSubject(pair) || pair.contains("fork")), Features.triples())
             .flatMap(List::stream)
             .toList();
 

@@ -58,7 +58,7 @@ final class PresetLists {
                 family("real", "pages of 256 granules"),
                 "",
                 "By default, explore runs pairs, triples and tiny. check runs the hand-written",
-                "presets, the triples, and the pairs with swap, tag-storage or contpte.",
+                "presets, the triples, and the pairs with swap, tag-storage, contpte or fork.",
                 "pagetwin list presets NAME shows a preset or a family in full.");
         List<Preset> presets = new ArrayList<>(Presets.family("pairs"));
         presets.addAll(Presets.family("triples"));

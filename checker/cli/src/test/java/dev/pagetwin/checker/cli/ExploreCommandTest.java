@@ -28,7 +28,7 @@ class ExploreCommandTest {
         assertThat(ran.code()).isEqualTo(ExitCode.PASS);
         assertThat(ran.out())
                 .contains("design mte, symmetry on, 2 threads")
-                .containsPattern("tiny-unmap +exhausted +20,878 +221,642 +29 +0 ")
+                .containsPattern("tiny-unmap +exhausted +20,878 +221,642 +29 +- +0 ")
                 .contains("never reached  ")
                 .endsWith("PASS: all of 20,878 states in 1 preset, no divergence, deadlock or leak\n");
     }

@@ -57,8 +57,8 @@ class SourceTest {
 
     @Test
     void itIsExhaustedLikeTheReference() throws Exception {
-        Ran ran = Ran.of("explore", "--source", store("", ""), "--preset", "swap+contpte", "--out", temp);
-        assertThat(ran.out()).containsPattern("all of 16,805 states ");
+        Ran ran = Ran.of("explore", "--source", store("", ""), "--preset", "tiny-storage-swap", "--out", temp);
+        assertThat(ran.out()).containsPattern("all of 20,263 states ");
     }
 
     @Test
@@ -238,7 +238,7 @@ class SourceTest {
     void aPatchThatNeverRanIsIncomplete() throws Exception {
         store("\\A", "#define IDLE 1\nint idle(void) { return IDLE; }\n");
         Object[] check = {"check", "--preset", "fork+swapoff", "--steps", 3000, "--seed", 1, "--out", temp};
-        Object[] explore = {"explore", "--preset", "swap+contpte", "--out", temp};
+        Object[] explore = {"explore", "--preset", "swap+zap", "--out", temp};
         Object[] replay = {"replay", "unuse-forgets-restore"};
         for (Object[] command : List.of(check, explore, replay)) {
             Ran ran = patched("tagstore.c", "#define IDLE 2", command);

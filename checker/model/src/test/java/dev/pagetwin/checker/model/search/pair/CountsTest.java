@@ -104,7 +104,7 @@ public class CountsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"swap+migration+shmem, 0, 0, 0"})
+    @CsvSource({"swap+migration+shmem, 6344, 36356, 25"})
     @Tag("slow")
     void theReferenceAgreesInEveryStateWithoutSymmetry(String name, long states, long transitions, int depth)
             throws IOException {
@@ -112,7 +112,7 @@ public class CountsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"zap+collapse, 0, 0, 0", "migration+thp, 0, 0, 0"})
+    @CsvSource({"zap+collapse, 4404, 29556, 17", "migration+thp, 3738, 38094, 17"})
     @Tag("slow")
     void foldedEntriesAgreeInEveryState(String name, long states, long transitions, int depth) throws IOException {
         check(explored(name, ContpteDesign.MERGED, false, Options.defaults()), states, transitions, depth);
@@ -120,8 +120,8 @@ public class CountsTest {
 
     @ParameterizedTest
     @CsvSource({
-        "contpte+mremap+mprotect, 0, 0, 0",
-        "contpte+fork, 0, 0, 0",
+        "contpte+mremap+mprotect, 1204, 7213, 19",
+        "contpte+fork, 19862, 255608, 27",
         "tiny-contpte-blocks, 14211, 151904, 28",
         "tiny-contpte-mprotect, 24064, 177605, 19"
     })
@@ -132,11 +132,11 @@ public class CountsTest {
 
     @ParameterizedTest
     @CsvSource({
-        "mremap+adi, 0, 0, 0",
-        "migration+adi, 0, 0, 0",
-        "mprotect+adi, 0, 0, 0",
-        "adi+shmem, 0, 0, 0",
-        "adi+pin, 0, 0, 0"
+        "mremap+adi, 1418, 9449, 19",
+        "migration+adi, 7530, 50640, 24",
+        "mprotect+adi, 1340, 8911, 16",
+        "adi+shmem, 288, 1426, 16",
+        "adi+pin, 882, 6504, 19"
     })
     @Tag("slow")
     void repairedAdiAgreesInEveryState(String name, long states, long transitions, int depth) throws IOException {
