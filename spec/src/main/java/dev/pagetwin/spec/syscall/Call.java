@@ -151,6 +151,8 @@ public final class Call {
 
     /** The arguments that the text of this call names, in order. */
     public List<Arg> shownArgs() {
-        return type.args().stream().filter(arg -> has(arg) || ALWAYS_SHOWN.contains(arg)).toList();
+        return type.args().stream()
+                .filter(arg -> has(arg) || ALWAYS_SHOWN.contains(arg))
+                .toList();
     }
 }

@@ -118,7 +118,8 @@ class CheckLinuxTest {
             String firstReport = Files.readString(report);
 
             moving.startNewCache("another/cache");
-            assertThat(moving.run(directory, "check", withUsual("--fail-fast")).out()).isEqualTo(first.out());
+            assertThat(moving.run(directory, "check", withUsual("--fail-fast")).out())
+                    .isEqualTo(first.out());
             assertThat(report).hasContent(firstReport);
         }
     }

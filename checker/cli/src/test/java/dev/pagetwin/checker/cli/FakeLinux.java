@@ -156,8 +156,8 @@ final class FakeLinux implements AutoCloseable {
     }
 
     private List<String> line(Path directory, String command, Object... arguments) {
-        List<String> line = new ArrayList<>(List.of(
-                command, "--linux=" + root.resolve("linux"), "--cache=" + cache, "--no-sandbox"));
+        List<String> line = new ArrayList<>(
+                List.of(command, "--linux=" + root.resolve("linux"), "--cache=" + cache, "--no-sandbox"));
         for (Object argument : arguments) {
             Matcher file = FILE_OPTION.matcher(argument.toString());
             line.add(file.matches() ? file.group(1) + directory.resolve(file.group(2)) : argument.toString());

@@ -49,7 +49,13 @@ class CountsOnSparkTest extends CountsLargeTest {
                 ? null
                 : only == null ? new DesignName(null, design.name(), List.of()) : new DesignName(only, "", List.of());
         return new PairModelSource(
-                question.preset().name(), name, REFERENCE, question.symmetry(), question.depth(), question.maxStates(), only);
+                question.preset().name(),
+                name,
+                REFERENCE,
+                question.symmetry(),
+                question.depth(),
+                question.maxStates(),
+                only);
     }
 
     private static ExplorationResult answer(Question question, @Nullable String only, SearchCluster cluster)
@@ -82,15 +88,19 @@ class CountsOnSparkTest extends CountsLargeTest {
     }
 
     @Test
-void aDeadlockHasTheTraceThatItHasHere() throws IOException {
+    void aDeadlockHasTheTraceThatItHasHere() throws IOException {
         SeededBug bug = Objects.requireNonNull(SeededBugs.named("migration-waits-for-swap-fault"));
-        Question question = Question.all(Presets.get(bug.preset()), bug.design(), true).onlyMatching(bug::shownBy).within(bug.shortest() + 4);
+        Question question = Question.all(Presets.get(bug.preset()), bug.design(), true)
+                .onlyMatching(bug::shownBy)
+                .within(bug.shortest() + 4);
         ExplorationResult spark = answer(question, bug.id(), here.cluster());
         assertThat(spark.compare()).isEqualTo(Compare.PROGRESS);
-        assertThat(spark.outcome()).hasToString(Exploration.of(question, Options.defaults()).outcome().toString());
-}
+        assertThat(spark.outcome())
+                .hasToString(
+                        Exploration.of(question, Options.defaults()).outcome().toString());
+    }
 
-static Stream<SeededBug> someBugs() {
+    static Stream<SeededBug> someBugs() {
         List<SeededBug> tiny = SeededBugs.ALL.stream()
                 .filter(bug -> Presets.get(bug.preset()).isTiny() && bug.compare() == Compare.STATE)
                 .toList();

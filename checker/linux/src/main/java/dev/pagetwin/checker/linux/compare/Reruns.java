@@ -77,7 +77,9 @@ final class Reruns {
 
     /** A disturbance moves counters on both kernels, so only the direction of their difference must stay. Anything else must not take the base's value. */
     static boolean differsAlike(Difference first, Difference again) {
-        return isCounter(first) ? again.direction() == first.direction() : !again.now().equals(first.was());
+        return isCounter(first)
+                ? again.direction() == first.direction()
+                : !again.now().equals(first.was());
     }
 
     private static boolean isCounter(Difference difference) {

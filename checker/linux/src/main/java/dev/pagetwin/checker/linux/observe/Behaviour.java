@@ -1,7 +1,5 @@
 package dev.pagetwin.checker.linux.observe;
 
-import org.checkerframework.checker.nullness.qual.Nullable;
-import java.util.HashMap;
 import dev.pagetwin.checker.common.host.Resource;
 import dev.pagetwin.checker.linux.calls.CallRow;
 import dev.pagetwin.checker.linux.calls.CallTable;
@@ -15,6 +13,7 @@ import dev.pagetwin.spec.syscall.Errno;
 import dev.pagetwin.spec.syscall.Observation;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -23,6 +22,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The results, data, page states and counters that a program has shown from one call on, for a comparison with the
@@ -229,7 +229,9 @@ public final class Behaviour {
                     Smaps.parse(range, body).forEach((name, value) -> put(Category.PROCESS, name, process, value));
                 case "status" ->
                     body.forEach(line -> put(Category.PROCESS, key(line) + " in status", process, rest(line)));
-                case "file" -> body.forEach(line -> putCounter(key(line), "of the file", CounterFiles.number(rest(line)), rest(line)));
+                case "file" ->
+                    body.forEach(
+                            line -> putCounter(key(line), "of the file", CounterFiles.number(rest(line)), rest(line)));
                 default -> body.forEach(line -> addCounter(file, line, start));
             }
         }

@@ -30,7 +30,14 @@ public record Failure(
     public static final String RACE_SECTION = "Where the threads switch:";
 
     /** A failure without the stacks of its races. */
-    public Failure(Kind kind, String subject, int call, String message, String detail, Violation.@Nullable Mismatch mismatch, long amount) {
+    public Failure(
+            Kind kind,
+            String subject,
+            int call,
+            String message,
+            String detail,
+            Violation.@Nullable Mismatch mismatch,
+            long amount) {
         this(kind, subject, call, message, detail, mismatch, amount, List.of());
     }
 

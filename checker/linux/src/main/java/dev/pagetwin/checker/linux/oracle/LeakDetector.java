@@ -122,7 +122,9 @@ final class LeakDetector {
         if (later.crash() != null) {
             return CacheGrowth.UNKNOWN;
         }
-        return later.usage().driftSince(filled.usage()).containsKey(counter) ? CacheGrowth.CONTINUES : CacheGrowth.STOPS;
+        return later.usage().driftSince(filled.usage()).containsKey(counter)
+                ? CacheGrowth.CONTINUES
+                : CacheGrowth.STOPS;
     }
 
     /** Runs the programs from the initial state. Returns their crash, or null. */

@@ -90,7 +90,10 @@ final class Blame {
         BuiltSeries kernels = session.kernels();
         Failure failure = finding.failure();
         Failure located = failure.withDetail(kernels.stacks().withLines(failure.detail()))
-                .withRaceStacks(kernels.stacks().withLines(String.join("\n", failure.raceStacks())).lines().toList());
+                .withRaceStacks(kernels.stacks()
+                        .withLines(String.join("\n", failure.raceStacks()))
+                        .lines()
+                        .toList());
         Finding withLines = new Finding(finding.earlier(), finding.program(), located);
         Path file = test.counterexample();
         KernelCex cex = run.failures().cex(withLines, file == null ? Path.of(test.name()) : file);

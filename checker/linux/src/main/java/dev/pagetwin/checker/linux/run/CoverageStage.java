@@ -1,12 +1,12 @@
 package dev.pagetwin.checker.linux.run;
 
-import dev.pagetwin.checker.linux.triage.BaseFailures;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.linux.coverage.CoverageReport;
 import dev.pagetwin.checker.linux.coverage.DeletedLines;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.state.State;
+import dev.pagetwin.checker.linux.triage.BaseFailures;
 import dev.pagetwin.checker.linux.vm.GuestException;
 import dev.pagetwin.checker.linux.vm.VmConfig;
 import java.util.ArrayList;
@@ -88,7 +88,8 @@ record CoverageStage(KernelPair pair) {
         try (Guests guests = new Guests()) {
             Runner runner = guests.runner(vm);
             KernelRun ended = further.run(vm, runner, base, run -> hits.addAll(new KernelSearch(run).check(tree)));
-            BaseFailures failures = ended == null ? BaseFailures.NONE : ended.judge().baseFailures();
+            BaseFailures failures =
+                    ended == null ? BaseFailures.NONE : ended.judge().baseFailures();
             return new SeriesResults(List.of(), new BitSet(), runner.coverage(), List.of(), hits, failures, List.of());
         }
     }

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.linux.run;
 
-import dev.pagetwin.checker.linux.run.Redaction.Exposure;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Output;
@@ -10,6 +9,7 @@ import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.linux.calls.Capabilities;
 import dev.pagetwin.checker.linux.cex.KernelCex;
 import dev.pagetwin.checker.linux.report.KernelCexPage;
+import dev.pagetwin.checker.linux.run.Redaction.Exposure;
 import dev.pagetwin.checker.linux.triage.Bug;
 import dev.pagetwin.checker.linux.triage.Finding;
 import dev.pagetwin.checker.linux.triage.Judgement;
@@ -129,7 +129,8 @@ record KernelFailures(KernelTarget target, Capabilities kernel, RunContext conte
         } else if (bug.harmsBase()) {
             note = "; the base has another bug on this program";
         } else if (!bug.isBaseCleared()) {
-            note = "; the base or a release has a bug with this title, and not all nearby programs and timings could be tried";
+            note =
+                    "; the base or a release has a bug with this title, and not all nearby programs and timings could be tried";
         }
         TestResult test = Redaction.result(name, verdict, bug, note, exposure);
         return bug.known() ? test.asKnown() : test;

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.linux.run;
 
-import java.util.function.BiConsumer;
 import dev.pagetwin.checker.common.result.Budget;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
@@ -14,6 +13,7 @@ import dev.pagetwin.checker.linux.vm.VmConfig;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -74,7 +74,14 @@ record KernelPair(
         }
         return run == null
                 ? SeriesResults.NONE.withTests(tests).plusRan(ran)
-                : new SeriesResults(tests, ran, run.ranOnBase(), run.samples(), run.hits(), run.judge().baseFailures(), List.of(session.knobs()));
+                : new SeriesResults(
+                        tests,
+                        ran,
+                        run.ranOnBase(),
+                        run.samples(),
+                        run.hits(),
+                        run.judge().baseFailures(),
+                        List.of(session.knobs()));
     }
 
     /**

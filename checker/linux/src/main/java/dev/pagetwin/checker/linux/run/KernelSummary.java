@@ -302,8 +302,7 @@ final class KernelSummary {
             }
             if (result.verdict() == Verdict.SKIP) {
                 unreplayed++;
-                skipped.computeIfAbsent(
-                                result.message(), any -> new ArrayList<>())
+                skipped.computeIfAbsent(result.message(), any -> new ArrayList<>())
                         .add(Directories.name(Path.of(result.name())));
             }
         }

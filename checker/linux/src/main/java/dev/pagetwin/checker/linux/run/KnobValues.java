@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.linux.run;
 
-import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Baseline;
 import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.linux.vm.Setting;
 import dev.pagetwin.checker.linux.vm.VmConfig;
 import java.util.List;

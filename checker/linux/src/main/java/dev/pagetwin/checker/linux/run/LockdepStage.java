@@ -1,20 +1,20 @@
 package dev.pagetwin.checker.linux.run;
 
-import dev.pagetwin.checker.common.result.Budget;
-import dev.pagetwin.checker.linux.coverage.ChangedLine.Status;
-import dev.pagetwin.checker.common.text.Phrases;
-import java.util.stream.Stream;
 import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Budget;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.linux.coverage.ChangedLine.Status;
 import dev.pagetwin.checker.linux.coverage.CoverageReport;
 import dev.pagetwin.checker.linux.kbuild.Build;
 import dev.pagetwin.checker.linux.kbuild.CompileError;
 import dev.pagetwin.checker.linux.kbuild.KernelBuilder;
 import dev.pagetwin.checker.linux.patch.Series;
 import java.util.List;
+import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -58,7 +58,9 @@ final class LockdepStage {
             skip(earlier, "--no-lockdep was given");
             return earlier;
         }
-        List<KnobValues> knobs = Stream.concat(Stream.of(KnobValues.NONE), earlier.knobs().stream()).distinct().toList();
+        List<KnobValues> knobs = Stream.concat(Stream.of(KnobValues.NONE), earlier.knobs().stream())
+                .distinct()
+                .toList();
         Budget budget = budgets.forKnownCode(Budgets.Purpose.LOCKDEP, knobs.size());
         Session further = session.further(NAME, budget);
         LinuxTarget target = session.kernels().target().withLockdep();
@@ -107,15 +109,20 @@ final class LockdepStage {
     }
 
     /** Tests with each set of knob values that was searched without lockdep: the changed locking may be behind a knob. */
-    private SeriesResults test(KernelPair pair, UserTests tests, SeriesResults earlier, List<KnobValues> knobs, Budget budget) {
+    private SeriesResults test(
+            KernelPair pair, UserTests tests, SeriesResults earlier, List<KnobValues> knobs, Budget budget) {
         SeriesResults results = SeriesResults.NONE;
         for (KnobValues values : knobs) {
             if (!session.isUndecided(results)) {
                 break;
             }
-            Session further = session.further(NAME, budget).withKernels(pair.session().kernels()).withKnobs(values);
-            SeriesResults found = pair.testAgain(further, earlier, (locked, run) -> tests.before(
-                    run, locked.forUserTests(run), () -> search(locked, run, earlier)));
+            Session further = session.further(NAME, budget)
+                    .withKernels(pair.session().kernels())
+                    .withKnobs(values);
+            SeriesResults found = pair.testAgain(
+                    further,
+                    earlier,
+                    (locked, run) -> tests.before(run, locked.forUserTests(run), () -> search(locked, run, earlier)));
             session.summary().addFurther(further.summary(), NAME + values.options(), List.of());
             results = results.plus(found.withTests(found.problems().stream()
                     .map(test -> test.withDetail("with --lockdep\n" + test.detail()))

@@ -26,7 +26,8 @@ final class Redaction {
         BUG_OF_BASE;
 
         boolean withholds(Finding finding) {
-            return this == BUG_OF_BASE || this == SAME_FAILURE && finding.failure().sensitive();
+            return this == BUG_OF_BASE
+                    || this == SAME_FAILURE && finding.failure().sensitive();
         }
     }
 
@@ -49,9 +50,7 @@ final class Redaction {
 
     /** The name of a failure of the base. A signature lists the calls that it needs. */
     static String name(Finding ofBase) {
-        return withholds(ofBase)
-                ? ofBase.failure().title()
-                : ofBase.signature().toString();
+        return withholds(ofBase) ? ofBase.failure().title() : ofBase.signature().toString();
     }
 
     /** The transitions that a report may show. If the series fixes such a bug, any program that the base has not run may show it. */

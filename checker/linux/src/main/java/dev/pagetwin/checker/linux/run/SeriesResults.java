@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.linux.run;
 
-import dev.pagetwin.checker.linux.triage.BaseFailures;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.linux.state.State;
+import dev.pagetwin.checker.linux.triage.BaseFailures;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -19,8 +19,16 @@ import java.util.List;
  * @param ofBase the failures that the base has shown
  * @param knobs the values of the new knobs in each session that has booted
  */
-record SeriesResults(List<TestResult> tests, BitSet ran, BitSet ranOnBase, List<Program> samples, List<State> hits, BaseFailures ofBase, List<KnobValues> knobs) {
-    static final SeriesResults NONE = new SeriesResults(List.of(), new BitSet(), new BitSet(), List.of(), List.of(), BaseFailures.NONE, List.of());
+record SeriesResults(
+        List<TestResult> tests,
+        BitSet ran,
+        BitSet ranOnBase,
+        List<Program> samples,
+        List<State> hits,
+        BaseFailures ofBase,
+        List<KnobValues> knobs) {
+    static final SeriesResults NONE = new SeriesResults(
+            List.of(), new BitSet(), new BitSet(), List.of(), List.of(), BaseFailures.NONE, List.of());
 
     SeriesResults plus(SeriesResults more) {
         return new SeriesResults(
@@ -28,7 +36,9 @@ record SeriesResults(List<TestResult> tests, BitSet ran, BitSet ranOnBase, List<
                 union(ran, more.ran),
                 union(ranOnBase, more.ranOnBase),
                 concat(samples, more.samples),
-                concat(hits, more.hits), ofBase.plus(more.ofBase), concat(knobs, more.knobs));
+                concat(hits, more.hits),
+                ofBase.plus(more.ofBase),
+                concat(knobs, more.knobs));
     }
 
     SeriesResults withTests(List<TestResult> others) {

@@ -1,13 +1,10 @@
 package dev.pagetwin.checker.linux.triage;
 
-import dev.pagetwin.checker.linux.oracle.Outcome;
-import dev.pagetwin.spec.syscall.Violation;
-import java.util.EnumSet;
-import java.util.Set;
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.linux.calls.Capabilities;
 import dev.pagetwin.checker.linux.observe.LeakCounter;
 import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.oracle.Outcome;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.triage.Judgement.Known;
 import dev.pagetwin.checker.linux.triage.Judgement.New;
@@ -18,9 +15,12 @@ import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.Program;
 import dev.pagetwin.spec.syscall.Step;
+import dev.pagetwin.spec.syscall.Violation;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -246,7 +246,8 @@ final class BaseInquiry {
             return false;
         }
         Violation.Mismatch withoutPatch = onBase.mismatch();
-        return withoutPatch != null && page(nearby, onBase, withoutPatch) == page(cut.program(), finding.failure(), withPatch);
+        return withoutPatch != null
+                && page(nearby, onBase, withoutPatch) == page(cut.program(), finding.failure(), withPatch);
     }
 
     /** The page of a wrong value, counted from the start of the address space. */

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.linux.triage;
 
-import java.util.TreeMap;
 import dev.pagetwin.checker.linux.calls.Capabilities;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.FeatureProbe;
@@ -10,6 +9,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** What is known of the kernel without the patch: the bugs in the baseline, those that it has shown, and its features. */
@@ -54,7 +54,8 @@ final class BaseKnowledge {
     /** Records a program with which the base has failed. */
     void addExample(Finding finding) {
         Finding old = examples.get(finding.failure().title());
-        if (old == null || finding.program().calls().size() < old.program().calls().size()) {
+        if (old == null
+                || finding.program().calls().size() < old.program().calls().size()) {
             examples.put(finding.failure().title(), finding);
         }
     }

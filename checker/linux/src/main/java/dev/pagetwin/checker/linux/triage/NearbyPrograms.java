@@ -68,7 +68,8 @@ final class NearbyPrograms {
             int half = length / 2;
             if (half > 0) {
                 programs.add(program.with(index, call -> call.with(Arg.LEN, half)));
-                programs.add(program.with(index, call -> call.with(Arg.VA, call.va() + half).with(Arg.LEN, length - half)));
+                programs.add(program.with(
+                        index, call -> call.with(Arg.VA, call.va() + half).with(Arg.LEN, length - half)));
             }
         }
         return programs;

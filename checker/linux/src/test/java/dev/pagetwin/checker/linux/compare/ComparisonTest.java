@@ -123,8 +123,10 @@ class ComparisonTest {
     void aCounterMustKeepItsDirection() {
         Observable counter = new Observable(Observable.Category.COUNTER, "made_up", "");
         Difference first = new Difference(counter, "+9", "+8", 1);
-        assertThat(Reruns.differsAlike(first, new Difference(counter, "+12 kB", "0", 1))).isTrue();
-        assertThat(Reruns.differsAlike(first, new Difference(counter, "+9", "+10", -1))).isFalse();
+        assertThat(Reruns.differsAlike(first, new Difference(counter, "+12 kB", "0", 1)))
+                .isTrue();
+        assertThat(Reruns.differsAlike(first, new Difference(counter, "+9", "+10", -1)))
+                .isFalse();
     }
 
     @Test

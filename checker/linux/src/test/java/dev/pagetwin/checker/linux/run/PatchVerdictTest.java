@@ -129,8 +129,10 @@ class PatchVerdictTest {
     void aHarmlessFailureStaysPrivateIfItsProgramCrashesTheBase() {
         Finding loss = new Finding(Program.parse("setup; mmap"), Failure.of(Failure.Kind.LOST_DATA, 1, "made up"));
         Judgement known = new Judgement.Known(loss, Judgement.Rule.BASE_FAILS_TOO);
-        assertThat(failures().found(new Bug(loss.signature(), known, 1, false)).detail()).contains("mmap");
-        assertThat(failures().found(new Bug(loss.signature(), known, 1, true)).detail()).doesNotContain("mmap");
+        assertThat(failures().found(new Bug(loss.signature(), known, 1, false)).detail())
+                .contains("mmap");
+        assertThat(failures().found(new Bug(loss.signature(), known, 1, true)).detail())
+                .doesNotContain("mmap");
 
         TestResult blamed = failures().found(new Bug(loss.signature(), new Judgement.New(loss), 1, true));
         assertThat(blamed.verdict()).isEqualTo(Verdict.FAIL);
@@ -143,7 +145,9 @@ class PatchVerdictTest {
         Finding growth = new Finding(
                 Program.parse("setup; mmap"), new Failure(Failure.Kind.LEAK, "new objects", 0, "made up", "", null, 1));
         Judgement cache = new Judgement.Known(growth, Judgement.Rule.BOUNDED_CACHE);
-        assertThat(failures().found(new Bug(growth.signature(), cache, 1, false)).detail())
+        assertThat(failures()
+                        .found(new Bug(growth.signature(), cache, 1, false))
+                        .detail())
                 .contains("mmap")
                 .doesNotContain("security");
     }

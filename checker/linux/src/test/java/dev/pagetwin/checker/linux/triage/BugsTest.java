@@ -1,7 +1,5 @@
 package dev.pagetwin.checker.linux.triage;
 
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.ParameterizedTest;
 import static dev.pagetwin.checker.linux.triage.JudgeTest.finding;
 import static dev.pagetwin.checker.linux.triage.JudgeTest.judge;
 import static dev.pagetwin.checker.linux.triage.JudgeTest.runner;
@@ -12,6 +10,8 @@ import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class BugsTest implements Bugs.Listener {
     private static final Program LOCKS = Program.parse("setup; mmap; store data=1; mlock; read");
@@ -78,8 +78,8 @@ class BugsTest implements Bugs.Listener {
     void anUnconfirmedFailureDoesNotAbsorbANewOne() {
         Finding finding = finding("warning f on mlock", LOCKS);
         Bug blamed = new Bug(finding.signature(), new Judgement.New(finding), 1, false);
-        Bug unconfirmed =
-                new Bug(finding.signature(), new Judgement.Unconfirmed(finding, Judgement.Reason.INTERRUPTED), 1, false);
+        Bug unconfirmed = new Bug(
+                finding.signature(), new Judgement.Unconfirmed(finding, Judgement.Reason.INTERRUPTED), 1, false);
         assertThat(unconfirmed.covers(blamed)).isFalse();
         assertThat(unconfirmed.covers(unconfirmed)).isTrue();
         assertThat(blamed.covers(unconfirmed)).isTrue();

@@ -53,9 +53,11 @@ record Row(String id, String category, String preset, Compare compare, String pr
     }
 
     /** Ends the run in the first state that fails the progress check. */
-Row byProgress() {return new Row(id, category, preset, Compare.PROGRESS, property, origin);}
+    Row byProgress() {
+        return new Row(id, category, preset, Compare.PROGRESS, property, origin);
+    }
 
-/** The bug is in this design. */
+    /** The bug is in this design. */
     SeededBug in(Design design) {
         return new SeededBug(id, category, preset, compare, property, origin, design);
     }

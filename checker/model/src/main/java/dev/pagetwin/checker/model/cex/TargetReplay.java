@@ -28,7 +28,9 @@ public record TargetReplay(
         List<Counterexample.Step> steps = cex.allSteps();
         Run run = Twin.run(
                 bounds,
-                design, cex.compare() == Compare.PROGRESS ? Compare.PROGRESS : compare, steps.stream().map(Counterexample.Step::op).toList());
+                design,
+                cex.compare() == Compare.PROGRESS ? Compare.PROGRESS : compare,
+                steps.stream().map(Counterexample.Step::op).toList());
         if (run.divergence() != null) {
             return new TargetReplay(run.divergence(), null);
         }

@@ -63,7 +63,13 @@ public final class ImpactRun {
         return after;
     }
 
-    private static @Nullable ImpactRun of(Twin twin, Op op, Machine before, Divergence divergence) {if (divergence.failure() == FailureClass.PROGRESS) {return new ImpactRun(twin.checker(), twin.machine(), Harm.stalled(divergence.broken().get(0)));}
+    private static @Nullable ImpactRun of(Twin twin, Op op, Machine before, Divergence divergence) {
+        if (divergence.failure() == FailureClass.PROGRESS) {
+            return new ImpactRun(
+                    twin.checker(),
+                    twin.machine(),
+                    Harm.stalled(divergence.broken().get(0)));
+        }
         return entered(
                 twin.checker(),
                 op,
