@@ -33,6 +33,8 @@ public enum LinuxRelease {
             "split into=7",
             "split into=8",
             "split uneven=yes"),
+    /** The first release with MTE. It lacks what 6.1 lacks, and a fault sets the PTE before it frees the slot. */
+    LINUX_5_10("linux-5.10", LINUX_6_1, "swap-in-free.slot", "swap-in-free.set-pte"),
     /** Large folio swap-in only with swap cache bypass. No reuse of large folios, and no uneven splits. */
     LINUX_6_12("linux-6.12", "large-swap-in.read bypass=no", "large-reuse", "split uneven=yes"),
     /** No swap cache bypass and no swap slot cache. A fault sets the PTE before it frees the slot. */
@@ -51,6 +53,10 @@ public enum LinuxRelease {
     LinuxRelease(String text, String... never) {
         this.text = text;
         this.never = Set.of(never);
+    }
+
+    LinuxRelease(String text, LinuxRelease later, String... alsoNever) {
+        this(text, Stream.concat(later.never.stream(), Stream.of(alsoNever)).toArray(String[]::new));
     }
 
     /** Such as {@code linux-6.12}. */

@@ -53,6 +53,7 @@ public record Review(
                     posted("A PMD-mapped THP migrates: do its tags follow?", "NoLostTags", "tiny-adi-pmd"),
                     posted("A PMD-mapped THP is split: are saved tags freed?", "NoLeakedTagStorage", "tiny-adi-pmd")));
 
+    /** A later kernel frees the slot before it sets the PTE. That has its own question, so the others ask about Linux 5.10. */
     private static final Review MTE_2020 = new Review(
             "mte-2020",
             Mte2020Design.POSTED,
@@ -66,13 +67,17 @@ public record Review(
                     concern("Tags restored in the swap cache: are they saved again?", "mte-cached-forgets-drop"),
                     concern("The tags are restored twice: is it harmless?", "mte-2020-restores-over-newer-tags"),
                     new Concern("Readahead reads an unmapped page: are tags kept?", "NoLostTags", "tiny-pair"),
-                    new Concern("fork: does the child get the tags?", "ProgramReadsItsTags", "swap+fork"),
-                    new Concern("The slot is reused: are old saved tags replaced?", "NoStaleTags", "swap+mremap"),
+                    new Concern("fork: does the child get the tags?", "ProgramReadsItsTags", "swap+fork@linux-5.10"),
+                    new Concern(
+                            "The slot is reused: are old saved tags replaced?",
+                            "NoStaleTags",
+                            "swap+mremap@linux-5.10"),
                     new Concern("Saving tags fails: are page and PTEs unchanged?", "NoLostTags", "tiny-pair"),
                     new Concern("The swap entry is zapped: are saved tags freed?", "NoLeakedTagStorage", "tiny-pair"),
                     new Concern("swapoff maps the page (unuse_pte): tags back?", "ProgramReadsItsTags", "fork+swapoff"),
                     new Concern("mremap moves the swap entry: do its tags follow?", "NoLostTags", "tiny-mremap"),
-                    new Concern("The page migrates: do its tags follow?", "NoLostTags", "swap+fork+migration"),
+                    new Concern(
+                            "The page migrates: do its tags follow?", "NoLostTags", "swap+fork+migration@linux-5.10"),
                     new Concern("shmem is swapped in without a PTE: tags restored?", "NoLostTags", "swapoff+shmem")));
 
     private static final Review CONTPTE = new Review(

@@ -29,6 +29,7 @@ import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Split;
+import dev.pagetwin.spec.op.WritableSwapIn;
 import dev.pagetwin.spec.state.Id;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Pfn;
@@ -79,10 +80,13 @@ final class RejectionScope {
 
     /**
      * The rejections of this operation that apply to all of its kind on the same address space or page. A folio split
-     * to order 0 may succeed where a split to a higher order is rejected.
+     * to order 0 may succeed where a split to a higher order is rejected, and a fault may map one page where it
+     * cannot map a large folio.
      */
     static Set<Rejection> of(OpKind kind, Op op) {
-        return op instanceof Split split && (split.into() > 0 || split.uneven()) ? NONE : of(kind);
+        boolean largeSplit = op instanceof Split split && (split.into() > 0 || split.uneven());
+        boolean largeSwapIn = op instanceof WritableSwapIn swapIn && swapIn.large();
+        return largeSplit || largeSwapIn ? NONE : of(kind);
     }
 
     /** The reasons that can depend on the first argument alone for this kind of operation. */
