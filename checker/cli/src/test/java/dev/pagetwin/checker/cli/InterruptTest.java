@@ -71,7 +71,7 @@ class InterruptTest {
     void anExplorationNamesTheRemainingPresets() {
         Ran ran = stopped("explore", "--preset", "tiny-swap", "--preset", "tiny-sync");
         assertThat(ran.code()).isEqualTo(ExitCode.INCONCLUSIVE);
-        assertThat(ran.words()).contains("tiny-swap, interrupted", "interrupted before 1 preset");
+        assertThat(ran.words()).contains("tiny-swap, stopped at depth 0, interrupted", "interrupted before 1 preset");
     }
 
     @Test
@@ -136,6 +136,6 @@ class InterruptTest {
         assertThat(process.exitValue()).isEqualTo(ExitCode.INCONCLUSIVE);
         assertThat(Files.readString(output, StandardCharsets.UTF_8))
                 .contains("pagetwin: interrupted, stopping; repeat to exit at once")
-                .contains("INCONCLUSIVE: small-mix, interrupted");
+                .containsPattern("INCONCLUSIVE: small-mix, stopped at depth \\d+, interrupted");
     }
 }

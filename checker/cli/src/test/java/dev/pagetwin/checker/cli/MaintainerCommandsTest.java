@@ -44,7 +44,7 @@ class MaintainerCommandsTest {
                     hunt | hunt: expected the names of bugs, or --all
                     hunt --all BUG | hunt: expected the names of bugs, or --all
                     hunt nope | hunt: found 'nope', expected a seeded bug
-                    hunt --all --compare x | 'x' is not one of state, refinement, results; see pagetwin hunt --help
+                    hunt --all --compare x | 'x' is not one of state, refinement, results, progress; see pagetwin hunt --help
                     hunt BUG --out /dev/null/out | /dev/null is not a directory
                     """)
     void badInputGetsOneLine(String line, String message) {

@@ -62,7 +62,7 @@ class ReviewCommandTest {
                 .hasSize(2);
         assertThat(strings(in(json.getAsJsonArray("questions"), "tiny-adi-pmd"), "design"))
                 .containsOnly("adi");
-        assertThat(strings(in(json.getAsJsonArray("proposals"), "adi+pin"), "answer"))
+        assertThat(strings(in(json.getAsJsonArray("proposals"), "tiny-adi-pin"), "answer"))
                 .as("asked first whether a page is pinned, nothing is saved for one")
                 .doesNotContain("FAIL")
                 .hasSize(1);

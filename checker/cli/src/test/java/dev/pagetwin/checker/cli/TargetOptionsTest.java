@@ -44,6 +44,8 @@ class TargetOptionsTest {
             List.of("adi"),
             "list",
             List.of("bugs", "kernels"),
+            "conform",
+            List.of("--kernel 6.12"),
             "setup",
             List.of("", "--kconfig"));
 

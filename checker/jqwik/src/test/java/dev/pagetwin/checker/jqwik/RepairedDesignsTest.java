@@ -24,7 +24,7 @@ class RepairedDesignsTest {
             chains = LockstepChains.of(design, Review.named(review).presets().toArray(String[]::new));
         }
 
-        @Property(seed = "1", tries = 150)
+        @Property(seed = "1", tries = 300)
         @StatisticsReport(onFailureOnly = true)
         void agrees(@ForAll("chains") ActionChain<Twin> chain) {
             chain.run();

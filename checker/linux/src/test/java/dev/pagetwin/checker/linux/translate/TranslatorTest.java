@@ -31,7 +31,7 @@ class TranslatorTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"4096, 131", "16384, 110", "65536, 110"})
+    @CsvSource({"4096, 132", "16384, 111", "65536, 111"})
     void committedCounterexamplesStayTranslatable(int pageSize, int expected) throws Exception {
         int translated = 0;
         for (String directory : List.of("adi", "contpte", "mte", "tagstorage")) {

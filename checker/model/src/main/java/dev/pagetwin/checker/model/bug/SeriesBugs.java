@@ -28,7 +28,7 @@ final class SeriesBugs {
             adi("adi-zap-leaks-tags", "tiny-adi", "NoLeakedTagStorage")
                     .from("review of " + Subjects.ADI_FIX)
                     .in(AdiDesign.POSTED),
-            adi("adi-failed-unmap-leaks-tags", "adi+pin", "NoLeakedTagStorage")
+            adi("adi-failed-unmap-leaks-tags", "tiny-adi-pin", "NoLeakedTagStorage")
                     .from("review of " + Subjects.ADI_FIX)
                     .in(AdiDesign.POSTED),
             adi("adi-migration-leaks-tags", "migration+adi", "NoLeakedTagStorage")

@@ -45,6 +45,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
+import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
 
 /**
  * The abstraction function: maps the implementation's state to a specification {@link Machine}. It is the only place
@@ -140,6 +141,25 @@ final class Abstraction {
         }
         return new HardwareEvent.BlockAfterStep(
                 written.mm(), Va.of(first), Collections.unmodifiableList(entries), folios);
+    }
+
+    /** Appends all that {@link #block} reads for a PTE at the address {@code written}. */
+    void appendBlock(int mm, int written, LongArrayList key) {
+        key.add(view.alive(mm) ? 1 : 0);
+        int first = written & -bounds.contPtes();
+        int end = Math.min(first + bounds.contPtes(), bounds.vas());
+        for (int va = first; view.alive(mm) && va < end; va++) {
+            long pte = view.rawPte(mm, va);
+            key.add(pte);
+            if (PteCodec.isValid(pte) && !PteCodec.isZero(pte)) {
+                key.add(view.head(PteCodec.pfn(pte)));
+            }
+        }
+    }
+
+    /** Whether the implementation folds PTEs into contpte blocks. */
+    boolean folds() {
+        return view.folds();
     }
 
     /** Whether the return code is this rejection. */

@@ -1,8 +1,6 @@
 package dev.pagetwin.checker.model.twin;
 
 import dev.pagetwin.impl.HardwareListener;
-import dev.pagetwin.impl.KernelView;
-import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.monitor.Agent;
 import dev.pagetwin.spec.monitor.HardwareEvent;
@@ -35,13 +33,11 @@ final class EventLog implements HardwareListener {
     private static final int EVENT_WORDS = 5;
 
     private final Bounds bounds;
-    private final KernelView view;
     private final Abstraction abstraction;
     private final LongArrayList log = new LongArrayList();
 
-    EventLog(Bounds bounds, KernelView view, Abstraction abstraction) {
+    EventLog(Bounds bounds, Abstraction abstraction) {
         this.bounds = bounds;
-        this.view = view;
         this.abstraction = abstraction;
     }
 
@@ -60,7 +56,7 @@ final class EventLog implements HardwareListener {
         for (int at = 0; at < log.size(); at += EVENT_WORDS) {
             HardwareEvent event = decode(at);
             events.add(event);
-            if (view.folds() && event instanceof HardwareEvent.PteWritten written) {
+            if (abstraction.folds() && event instanceof HardwareEvent.PteWritten written) {
                 HardwareEvent block = abstraction.block(written);
                 if (block != null) {
                     blocks.add(block);
@@ -75,22 +71,9 @@ final class EventLog implements HardwareListener {
     void appendTo(LongArrayList key) {
         key.add(log.size());
         key.addAll(log);
-        for (int at = 0; view.folds() && at < log.size(); at += EVENT_WORDS) {
+        for (int at = 0; abstraction.folds() && at < log.size(); at += EVENT_WORDS) {
             if (log.get(at) == EventType.PTE_WRITTEN.ordinal()) {
-                appendBlock((int) log.get(at + 1), (int) log.get(at + 2), key);
-            }
-        }
-    }
-
-    private void appendBlock(int mm, int written, LongArrayList key) {
-        key.add(view.alive(mm) ? 1 : 0);
-        int first = written & -bounds.contPtes();
-        int end = Math.min(first + bounds.contPtes(), bounds.vas());
-        for (int va = first; view.alive(mm) && va < end; va++) {
-            long pte = view.rawPte(mm, va);
-            key.add(pte);
-            if (PteCodec.isValid(pte) && !PteCodec.isZero(pte)) {
-                key.add(view.head(PteCodec.pfn(pte)));
+                abstraction.appendBlock((int) log.get(at + 1), (int) log.get(at + 2), key);
             }
         }
     }

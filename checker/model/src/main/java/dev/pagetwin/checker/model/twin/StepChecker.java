@@ -50,7 +50,7 @@ public final class StepChecker {
         this.own = kernel.designState() instanceof OwnProperties properties ? properties : OwnProperties.NONE;
         this.abstraction = new Abstraction(kernel.view(), bounds);
         this.counted = new ReferenceCounts(bounds);
-        this.log = new EventLog(bounds, kernel.view(), abstraction);
+        this.log = new EventLog(bounds, abstraction);
         kernel.setListener(log);
     }
 
