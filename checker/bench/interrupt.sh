@@ -2,7 +2,7 @@
 # interrupt.sh TREE CACHE [KILLS [SEED]]: kills a rebuild of two small files at random moments, by SIGKILL and by SIGINT
 # in turn, and compares the Image of each rerun with that of an undisturbed build. Nothing boots, and TREE is not
 # modified. No other command should build in CACHE meanwhile. If CLASSPATH is set, it replaces this checkout's classes.
-# Job control gives each build a process group, and keeps it from ignoring SIGINT.
+# Job control gives each build a process group. If this script runs in the background, a build would ignore SIGINT.
 set -eum
 tree=$(realpath "$1") cache=$(realpath "$2") kills=${3:-20}
 RANDOM=${4:-1}
@@ -10,7 +10,7 @@ CLASSPATH=${CLASSPATH:-$("$(dirname "$0")/classpath.sh")}
 export CLASSPATH
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-rebuild=(java -XX:+UseSerialGC -XX:TieredStopAtLevel=1 dev.pagetwin.checker.bench.kbuild.Rebuild "$cache" "$tree" "$work/patch")
+rebuild=(env --default-signal=INT java -XX:+UseSerialGC -XX:TieredStopAtLevel=1 dev.pagetwin.checker.bench.kbuild.Rebuild "$cache" "$tree" "$work/patch")
 
 # Each file gains a variable that no cached kernel has, so a stale object shows in the Image.
 for name in msync mincore; do
