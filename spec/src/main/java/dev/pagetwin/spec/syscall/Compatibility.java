@@ -149,8 +149,16 @@ public final class Compatibility {
         if (was.fault() != Fault.NONE) {
             return true;
         }
-        Oracle oracle =
-                Oracle.initial(program.setup().with(Arg.UNCHECKED, false).with(Arg.POOL, 0));
+        // The specification has SIGBUS in place of a handler. So it cannot judge faults or filled pages, but all other
+        // values.
+        if (program.setup().has(Arg.HANDLER)) {
+            boolean zeroPage = dependsOnZeroPage(program, was, now);
+            if (zeroPage || now.kind() == Kind.WRONG_FAULT) {
+                return zeroPage;
+            }
+        }
+        Oracle oracle = Oracle.initial(
+                program.setup().with(Arg.UNCHECKED, false).with(Arg.POOL, 0).with(Arg.HANDLER, 0));
         for (int i = 0; i < program.calls().size(); i++) {
             Step step = new Step(program.calls().get(i));
             if (step.predict(oracle.memory()) == null) {

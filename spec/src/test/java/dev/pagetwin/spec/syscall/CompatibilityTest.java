@@ -34,6 +34,8 @@ class CompatibilityTest {
             true  | unchecked=yes handler=fill | uffd.register; load: 0 > SIGBUS
             false | unchecked=yes handler=fill | uffd.register; load: 0 > 200
             true  | unchecked=yes handler=fill | uffd.register; load: 1 > 200
+            false | unchecked=yes handler=fill | store data=1; uffd.register; load: 0 > 1
+            true  | unchecked=yes handler=fill | store data=1; uffd.register; load: 1 > 0
             true  | pages=1       | madvise.cold: ok > EINVAL
             false | pages=1       | madvise.cold: EINVAL > ok
             false | pages=1       | madvise.cold: EINVAL > ENOMEM
