@@ -25,50 +25,25 @@ final class AnnotatedBits extends Bits {
 
     /** Appends an id of one of the {@link IdKinds}. All ids have the same width. */
     void putId(int kind, int id, int width) {
-        note(length(), kind, id);
-        idBits = width;
-        putChecked(id, width);
-    }
-
-    private void note(int place, int kind, int id) {
         if (notes == places.length) {
             places = Arrays.copyOf(places, 2 * notes);
             kinds = Arrays.copyOf(kinds, 2 * notes);
             ids = Arrays.copyOf(ids, 2 * notes);
         }
-        places[notes] = place;
+        places[notes] = length();
         kinds[notes] = kind;
         ids[notes++] = id;
-    }
-
-    /** Appends the sections {@code from} (inclusive) to {@code to} (exclusive) of another state, with their annotations. */
-    void append(AnnotatedBits other, int from, int to) {
-        int moved = length() - other.begins[from];
-        for (int part = from; part < to; part++) {
-            beginSection(other.begins[part] + moved, other.firsts[part] - other.firsts[from] + notes);
-        }
-        for (int i = other.first(from); i < other.first(to); i++) {
-            note(other.places[i] + moved, other.kinds[i], other.ids[i]);
-        }
-        idBits = Math.max(idBits, other.idBits);
-        put(other, other.begins[from], to == other.parts ? other.length() : other.begins[to]);
-    }
-
-    int sections() {
-        return parts;
+        idBits = width;
+        putChecked(id, width);
     }
 
     void beginSection() {
-        beginSection(length(), notes);
-    }
-
-    private void beginSection(int place, int firstNote) {
         if (parts == begins.length) {
             begins = Arrays.copyOf(begins, 2 * parts);
             firsts = Arrays.copyOf(firsts, 2 * parts);
         }
-        begins[parts] = place;
-        firsts[parts++] = firstNote;
+        begins[parts] = length();
+        firsts[parts++] = notes;
     }
 
     /** The index of a section's first recorded id; past the last section, the total number of ids. */

@@ -37,17 +37,10 @@ final class MachineEncoder {
     private final int idBits;
     private final AnnotatedBits out;
 
-    /** A state and its encoding. A step leaves most of its objects as they are, so their sections need only be copied. */
-    private Machine base;
-
-    private final AnnotatedBits baseBits = new AnnotatedBits();
-    private boolean hasBase;
-
     MachineEncoder(Bounds bounds, AnnotatedBits out) {
         this.bounds = bounds;
         this.idBits = idBits(bounds);
         this.out = out;
-        this.base = Machine.boot(bounds);
     }
 
     /** The width of an id, and of a length in pages. */
@@ -65,45 +58,14 @@ final class MachineEncoder {
             throw new IllegalArgumentException("found " + m.bounds() + ", expected " + bounds);
         }
         for (int i = 0; i < bounds.mms(); i++) {
-            Mm mm = m.mms().get(MmId.of(i));
-            if (!copied(mm == base.mms().get(MmId.of(i)), 1)) {
-                out.beginSection();
-                mm(mm);
-            }
+            out.beginSection();
+            mm(m.mms().get(MmId.of(i)));
         }
-        if (!copied(m.folios() == base.folios() && m.pages() == base.pages(), bounds.pages())) {
-            frames(m);
-        }
-        if (!copied(
-                m.slots() == base.slots() && m.file() == base.file() && m.devices() == base.devices(),
-                bounds.slots() + 1)) {
-            swapAndFile(m);
-        }
-    }
-
-    /** Makes the successors of this state cheaper to encode. Overwrites the output. */
-    void setBase(Machine m) {
-        out.clear();
-        put(m);
-        baseBits.clear();
-        baseBits.append(out, 0, out.sections());
-        base = m;
-        hasBase = true;
-    }
-
-    private void frames(Machine m) {
         for (int i = 0; i < bounds.pages(); i++) {
-            Pfn pfn = Pfn.of(i);
-            Folio folio = m.folios().get(pfn);
-            if (!copied(folio == base.folios().get(pfn) && m.page(pfn) == base.page(pfn), 1)) {
-                out.beginSection();
-                folio(folio);
-                page(m.page(pfn));
-            }
+            out.beginSection();
+            folio(m.folios().get(Pfn.of(i)));
+            page(m.page(Pfn.of(i)));
         }
-    }
-
-    private void swapAndFile(Machine m) {
         for (int i = 0; i < bounds.slots(); i++) {
             out.beginSection();
             nibble(m.slot(SlotId.of(i)).state().ordinal());
@@ -117,14 +79,6 @@ final class MachineEncoder {
         for (int i = 0; i < bounds.devices(); i++) {
             nibble(m.devices().at(SwapDeviceId.of(i)).ordinal());
         }
-    }
-
-    /** Copies the next sections from the base if they are unchanged, and returns whether it did. */
-    private boolean copied(boolean unchanged, int sections) {
-        if (unchanged && hasBase) {
-            out.append(baseBits, out.sections(), out.sections() + sections);
-        }
-        return unchanged && hasBase;
     }
 
     private void mm(@Nullable Mm mm) {
@@ -158,8 +112,9 @@ final class MachineEncoder {
 
     private void vma(@Nullable Vma vma) {
         if (present(vma)) {
+            nibble(vma.prot().ordinal());
             Offset offset = vma.offset();
-            nibbleAndFlags(vma.prot().ordinal(), vma.mte(), offset != null);
+            flags(vma.mte(), offset != null);
             if (offset != null) {
                 number(offset.index());
             }
@@ -173,7 +128,8 @@ final class MachineEncoder {
         } else if (pte instanceof Pte.Present present) {
             nibble(1);
             pfn(present.page());
-            nibbleAndFlags(present.prot().ordinal(), present.tagged(), present.dirty());
+            nibble(present.prot().ordinal());
+            flags(present.tagged(), present.dirty());
             nibble(present.age().ordinal());
             flag(present.waits());
         } else if (pte instanceof Pte.Swap swap) {
@@ -276,7 +232,8 @@ final class MachineEncoder {
     private void page(Page page) {
         nibble(page.data());
         tags(page.tags());
-        nibbleAndFlags(page.tagState().ordinal(), page.exclusive(), page.reserved());
+        nibble(page.tagState().ordinal());
+        flags(page.exclusive(), page.reserved());
     }
 
     private void content(Content content) {
@@ -335,10 +292,6 @@ final class MachineEncoder {
 
     private void nibble(int value) {
         out.putChecked(value, NIBBLE);
-    }
-
-    private void nibbleAndFlags(int ordinal, boolean first, boolean second) {
-        out.put(ordinal | (first ? 1 << NIBBLE : 0) | (second ? 2 << NIBBLE : 0), NIBBLE + 2);
     }
 
     /** Writes whether there is a value, and returns the same. */

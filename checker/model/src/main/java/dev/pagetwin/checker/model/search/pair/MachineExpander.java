@@ -53,7 +53,6 @@ abstract class MachineExpander implements Expander {
     public void load(long[] words, int from, int length) {
         depth = head == 0 ? 0 : (int) words[from];
         machine = decoder.get(words, from + head, length - head);
-        encoder.setBase(machine);
     }
 
     /** The number of words that {@link #load} has decoded. */

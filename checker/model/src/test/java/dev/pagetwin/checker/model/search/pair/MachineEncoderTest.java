@@ -18,7 +18,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
-import java.util.function.IntFunction;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -48,30 +47,6 @@ class MachineEncoderTest {
             assertThat(decoded).isEqualTo(machine);
             assertThat(decoder.wordsRead()).isEqualTo(words.length);
             assertThat(encode(decoded)).isEqualTo(words);
-        }
-    }
-
-    @Test
-    void aBaseChangesNoEncoding() throws ReflectiveOperationException {
-        AnnotatedBits bits = new AnnotatedBits();
-        MachineEncoder encoder = new MachineEncoder(BOUNDS, bits);
-        Machine base = (Machine) any(Machine.class);
-        Machine other = (Machine) any(Machine.class);
-        encoder.setBase(base);
-        for (int changed = 0; changed < 1 << 6; changed++) {
-            int mask = changed;
-            IntFunction<Machine> source = component -> (mask >> component & 1) == 0 ? base : other;
-            Machine mixed = new Machine(
-                    BOUNDS,
-                    source.apply(0).mms(),
-                    source.apply(1).file(),
-                    source.apply(2).folios(),
-                    source.apply(3).pages(),
-                    source.apply(4).slots(),
-                    source.apply(5).devices());
-            bits.clear();
-            encoder.put(mixed);
-            assertThat(Arrays.copyOf(bits.array(), bits.words())).isEqualTo(encode(mixed));
         }
     }
 
