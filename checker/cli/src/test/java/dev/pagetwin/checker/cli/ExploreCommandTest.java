@@ -1,10 +1,12 @@
 package dev.pagetwin.checker.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import dev.pagetwin.checker.common.result.ExitCode;
+import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -156,5 +158,15 @@ class ExploreCommandTest {
         for (String list : List.of("features", "presets")) {
             assertThat(Ran.of("list", list).out().lines()).hasSizeBetween(5, 24).allMatch(line -> line.length() <= 80);
         }
+    }
+
+    @Test
+    void aTableNeverReplacesADevice(@TempDir Path directory) throws IOException {
+        Path link = Files.createSymbolicLink(directory.resolve("null"), Path.of("/dev/null"));
+
+        assertThat(Ran.of("explore", "--features", "zap", "--table", link).code())
+                .isEqualTo(ExitCode.BAD_INPUT);
+        assertThatThrownBy(() -> Output.write(link, "")).hasMessageContaining("not a regular file");
+        assertThat(link).isSymbolicLink();
     }
 }

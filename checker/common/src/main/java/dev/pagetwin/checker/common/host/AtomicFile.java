@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.AtomicMoveNotSupportedException;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -36,6 +37,9 @@ public final class AtomicFile {
         if (directory == null) {
             throw new IOException(file + " is not a file's name");
         }
+        if (isSpecial(file)) {
+            throw new FileSystemException(file.toString(), null, "not a regular file");
+        }
         Files.createDirectories(directory);
         String prefix = "." + absolute.getFileName() + ".";
         removeLeft(directory, prefix);
@@ -49,6 +53,11 @@ public final class AtomicFile {
             drop(temporary);
             UNFINISHED.remove(temporary);
         }
+    }
+
+    /** Whether this is, or links to, a device, pipe or socket. A rename would destroy it. */
+    public static boolean isSpecial(Path file) {
+        return Files.exists(file) && !Files.isRegularFile(file) && !Files.isDirectory(file);
     }
 
     /** Removes this file's temporary copies left by dead processes. */

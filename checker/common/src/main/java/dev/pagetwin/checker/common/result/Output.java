@@ -44,6 +44,9 @@ public final class Output {
         if (file != null && Files.isDirectory(file)) {
             throw new BadInput(option + " " + file + ": found a directory, expected the name of a file");
         }
+        if (file != null && AtomicFile.isSpecial(file)) {
+            throw new BadInput(option + " " + file + ": found a device, pipe or socket, expected a regular file");
+        }
         Path directory = file == null ? null : file.toAbsolutePath().getParent();
         if (directory != null) {
             checkWritable(directory);
