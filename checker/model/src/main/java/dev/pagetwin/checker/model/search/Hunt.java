@@ -22,6 +22,7 @@ import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
@@ -97,11 +98,11 @@ public final class Hunt {
             // The search reports the state that is stuck. An earlier one may already have no way out.
             Run stalled = Twin.run(preset.bounds(), design, compare, ops);
             FailureIdentity keep = FailureIdentity.of(reproduced(stalled.divergence(), design));
-            MinimisedRun shrunk = minimised(preset.bounds(), design, compare, stalled.ops(), keep, Stop.NEVER);
+            MinimisedRun shrunk = minimisedWithin(preset, design, compare, stalled.ops(), keep);
             run = shrunk.run();
             minimal = claim(shrunk, ops.size());
         } else {
-            run = plain(preset.bounds(), design, compare, ops, mustBreak);
+            run = plain(preset, design, compare, ops, mustBreak);
             minimal = new Minimal(ops.size(), null, Minimal.Claim.SHORTEST);
         }
         Counterexample raw = Counterexample.found(
@@ -118,16 +119,16 @@ public final class Hunt {
     }
 
     /**
-     * The simplest run of the same length that has the same failure class and violates the given properties.
+     * The preset's simplest run of the same length that has the same failure class and violates the given properties.
      *
      * @throws Unsupported if the run does not fail at its last operation
      */
-    public static Run plain(Bounds bounds, Design design, Compare compare, List<Op> ops, List<String> mustBreak) {
-        Run found = Twin.run(bounds, design, compare, ops);
+    public static Run plain(Preset preset, Design design, Compare compare, List<Op> ops, List<String> mustBreak) {
+        Run found = Twin.run(preset.bounds(), design, compare, ops);
         Divergence divergence = reproduced(found.ops().size() == ops.size() ? found.divergence() : null, design);
         FailureIdentity keep = new FailureIdentity(divergence.failure(), mustBreak);
-        MinimisedRun plain = minimised(bounds, design, compare, ops, keep, Stop.NEVER);
-        // A shorter run must use operations outside the preset, so keep the original in that case.
+        MinimisedRun plain = minimisedWithin(preset, design, compare, ops, keep);
+        // The search has ruled out every shorter run with the wanted failure.
         return plain.ops().size() == ops.size() ? plain.run() : found;
     }
 
@@ -201,6 +202,24 @@ public final class Hunt {
             Bounds bounds, Design design, Compare compare, List<Op> ops, FailureIdentity keep, Stop stop) {
         ShrinkBudget budget = ReplayCost.shrinking(bounds, ops.size()).or(stop);
         return Minimiser.minimise(bounds, ops, keep, list -> Twin.run(bounds, design, compare, list), budget);
+    }
+
+    /** Shrinks with the preset's operations alone: the kernel that it stands for may lack the others. */
+    private static MinimisedRun minimisedWithin(
+            Preset preset, Design design, Compare compare, List<Op> ops, FailureIdentity keep) {
+        Set<Op> enabled = new HashSet<>();
+        preset.alphabet().forEach(enabled::addAll);
+        Bounds bounds = preset.bounds();
+        return Minimiser.minimise(
+                bounds,
+                ops,
+                keep,
+                list -> Twin.run(
+                        bounds,
+                        design,
+                        compare,
+                        list.stream().filter(enabled::contains).toList()),
+                ReplayCost.shrinking(bounds, ops.size()));
     }
 
     private static Counterexample counterexample(

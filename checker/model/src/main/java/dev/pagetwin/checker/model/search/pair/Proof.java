@@ -75,6 +75,6 @@ public final class Proof {
             return cex.withMinimal(new Minimal(steps, from, Minimal.Claim.SHORTEST));
         }
         Minimal minimal = new Minimal(shorter.size(), from == null ? steps : from, Minimal.Claim.SHORTEST);
-        return cex.withRun(Hunt.plain(cex.bounds(), design, cex.compare(), shorter, keep.broken()), minimal);
+        return cex.withRun(Hunt.plain(preset(), design, cex.compare(), shorter, keep.broken()), minimal);
     }
 }

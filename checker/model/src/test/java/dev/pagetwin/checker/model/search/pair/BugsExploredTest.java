@@ -80,4 +80,19 @@ class BugsExploredTest {
         preset(bug).alphabet().forEach(alphabet::addAll);
         assertThat(alphabet).containsAll(shortest.ops());
     }
+
+    @Test
+    void aTraceIsSimplifiedWithinItsPreset() throws IOException {
+        SeededBug bug = Objects.requireNonNull(SeededBugs.named("fork-keeps-write"));
+        Preset whole = Presets.get("fork+zap");
+        Set<String> frozen = new HashSet<>(whole.frozen());
+        frozen.add("fault page=p0");
+        Preset preset = new Preset(whole.name(), "not the simplest frame", whole.bounds(), whole.paths(), frozen);
+        List<Op> failing = Exploration.of(Question.all(preset, bug.design(), false), Options.defaults())
+                .failing();
+
+        assertThat(Hunt.shortest(bug.design(), Compare.STATE, null, preset, failing)
+                        .ops())
+                .isSubsetOf(preset.alphabet().stream().flatMap(List::stream).toList());
+    }
 }
