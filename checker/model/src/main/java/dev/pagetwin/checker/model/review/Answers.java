@@ -115,7 +115,7 @@ public final class Answers {
         ExplorationResult explored = explorer.apply(question);
         List<Op> failing = explored.failing();
         Counterexample cex = failing == null ? null : Hunt.shortest(design, explored.compare(), hole, preset, failing);
-        boolean complete = explored.isExhausted() && explored.unwanted() == 0;
+        boolean complete = explored.provesProgress() && !explored.featuresNeverMet();
         return new Answer(design, preset, explored.outcome().distinct(), complete, cex);
     }
 }
