@@ -2,13 +2,7 @@ package dev.pagetwin.spec.op;
 
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.id.Rejection;
-import dev.pagetwin.spec.state.Id;
-import dev.pagetwin.spec.state.MmId;
-import dev.pagetwin.spec.state.Offset;
-import dev.pagetwin.spec.state.Pfn;
-import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.SwapDeviceId;
-import dev.pagetwin.spec.state.Va;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.RecordComponent;
 import java.util.ArrayList;
@@ -20,7 +14,6 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.function.BiPredicate;
 import java.util.regex.Pattern;
-import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Name, argument domains and rejections of an operation type, read from its record to print, parse and list it. */
@@ -193,60 +186,11 @@ public final class OpKind {
 
         /** Every value within the bounds, in order; none, where it is a value, is last. */
         public List<@Nullable Object> domain(Bounds bounds) {
-            List<@Nullable Object> values = new ArrayList<>(present(bounds));
+            List<@Nullable Object> values = new ArrayList<>(ArgValues.of(type(), name(), bounds));
             if (nullable()) {
                 values.add(null);
             }
             return values;
-        }
-
-        private List<? extends Object> present(Bounds b) {
-            if (Id.class.isAssignableFrom(type())) {
-                return ids(b);
-            }
-            if (type() == boolean.class) {
-                return name().equals("uneven") && b.order() < 3 ? List.of(false) : List.of(false, true);
-            }
-            Object[] constants = type().getEnumConstants();
-            if (constants != null) {
-                return Arrays.asList(constants);
-            }
-            return switch (name()) {
-                case "len", "size" -> IntStream.rangeClosed(1, b.vas()).boxed().toList();
-                case "order" -> IntStream.rangeClosed(1, b.order()).boxed().toList();
-                case "into" ->
-                    IntStream.range(0, Math.max(1, b.order()))
-                            .filter(order -> order != 1)
-                            .boxed()
-                            .toList();
-                case "at" -> IntStream.range(1, 1 << b.order()).boxed().toList();
-                case "granule" -> IntStream.range(0, b.granules()).boxed().toList();
-                case "tag" -> IntStream.range(0, b.tags()).boxed().toList();
-                case "data" -> IntStream.range(0, b.data()).boxed().toList();
-                default -> throw new IllegalStateException("no domain for " + name());
-            };
-        }
-
-        private List<? extends Id> ids(Bounds b) {
-            if (type() == MmId.class) {
-                return b.mmIds();
-            }
-            if (type() == Va.class) {
-                return b.vaIds();
-            }
-            if (type() == Pfn.class) {
-                return b.pfns();
-            }
-            if (type() == SlotId.class) {
-                return b.slotIds();
-            }
-            if (type() == Offset.class) {
-                return b.offsetIds();
-            }
-            if (type() == SwapDeviceId.class) {
-                return b.deviceIds();
-            }
-            throw new IllegalStateException("no ids for " + name());
         }
     }
 }
