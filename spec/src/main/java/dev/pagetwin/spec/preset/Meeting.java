@@ -8,6 +8,7 @@ import dev.pagetwin.spec.state.Pte;
 import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.state.Vma;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Predicate;
 
 /**
@@ -15,6 +16,9 @@ import java.util.function.Predicate;
  * Two calls of a process exclude each other, so the lasting effect of a call counts too, such as a page's new address.
  */
 public final class Meeting {
+    /** The features that need no folio, and so must meet the zero page itself. The others may meet its copy. */
+    private static final Set<String> WITHOUT_FOLIO = Set.of("zero-page", "fork", "mremap", "mprotect", "zap", "mlock");
+
     private final List<Predicate<UserPage>> signs;
 
     /**
@@ -23,7 +27,7 @@ public final class Meeting {
      * @throws IllegalArgumentException if one is unknown
      */
     public Meeting(List<String> features) {
-        this.signs = features.stream().map(Meeting::sign).toList();
+        this.signs = features.stream().map(feature -> sign(feature, features)).toList();
     }
 
     /** Whether there are features, and all are at work on one page. */
@@ -53,7 +57,7 @@ public final class Meeting {
         return true;
     }
 
-    private static Predicate<UserPage> sign(String feature) {
+    private static Predicate<UserPage> sign(String feature, List<String> all) {
         return switch (feature) {
             case "swap", "async-swap", "adi" -> page -> page.slot() != null;
             case "tag-storage" -> UserPage::usesTagStorage;
@@ -69,7 +73,7 @@ public final class Meeting {
             case "split" -> UserPage::isIsolatedForSplit;
             case "thp" -> page -> page.space().leafOf(page.va()) != null;
             case "collapse" -> UserPage::isCollapsed;
-            case "zero-page" -> UserPage::usesZeroPage;
+            case "zero-page" -> WITHOUT_FOLIO.containsAll(all) ? UserPage::mapsZeroPage : UserPage::usesZeroPage;
             case "madv-free" -> UserPage::isFreedLazily;
             case "ksm" -> UserPage::isMerged;
             case "pin" -> UserPage::isPinned;

@@ -114,7 +114,8 @@ record UserPage(Machine m, MmId mm, Va va) {
 
     private boolean sharesWith(UserPage other) {
         return frame() != null && Objects.equals(frame(), other.frame())
-                || slot() != null && Objects.equals(slot(), other.slot());
+                || slot() != null && Objects.equals(slot(), other.slot())
+                || mapsZeroPage() && other.mapsZeroPage();
     }
 
     /** mremap moves the PTE next, or has moved the VMA: with this feature, mmap maps only the first folio's range. */
@@ -165,9 +166,13 @@ record UserPage(Machine m, MmId mm, Va va) {
         return space().call() instanceof Call.Collapsing call && call.ptesLocked(va) || folioIs(Folio::large);
     }
 
+    boolean mapsZeroPage() {
+        return pte() instanceof Pte.Zero;
+    }
+
     /** The PTE maps the zero page, can do so next, or did: without large folios, this feature has no other anonymous fault. */
     boolean usesZeroPage() {
-        return pte() instanceof Pte.Zero
+        return mapsZeroPage()
                 || new ZeroPage.Remap(mm, va).guard(m) == null
                 || m.bounds().order() == 0;
     }

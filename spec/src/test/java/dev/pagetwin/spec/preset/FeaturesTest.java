@@ -8,11 +8,13 @@ import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.op.Fault;
 import dev.pagetwin.spec.op.Mmap;
 import dev.pagetwin.spec.op.Mremap;
+import dev.pagetwin.spec.op.Munmap;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Ops;
 import dev.pagetwin.spec.op.Reclaim;
 import dev.pagetwin.spec.op.Swapoff;
+import dev.pagetwin.spec.op.ZeroPage;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.SlotId;
@@ -119,6 +121,21 @@ class FeaturesTest {
         assertThat(meeting.happensIn(after(twoPages, swapMoved, swapoff))).isTrue();
         assertThat(meeting.happensIn(after(twoPages, swapOther, swapoff))).isFalse();
         assertThat(meeting.happensIn(after(twoPages, swapMoved))).isFalse();
+    }
+
+    @Test
+    void aCopyOfTheZeroPageDoesNotMeetZap() {
+        Meeting meeting = new Meeting(List.of("zap", "zero-page"));
+        Va va = Va.of(0);
+        Machine read = after(
+                Machine.boot(Presets.get("zap+zero-page").bounds()),
+                new Mmap(A, va, 1, Prot.RW, true),
+                new ZeroPage.Fault(A, va));
+        Op munmap = new Munmap(A, va, 1);
+
+        assertThat(meeting.happensIn(after(read, munmap))).isTrue();
+        assertThat(meeting.happensIn(after(read, new ZeroPage.Cow(A, va, Pfn.of(0)), munmap)))
+                .isFalse();
     }
 
     private static Machine after(Machine start, Op... ops) {
