@@ -8,6 +8,7 @@ import dev.pagetwin.impl.path.Paths;
 import dev.pagetwin.impl.path.TagAccess;
 import dev.pagetwin.impl.rep.RepCheck;
 import java.util.List;
+import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -186,5 +187,10 @@ public final class Kernel extends KernelPaths {
         core.calls.load(reader);
         core.storage.load(reader);
         core.tagAccess.restore(core.designState, reader);
+    }
+
+    /** Reclaims the blocks of tag storage that hold no tags, as memory pressure would. Describes each that stays taken. */
+    public void reclaimTagStorage(Consumer<String> report) {
+        core.storage.reclaimIdleBlocks(report);
     }
 }

@@ -127,6 +127,27 @@ class ExampleTest {
         }
     }
 
+    @ParameterizedTest
+    @Tag("slow")
+    @CsvSource(delimiter = '|', textBlock = """
+            BySlot | @Always | public boolean prepareToSwapFolio(int p, int s, int n) { return prepareToSwap(p + n - 1, s + n - 1); } @Always | swap,thp | NoLostTags
+            CountedBlocks | --users[block] == 0 | users[block] > 0 && (users[block] = 0) == 0 | tag-storage,split | TagBlockCountMatchesUsers
+            CountedBlocks | if (--users[block] == 0) | users[block] = 1; } } public void reclaim(int block) { { if (false) | tag-storage,thp | TeardownFreesAll
+            """)
+    void aMistakeWithLargeFoliosFailsInItsPair(
+            String design, String code, String edit, String features, String promise, @TempDir Path temp)
+            throws IOException {
+        compileEdited(design, code, edit, temp);
+        String name = "--design=example." + design;
+        Ran found = Ran.of("explore", name, "--classpath", temp, "--features", features, "--out", temp);
+        assertThat(found.code()).as("%s", found).isEqualTo(ExitCode.FAIL);
+
+        Ran replayed =
+                Ran.of("replay", name, "--classpath", temp, CexFiles.below(temp).get(0));
+        assertThat(replayed.code()).isEqualTo(ExitCode.FAIL);
+        assertThat(replayed.out()).contains(promise);
+    }
+
     @Test
     void anotherChoiceIsANoteUnlessStrict(@TempDir Path temp) {
         assertThat(Ran.of("explore", "--design=mte-2020-fixed", "--preset=mprotect+split")

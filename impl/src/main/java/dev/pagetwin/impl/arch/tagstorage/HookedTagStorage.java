@@ -65,6 +65,19 @@ public final class HookedTagStorage extends TagStorage {
         }
     }
 
+    @Override
+    public void reclaimIdleBlocks(Consumer<String> report) {
+        for (int frame = 0; reclaims && frame < taken.length; frame++) {
+            int block = Ids.pfn(frame);
+            if (taken[block] != 0 && super.users(block) == 0) {
+                design.reclaim(block);
+                if (taken[block] != 0) {
+                    report.accept("block p" + block + ", which reclaim does not release");
+                }
+            }
+        }
+    }
+
     // The design causes these three events, through its services.
 
     @Override

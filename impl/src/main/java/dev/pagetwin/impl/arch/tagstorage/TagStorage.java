@@ -297,6 +297,9 @@ public class TagStorage {
     /** Called before any frame is allocated. */
     public void beforeAllocation(@PfnNo int frame) {}
 
+    /** Asks for each block that holds no tags, and describes those that stay taken. The reference keeps none. */
+    public void reclaimIdleBlocks(Consumer<String> report) {}
+
     /** {@code dcache_inval_poc} of a block. */
     protected void invalidateData(@PfnNo int block) {
         if (listener != null) {

@@ -7,6 +7,7 @@ import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.op.Op;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -42,7 +43,7 @@ interface Stepper<S extends Object> {
     /** The state in the specification's types. It may lack the ghost state. */
     Machine machine(S state);
 
-    /** Names the saved tags that have no owner. */
+    /** Names the saved tags that have no owner, and the idle tag storage that cannot be reclaimed. */
     List<String> leakedTags(S state);
 
     /** An implementation. Every method changes the kernel's state. */
@@ -64,7 +65,9 @@ interface Stepper<S extends Object> {
             @Override
             public List<String> leakedTags(Snapshot state) {
                 kernel.restore(state);
-                return abstraction.leakedTags();
+                List<String> leaked = new ArrayList<>(abstraction.leakedTags());
+                kernel.reclaimTagStorage(leaked::add);
+                return leaked;
             }
         };
     }
