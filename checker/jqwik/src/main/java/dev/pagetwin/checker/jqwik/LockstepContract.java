@@ -43,16 +43,28 @@ import org.opentest4j.TestAbortedException;
 public abstract class LockstepContract {
     private static final Path DEFAULT_COUNTEREXAMPLES = Path.of("src", "test", "counterexamples");
 
-    /** The core pairs, swapoff of a shared slot, racing tag initialisations, and folios that span tag storage blocks. */
-    private static final List<String> DEFAULT_EXHAUSTED =
-            List.of("core", "fork+swapoff", "tiny-tag-init", "tiny-storage-large");
+    /** Small presets in which swap, tag storage and contpte each meet fork, mremap, mprotect, zap and migration. */
+    private static final List<String> DEFAULT_EXHAUSTED = List.of(
+            "swap+zap",
+            "swap+mremap+swapoff",
+            "swap+mprotect+migration",
+            "swap+fork+shmem",
+            "swap+fork+swapoff",
+            "tiny-tag-init",
+            "tag-storage+mremap+zap",
+            "tag-storage+mprotect+zap",
+            "tag-storage+fork+migration",
+            "tiny-storage-large",
+            "contpte+fork+zap",
+            "contpte+mremap+mprotect",
+            "contpte+zap+migration");
 
     /** The design, a class with a public constructor without arguments. */
     protected abstract Class<? extends DesignHooks> design();
 
     /**
      * What to search: combinations of features such as {@code swapoff+mremap}, or names from {@code pagetwin list presets}.
-     * With none, which is the default, chains run in the presets of {@code pagetwin check}, and {@code core} and three more are exhausted.
+     * With none, which is the default, chains run in the presets of {@code pagetwin check}, and some small ones are exhausted.
      */
     protected List<String> presets() {
         return List.of();
