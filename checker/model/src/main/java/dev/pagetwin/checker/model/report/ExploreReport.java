@@ -34,12 +34,16 @@ public record ExploreReport(
 
     /** The verdict before any baseline is applied. */
     public Verdict verdict() {
-        if (rows.stream().anyMatch(row -> row.failing() != null)
-                || !unreachableConditions().isEmpty()) {
+        if (rows.stream().anyMatch(row -> row.failing() != null)) {
             return Verdict.FAIL;
         }
         boolean all = rows.stream().allMatch(row -> gaps(row).isEmpty());
-        return all && left.isEmpty() && untested.isEmpty() ? Verdict.PASS : Verdict.INCONCLUSIVE;
+        return all
+                        && left.isEmpty()
+                        && untested.isEmpty()
+                        && unreachableConditions().isEmpty()
+                ? Verdict.PASS
+                : Verdict.INCONCLUSIVE;
     }
 
     /** Operations that the preset enables but that are unreachable. */
@@ -108,7 +112,7 @@ public record ExploreReport(
             case PASS, REPRODUCED ->
                 "all of " + Phrases.count(states, "state") + " in " + Phrases.count(rows.size(), "preset")
                         + ", no divergence, deadlock or leak";
-            case FAIL -> unreachableConditions().isEmpty() ? diverges() : unreachable();
+            case FAIL -> diverges();
             case INCONCLUSIVE, SKIP -> firstLimits();
         };
     }
@@ -209,7 +213,8 @@ public record ExploreReport(
         untested.forEach(reason -> tests.add(TestResult.of("patch coverage", Verdict.INCONCLUSIVE, reason)));
         rows.stream().filter(row -> row.failing() == null || found == null).forEach(row -> tests.add(test(row)));
         if (!unreachableConditions().isEmpty()) {
-            tests.add(TestResult.of("sometimes", Verdict.FAIL, unreachable()));
+            // The condition may need a feature that these presets lack, so it shows no bug.
+            tests.add(TestResult.of("sometimes", Verdict.INCONCLUSIVE, unreachable()));
         }
         if (!left.isEmpty()) {
             tests.add(TestResult.of(

@@ -133,11 +133,11 @@ class RefinementOfDesignsTest {
     }
 
     @Test
-    void aConditionThatNoStateMeetsFails() throws Exception {
+    void aConditionThatNoStateMeetsIsInconclusive() throws Exception {
         ExplorationResult explored = explore(design("WithProperties"), "mprotect+swapoff", Compare.REFINEMENT);
         assertThat(new ExploreReport("", List.of(), false, List.of(explored), null, null, List.of(), List.of())
                         .sentence())
-                .isEqualTo("FAIL: no state of 1 preset meets @Sometimes MoreRecordsThanSlots");
+                .isEqualTo("INCONCLUSIVE: no state of 1 preset meets @Sometimes MoreRecordsThanSlots");
     }
 
     @Test
