@@ -2,6 +2,7 @@ package dev.pagetwin.checker.model.search.pair;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.cex.CexException;
@@ -13,6 +14,8 @@ import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.design.Reference;
 import dev.pagetwin.checker.model.engine.Options;
 import dev.pagetwin.checker.model.report.ExploreReport;
+import dev.pagetwin.checker.model.review.Answers;
+import dev.pagetwin.checker.model.review.Review;
 import dev.pagetwin.checker.model.search.Hunt;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
@@ -185,6 +188,9 @@ class LivenessTest {
         ExploreReport report =
                 new ExploreReport("", List.of(), false, List.of(result), null, null, List.of(), List.of());
         assertThat(report.sentence()).startsWith("INCONCLUSIVE").contains("the progress check gave up");
+        assertThat(new Answers(question -> result, Stop.NEVER).other(Review.ALL.get(0), Designs.reference()))
+                .isNotEmpty()
+                .noneMatch(Answers.Answer::complete);
     }
 
     static Stream<SeededBug> seeded() {
