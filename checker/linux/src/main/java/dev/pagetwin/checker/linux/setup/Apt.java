@@ -20,6 +20,8 @@ import java.util.stream.Stream;
  * apt state except the proxy settings.
  */
 final class Apt {
+    private static final String EXPIRED = "is expired";
+
     private static final Duration LIMIT = Duration.ofMinutes(15);
 
     /** A package in the output of {@code apt-cache show}. */
@@ -77,10 +79,15 @@ final class Apt {
         configure();
         Subprocess.Result result = apt("apt-get -q update --error-on=any", List.of(), directory);
         if (!result.succeeded()) {
-            String hint = result.errorLine().contains("is expired") ? "; use --allow-expired to accept it" : "";
+            String hint = result.errorLine().contains(EXPIRED) ? "; use --allow-expired to accept it" : "";
             throw notFetched(result.errorLine() + hint);
         }
         updated = true;
+    }
+
+    /** Whether a suite could not be read because its package list is past its Valid-Until date. */
+    static boolean isExpiry(SetupException failure) {
+        return String.valueOf(failure.getMessage()).contains(EXPIRED);
     }
 
     private SetupException notFetched(String reason) {

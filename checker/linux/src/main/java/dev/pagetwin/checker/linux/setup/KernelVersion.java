@@ -2,7 +2,10 @@ package dev.pagetwin.checker.linux.setup;
 
 import dev.pagetwin.checker.common.host.SetupException;
 import java.util.Comparator;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -61,28 +64,47 @@ record KernelVersion(String version, String pages) {
         return (version + ".").startsWith(series + ".");
     }
 
-    /** A package and the apt source that offers it. */
-    record Offer(Apt apt, Apt.PackageVersion offered) {}
+    /** A package and the suite that offers it. */
+    record Offer(Suite suite, Apt.PackageVersion offered) {}
 
-    /** The newest package of this version with such a name. Throws {@link SetupException} if no suite has one. */
-    Offer offer(Function<Suite, Apt> apts, Pattern names) {
+    /**
+     * Returns the newest package of this version. A suite whose list has expired is left out, with a line in the log.
+     *
+     * @throws SetupException if no valid suite has one, or a list cannot be fetched
+     */
+    Offer offer(Function<Suite, List<Apt.PackageVersion>> packages, Consumer<String> log) {
+        Map<Suite, SetupException> expired = new EnumMap<>(Suite.class);
         Offer best = null;
         for (Suite suite : suites()) {
-            Apt apt = apts.apply(suite);
-            Apt.PackageVersion candidate = apt.named(names).stream()
-                    .filter(this::covers)
-                    .max(BY_VERSION)
-                    .orElse(null);
+            List<Apt.PackageVersion> listed;
+            try {
+                listed = packages.apply(suite);
+            } catch (SetupException e) {
+                if (!Apt.isExpiry(e)) {
+                    throw e;
+                }
+                expired.put(suite, e);
+                continue;
+            }
+            Apt.PackageVersion candidate =
+                    listed.stream().filter(this::covers).max(BY_VERSION).orElse(null);
             if (candidate != null && (best == null || BY_VERSION.compare(best.offered(), candidate) < 0)) {
-                best = new Offer(apt, candidate);
+                best = new Offer(suite, candidate);
             }
             if (best != null && !newest()) {
                 break;
             }
         }
+        if (best == null && !expired.isEmpty()) {
+            throw expired.values().iterator().next();
+        }
         if (best == null) {
             String looked = suites().stream().map(Suite::word).collect(Collectors.joining(", "));
             throw new SetupException("kernel " + version + pages + ": found none in " + looked + ", " + EXPECTED);
+        }
+        for (Suite suite : expired.keySet()) {
+            log.accept("kernel " + version + pages + ": passing over " + suite.word()
+                    + ", whose package list has expired; --allow-expired accepts it");
         }
         return best;
     }

@@ -211,9 +211,9 @@ public final class Setup {
     public String sources(String version, Path tree, List<String> directories) {
         return locked(() -> {
             KernelVersion.Offer offer = KernelVersion.of(version)
-                    .offer(suite -> apt(suite, "arm64"), Pattern.compile("linux-source-\\d.*"));
+                    .offer(suite -> apt(suite, "arm64").named(Pattern.compile("linux-source-\\d.*")), log);
             String name = offer.offered().name();
-            offer.apt().installExactly(List.of(offer.offered()), tree, (root, to) -> {
+            apt(offer.suite(), "arm64").installExactly(List.of(offer.offered()), tree, (root, to) -> {
                 progress.accept("unpacking " + name);
                 String archive = root + "/usr/src/" + name + ".tar.xz";
                 List<String> tar =
@@ -480,11 +480,12 @@ public final class Setup {
     }
 
     private KernelImage fetchKernel(KernelVersion wanted, String asked) {
-        KernelVersion.Offer offer = wanted.offer(suite -> apt(suite, "arm64"), wanted.images());
+        KernelVersion.Offer offer = wanted.offer(suite -> apt(suite, "arm64").named(wanted.images()), log);
+        Apt apt = apt(offer.suite(), "arm64");
         Apt.PackageVersion image = offer.offered();
         String name = wanted.name(image.version());
-        List<Apt.PackageVersion> parts = offer.apt().following(image.name(), wanted.parts());
-        reportFetched("kernel " + name, offer.apt().installExactly(parts, cache.directoryOf(name), (root, to) -> {
+        List<Apt.PackageVersion> parts = apt.following(image.name(), wanted.parts());
+        reportFetched("kernel " + name, apt.installExactly(parts, cache.directoryOf(name), (root, to) -> {
             KernelPackages.keep(cache, root, image.name().substring("linux-image-".length()), to);
             Checksums.record(to);
             // Records which version "newest" is, for offline runs.
