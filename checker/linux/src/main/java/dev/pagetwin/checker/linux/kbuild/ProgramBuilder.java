@@ -20,6 +20,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -51,6 +52,9 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
             UserProgram.SELFTESTS + "kselftest.h " + UserProgram.SELFTESTS + "kselftest_harness.h";
     private static final Pattern NEEDED = Pattern.compile("(?:Shared library: \\[|interpreter: /lib/)([^]/]+)]");
     private static final int ERROR_LINES = 20;
+
+    /** The C file that is linked with those of the user. */
+    private static final String RUNTIME = "user-runtime.c";
 
     /**
      * Returns a cpio archive with the program, its libraries and its command line.
@@ -89,11 +93,11 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
     private byte[] compile(UserProgram program, BuildCache builds, Path work) throws IOException {
         Path selftestTree = program.tree();
         Path tree = linux == null ? selftestTree : linux;
-        String file = selftestTree == null
-                ? Directories.name(program.file())
-                : program.file().toString();
+        List<String> files;
         progress.at("compiling " + program.name(), 0, 0);
         if (selftestTree != null) {
+            String file = program.file().toString();
+            files = List.of(file);
             if (!Files.isDirectory(selftestTree)
                     || !UserProgram.hasMain(file, read(selftestTree, file).text())) {
                 throw new BadInput(
@@ -101,25 +105,36 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
             }
             copy(selftestTree, FOR_SELFTESTS, work);
         } else {
-            copyWithHeaders(program.file(), work);
+            files = copySources(program, work.resolve("program"));
+            Files.writeString(work.resolve(RUNTIME), Resource.text(ProgramBuilder.class, RUNTIME));
             if (tree != null) {
                 copy(tree, FOR_FILES, work);
             }
         }
         Path headers = tree == null ? work.resolve("none") : headers(tree, builds);
-        return Files.readAllBytes(step(work, headers, selftestTree == null ? "file" : "selftest", file));
+        return Files.readAllBytes(step(work, headers, selftestTree == null ? "file" : "selftest", files));
     }
 
-    /** Copies a user's C file and the headers beside it. */
-    private static void copyWithHeaders(Path source, Path work) throws IOException {
-        try (Stream<Path> siblings = Files.list(Directories.parent(source))) {
-            for (Path file : siblings.toList()) {
-                String name = Directories.name(file);
-                if ((name.equals(Directories.name(source)) || name.endsWith(".h")) && Files.isReadable(file)) {
-                    Files.copy(file, work.resolve(name));
-                }
+    /** Copies a user's C files and the headers beside them, as they lie to each other. Returns the C files, relative to {@code to}. */
+    private static List<String> copySources(UserProgram program, Path to) throws IOException {
+        List<Path> sources = Stream.concat(Stream.of(program.file()), program.moreSources().stream())
+                .map(source -> source.toAbsolutePath().normalize())
+                .distinct()
+                .toList();
+        Path top = Directories.parent(sources.get(0));
+        Set<Path> files = new HashSet<>(sources);
+        for (Path source : sources) {
+            files.addAll(UserProgram.headersBeside(source));
+            while (!source.startsWith(top)) {
+                top = Directories.parent(top);
             }
         }
+        for (Path file : files) {
+            Path copy = to.resolve(top.relativize(file));
+            Files.createDirectories(Directories.parent(copy));
+            Files.copy(file, copy);
+        }
+        return sources.stream().map(top::relativize).map(Path::toString).toList();
     }
 
     /** Returns the cached result of {@code make headers} for a tree. */
@@ -132,7 +147,7 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
         if (!Files.exists(headers)) {
             Directories.beside(Directories.parent(headers), work -> {
                 copy(tree, FOR_HEADERS, work);
-                Path installed = step(work, headers, "headers", "make headers");
+                Path installed = step(work, headers, "headers", List.of("make headers"));
                 // Another run may have been faster.
                 if (!installed.toFile().renameTo(headers.toFile()) && !Files.exists(headers)) {
                     throw new IOException("the headers cannot be moved");
@@ -151,14 +166,16 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
      *
      * @throws BadInput with the compiler's errors
      */
-    private Path step(Path work, Path headers, String step, String file) {
+    private Path step(Path work, Path headers, String step, List<String> files) {
+        String file = String.join(" ", files);
         Toolchain tools = setup.toolchain();
         Path libc = setup.libc();
         progress.at(step.equals("headers") ? "installing the headers" : "compiling " + file, 0, 0);
         Sandbox sandbox =
                 HostTools.visibleIn(tools.sandbox()).reading(libc, headers).writing(work);
-        List<String> command =
-                List.of("sh", "-c", script(), "sh", tools.prefix(), libc.toString(), headers.toString(), step, file);
+        List<String> command = new ArrayList<>(
+                List.of("sh", "-c", script(), "sh", tools.prefix(), libc.toString(), headers.toString(), step));
+        command.addAll(files);
         Subprocess.Result result =
                 new Subprocess(sandbox.wrap(command)).in(work).run(Directories.parent(work), Duration.ofMinutes(15));
         Path made = work.resolve("result");
@@ -167,16 +184,20 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
                 && (Files.isRegularFile(made) || Files.isDirectory(made))) {
             return made;
         }
+        boolean lacksAFile = step.equals("file") && result.err().contains("undefined reference");
+        String advice = lacksAFile ? "; quote all C files of a program together, as in 'main.c util.c'" : "";
         throw compileError(
-                file, result.err().replace(work + "/src/", "").lines().toList());
+                file + ": does not compile" + advice,
+                result.err().replace(work + "/src/", "").lines().toList());
     }
 
-    private static BadInput compileError(String file, List<String> lines) {
+    private static BadInput compileError(String heading, List<String> lines) {
         List<String> errors = lines.stream()
-                .filter(Pattern.compile("[Ee]rror: |undefined ref|cannot find").asPredicate())
+                .filter(Pattern.compile("[Ee]rror: |undefined ref|multiple def|cannot find")
+                        .asPredicate())
                 .toList();
         return new BadInput(Stream.concat(
-                        Stream.of(file + ": does not compile"),
+                        Stream.of(heading),
                         (errors.isEmpty() ? lines : errors).stream().limit(ERROR_LINES))
                 .toList());
     }

@@ -11,17 +11,23 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.StringJoiner;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * A program that the user has named, or a selftest of the series.
  *
  * @param file of a selftest: its C file, relative to the tree
+ * @param moreSources the further C files of the program
  * @param tree where a selftest is; null for a C file or a binary
  */
 public record UserProgram(
-        Path file, List<String> arguments, @Nullable Path tree) {
+        Path file,
+        List<Path> moreSources,
+        List<String> arguments,
+        @Nullable Path tree) {
     public static final String SELFTESTS = "tools/testing/selftests/";
 
     private static final String ELF = "\177ELF";
@@ -30,8 +36,13 @@ public record UserProgram(
     private static final char AARCH64 = 183;
     private static final int MAX_COMMAND_BYTES = Protocol.COMMAND_SIZE / 2;
 
+    /** A program of one file. */
+    public UserProgram(Path file, List<String> arguments, @Nullable Path tree) {
+        this(file, List.of(), arguments, tree);
+    }
+
     /**
-     * Reads a file name, which arguments may follow after spaces. Empty if it names no program.
+     * Reads a file name, which further C files and then arguments may follow after spaces. Empty if it names no program.
      *
      * @param linux the tree of {@code --linux}, or null. Its selftests need not exist before the series is applied.
      * @throws BadInput for a missing C file, a binary for another machine, or too many arguments
@@ -62,10 +73,50 @@ public record UserProgram(
             throw new BadInput(
                     file
                             + ": found a reproducer that runs only as init, expected a program; use pagetwin replay on its .cex file");
-        } else if (header.isEmpty()) {
-            throw new BadInput(file + ": found nothing to read, expected a C file");
+        } else {
+            return Optional.of(ofSources(words));
         }
         return Optional.of(new UserProgram(file, arguments, null));
+    }
+
+    private static UserProgram ofSources(List<String> words) {
+        List<Path> sources = leadingFiles(words);
+        for (Path source : sources) {
+            if (header(source).isEmpty()) {
+                throw new BadInput(source + ": found nothing to read, expected a C file");
+            }
+        }
+        return new UserProgram(
+                sources.get(0), sources.subList(1, sources.size()), words.subList(sources.size(), words.size()), null);
+    }
+
+    /** The first word of a command, and the C files that follow it. */
+    private static List<Path> leadingFiles(List<String> words) {
+        Stream<String> moreSources = words.stream().skip(1).takeWhile(word -> word.endsWith(".c"));
+        return Stream.concat(Stream.of(words.get(0)), moreSources)
+                .map(word -> Path.of(word).normalize())
+                .toList();
+    }
+
+    /**
+     * The files that a text for {@link #parse} names. They need not exist or be well-formed.
+     *
+     * @throws BadInput for too many arguments
+     */
+    public static List<Path> filesIn(String text) {
+        return leadingFiles(commandWords(text));
+    }
+
+    /** The headers that a user's C file can include: those in its directory. */
+    public static List<Path> headersBeside(Path source) {
+        String[] names = Directories.parent(source).toFile().list((directory, name) -> name.endsWith(".h"));
+        return names == null
+                ? List.of()
+                : Stream.of(names)
+                        .sorted()
+                        .map(source::resolveSibling)
+                        .filter(Files::isReadable)
+                        .toList();
     }
 
     /** Splits a command at spaces, unless it is the name of a file as it stands. */
@@ -99,6 +150,9 @@ public record UserProgram(
 
     /** Returns the program's name and arguments, for reports. */
     public String name() {
-        return (file.toString().replace(SELFTESTS, "selftests/") + " " + String.join(" ", arguments)).strip();
+        StringJoiner name = new StringJoiner(" ").add(file.toString().replace(SELFTESTS, "selftests/"));
+        moreSources.forEach(source -> name.add(source.toString()));
+        arguments.forEach(name::add);
+        return name.toString();
     }
 }

@@ -13,13 +13,18 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.StringJoiner;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Reports the judged runs of a user's program. */
 record ProgramReport(CompiledProgram program, ProgramJudge judged) {
     private static final int OUTPUT_LINES_SHOWN = 30;
     private static final int LOG_LINES_SHOWN = 10;
+    private static final Pattern ADDRESS_BITS = Pattern.compile("CONFIG_ARM64_VA_BITS=(\\d\\d)");
+    private static final int USUAL_ADDRESS_BITS = 48;
 
     /** Adds the results to a run's summary. The last of them shows the program's output. */
     void addTo(KernelRun run) {
@@ -96,34 +101,81 @@ record ProgramReport(CompiledProgram program, ProgramJudge judged) {
 
     /** The end of the output, the start of the kernel log, and what was checked. What is not shown goes to a file. */
     private List<String> detail(KernelRun run) {
-        boolean withheld = judged.problems().stream().anyMatch(this::isWithheld);
-        List<String> output = output();
+        boolean withheld = withholdsAny();
+        List<String> output = output(judged.run());
         List<String> log = log();
         List<String> lines = new ArrayList<>();
         if (withheld) {
             lines.add(Redaction.ADVICE.replace("calls", "details"));
         } else {
-            output.stream()
-                    .skip(Math.max(0, output.size() - OUTPUT_LINES_SHOWN))
-                    .forEach(line -> lines.add("  | " + line));
+            lines.addAll(quotedEnd(output));
             log.stream().limit(LOG_LINES_SHOWN).forEach(lines::add);
         }
         if (judged.run().failures().stream().anyMatch(failure -> failure.kind() == Failure.Kind.LEAK)) {
             lines.add("  A mount, cgroup or file in /dev that each run leaves behind is a leak too.");
         }
-        if (withheld || output.size() > OUTPUT_LINES_SHOWN || log.size() > LOG_LINES_SHOWN) {
+        if (withheld
+                || Math.max(output.size(), otherOutputOfBase().size()) > OUTPUT_LINES_SHOWN
+                || log.size() > LOG_LINES_SHOWN) {
             Path file = logFile(
                     withheld ? run.target().privateDirectory() : run.context().out());
             if (run.failures().write(file, completeOutput(), withheld)) {
                 lines.add("  complete output: " + file);
             }
         }
-        Execution onBase = judged.onBase();
-        if (onBase != null) {
-            lines.add("  base: " + summary(onBase));
-        }
+        lines.addAll(describeBase());
         lines.addAll(Wrap.words("  ", "checked: " + judged.run().checked()));
         return lines;
+    }
+
+    /** How the program ended on the base, and its output there if that differs. */
+    List<String> describeBase() {
+        Execution onBase = judged.onBase();
+        if (onBase == null) {
+            return List.of();
+        }
+        String heading = "  base: " + summary(onBase);
+        if (onBase.output().equals(judged.run().output())) {
+            return List.of(heading);
+        }
+        if (onBase.output().isEmpty()) {
+            return List.of(heading + "; no output");
+        }
+        List<String> lines = new ArrayList<>(List.of(heading + "; its output differs"));
+        if (!withholdsAny()) {
+            lines.addAll(quotedEnd(otherOutputOfBase()));
+        }
+        return lines;
+    }
+
+    /** The output on the base, if it differs. Empty too if that kernel has failed, which may be a security bug. */
+    private List<String> otherOutputOfBase() {
+        Execution onBase = judged.onBase();
+        if (onBase == null
+                || !onBase.failures().isEmpty()
+                || onBase.output().equals(judged.run().output())) {
+            return List.of();
+        }
+        return output(onBase);
+    }
+
+    private static List<String> quotedEnd(List<String> output) {
+        return output.stream()
+                .skip(Math.max(0, output.size() - OUTPUT_LINES_SHOWN))
+                .map(line -> "  | " + line)
+                .toList();
+    }
+
+    /** A note if a kernel with this config gives a program less address space than distributions do. */
+    static Optional<String> addressSpaceLimit(String config) {
+        Matcher option = ADDRESS_BITS.matcher(config);
+        int bits = option.find() ? Integer.parseInt(String.valueOf(option.group(1))) : USUAL_ADDRESS_BITS;
+        if (bits >= USUAL_ADDRESS_BITS) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                "programs have " + (1L << bits >> 30)
+                        + " GiB of address space, and mmap returns ENOMEM beyond that; for more, use --config FILE with CONFIG_ARM64_VA_BITS_48=y");
     }
 
     private Path logFile(Path directory) {
@@ -132,15 +184,16 @@ record ProgramReport(CompiledProgram program, ProgramJudge judged) {
     }
 
     private String completeOutput() {
-        List<String> lines = new ArrayList<>(output());
+        List<String> lines = new ArrayList<>(output(judged.run()));
         lines.addAll(log());
         judged.run().failures().forEach(failure -> lines.add(failure.text() + "\n" + failure.detail()));
+        otherOutputOfBase().forEach(line -> lines.add("  base: " + line));
         return String.join("\n", lines) + "\n";
     }
 
     /** The program's output, with a question mark for each unprintable byte. */
-    private List<String> output() {
-        return judged.run()
+    private static List<String> output(Execution execution) {
+        return execution
                 .output()
                 .lines()
                 .map(line -> line.replaceAll("[^\t -~]", "?"))
@@ -164,6 +217,10 @@ record ProgramReport(CompiledProgram program, ProgramJudge judged) {
 
     private String text(Problem problem) {
         return isWithheld(problem) ? problem.name() : problem.text();
+    }
+
+    private boolean withholdsAny() {
+        return judged.problems().stream().anyMatch(this::isWithheld);
     }
 
     /** Every failure that the monitors find may be a security bug, unless the series causes it. See {@link Redaction}. */
