@@ -13,6 +13,7 @@ import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.linux.run.OpenKernel;
 import dev.pagetwin.checker.linux.run.UserTests;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
@@ -127,8 +128,11 @@ final class ReviewCommand extends Command {
         target.acceptAnyCoverage(this);
         return reports.run(this, Budget.DEFAULT, 0, null, out == null ? Path.of("") : out, context -> {
             // The kernel goes first, so that a bad tree or series does not wait for the model's search.
-            RunResult kernel = target.openKernel(this, context, RandomCheck.Settings.DEFAULT, null)
-                    .run(tests, context);
+            RunResult kernel;
+            try (OpenKernel open = target.openKernel(this, context, RandomCheck.Settings.DEFAULT, null)
+                    .open()) {
+                kernel = open.run(tests, context);
+            }
             List<Answer> model = new Answers(question -> explored(question, context.progress()), stop())
                     .asked(review, review.series());
             model.forEach(this::write);

@@ -2,16 +2,21 @@ package dev.pagetwin.checker.cli;
 
 import dev.pagetwin.checker.cli.options.Command;
 import dev.pagetwin.checker.cli.options.Converters;
+import dev.pagetwin.checker.cli.options.ProgressReporter;
 import dev.pagetwin.checker.cli.options.Reports;
 import dev.pagetwin.checker.cli.run.RandomCheck;
 import dev.pagetwin.checker.cli.run.StepFileRunner;
+import dev.pagetwin.checker.cli.watch.Watch;
 import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Baseline;
 import dev.pagetwin.checker.common.result.Budget;
+import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.linux.run.DebugRequest;
 import dev.pagetwin.checker.linux.run.UserTests;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.ToIntFunction;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
@@ -25,12 +30,13 @@ import picocli.CommandLine.Parameters;
         description = "A litmus test is a file of calls (see pagetwin list calls). 'for NAME in 1,4..7' gives $NAME "
                 + "each value, fail-nth=* injects every failure, and delay=* tries every preemption point of a race. "
                 + "The result is a table of outcomes; with --patch, on both kernels. All checks apply. "
-                + "A program is a C file, an arm64 binary or a selftest of the tree; quote it with its arguments. "
+                + "A program is a C file, an arm64 binary or a selftest of the tree; quote it with its other C files and arguments. "
                 + "Without a kernel, a .steps file of model steps runs on the reference, --design or --source.",
         footer = {
             "",
             "Examples:",
             "  pagetwin run --kernel 6.12 mremap.litmus",
+            "  pagetwin run --watch --linux . mremap.litmus",
             "  pagetwin run --linux linux --patch series.mbox counterexamples/litmus",
             "  pagetwin run --linux linux tools/testing/selftests/mm/cow 'mine.c -n 3'"
         })
@@ -49,6 +55,11 @@ final class RunCommand extends Command {
 
     @Option(names = "--trace", description = DebugRequest.TRACE)
     private boolean trace;
+
+    @Option(
+            names = "--watch",
+            description = "Keep the guests, and run a test again when it is saved. With --linux, also follow the tree.")
+    private boolean watch;
 
     @Option(
             names = "--threads",
@@ -71,13 +82,44 @@ final class RunCommand extends Command {
 
     @Override
     public Integer call() {
+        if (watch) {
+            reject("with --watch", "--bisect");
+            reject("with --watch, which cannot load a design again", "--source", "--classpath");
+        }
         if (target.wholeKernel()) {
             StepFileRunner.rejectOnKernel(files);
         } else if (files.stream().allMatch(StepFileRunner::accepts)) {
             return runSteps();
         }
+        try (KeptKernel kernel =
+                new KeptKernel(context -> target.openKernel(this, context, RandomCheck.Settings.DEFAULT, null)
+                        .open())) {
+            return watch ? watch(kernel) : runOnce(kernel);
+        }
+    }
+
+    private int runOnce(KeptKernel kernel) {
         UserTests read = target.tests(files, exhaustive);
         UserTests tests = trace ? read.traced() : read;
+        validateKernelOptions();
+        return run(tests, kernel);
+    }
+
+    private int watch(KeptKernel kernel) {
+        validateKernelOptions();
+        // No save can correct an option, so a wrong kernel ends the command.
+        pollsStop();
+        try (ProgressReporter progress = progressReporter("run")) {
+            kernel.forRun(new RunContext(
+                    Budget.DEFAULT, 0, threads, out, progress, stop(), Baseline.NONE, root().unwritten()::add));
+        }
+        // The options may be meant for another test than the saved one, or for its next version.
+        ToIntFunction<List<Path>> runSaved =
+                saved -> run(target.tests(saved, false).with(exhaustive, trace), kernel);
+        return new Watch(this, runSaved, kernel::close).follow(target.watched(files));
+    }
+
+    private void validateKernelOptions() {
         if (!target.wholeKernel()) {
             reject("in run, which needs a kernel", "--design", "--classpath", "--source");
             reject("without a kernel", "--patch", "--modules");
@@ -85,19 +127,25 @@ final class RunCommand extends Command {
         }
         target.validate(this);
         target.acceptAnyCoverage(this);
+    }
+
+    private int run(UserTests tests, KeptKernel kernel) {
         return reports.run(
                 this,
                 Budget.DEFAULT,
                 0,
                 threads,
                 out,
-                context -> target.openKernel(this, context, RandomCheck.Settings.DEFAULT, null)
-                        .run(target.compile(tests, this, context), context));
+                context -> kernel.forRun(context).run(target.compile(tests, this, context), context));
     }
 
     private int runSteps() {
         target.validate(this);
         reject("with model steps", "--exhaustive", "--trace", "--threads");
+        return watch ? new Watch(this, this::runSteps, () -> {}).follow(target.watched(files)) : runSteps(files);
+    }
+
+    private int runSteps(List<Path> stepFiles) {
         return reports.run(
                 this,
                 Budget.DEFAULT,
@@ -106,7 +154,7 @@ final class RunCommand extends Command {
                 out,
                 context -> new StepFileRunner(
                                 target.design().selected(), target.design().compare(), context)
-                        .run(files));
+                        .run(stepFiles));
     }
 
     @Override

@@ -9,6 +9,7 @@ import dev.pagetwin.checker.cli.run.DesignTarget;
 import dev.pagetwin.checker.cli.run.Explorer;
 import dev.pagetwin.checker.cli.run.RandomCheck;
 import dev.pagetwin.checker.cli.run.Remote;
+import dev.pagetwin.checker.cli.watch.Watch;
 import dev.pagetwin.checker.common.cluster.Cluster;
 import dev.pagetwin.checker.common.host.SetupException;
 import dev.pagetwin.checker.common.result.BadInput;
@@ -29,6 +30,7 @@ import dev.pagetwin.checker.model.input.CexFiles;
 import dev.pagetwin.checker.model.search.cluster.SearchCluster;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine.Mixin;
@@ -128,6 +130,20 @@ final class TargetOptions {
             throw new BadInput("--patch: found -, expected a file when standard input holds the test");
         }
         return UserTests.read(files, exhaustive, design.tree());
+    }
+
+    /** What {@code --watch} follows: these tests, and the files that the kernel is made from. */
+    Watch.Inputs watched(List<Path> tests) {
+        List<Path> kernelFiles = new ArrayList<>(kernel.paths());
+        Path patch = design.patch();
+        if (patch != null) {
+            kernelFiles.add(patch);
+        }
+        Path config = linux.config();
+        if (config != null) {
+            kernelFiles.add(config);
+        }
+        return new Watch.Inputs(tests, design.tree(), kernelFiles);
     }
 
     /** With {@code --linux}, programs are compiled later, when the series has been read. */

@@ -190,7 +190,7 @@ class StockKernelTest {
     void aLitmusTestThatInjectsFailuresIsSkippedWithAdvice(@TempDir Path out) throws IOException {
         Path test = Files.writeString(out.resolve("t.litmus"), "mmap\nstore fail-nth=*\n");
         assertThat(run(ExitCode.INCONCLUSIVE, "run", "--kernel=6.12", test).words())
-                .contains("pagetwin's probe: munmap", "--linux can inject them");
+                .contains("CONFIG_FAULT_INJECTION", "--linux can inject them");
     }
 
     @Test

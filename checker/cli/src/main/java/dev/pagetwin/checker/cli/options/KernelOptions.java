@@ -29,8 +29,9 @@ public final class KernelOptions {
     @Option(
             names = "--kernel",
             paramLabel = "IMAGE|VERSION",
-            description = "Test a kernel under QEMU: a stock version such as 6.12, or your own Image, build tree "
-                    + "or Debian package. Repeat it for a kernel of several packages.")
+            description =
+                    "Test a kernel under QEMU: a stock version such as 6.12, 7.3-16k or newest, or your own Image, build tree "
+                            + "or Debian package. Repeat it for a kernel of several packages.")
     private List<String> kernel = new ArrayList<>();
 
     @Option(
@@ -118,6 +119,14 @@ public final class KernelOptions {
 
     List<Setting> settings() {
         return Setting.parse(settings);
+    }
+
+    /** The values of {@code --kernel} that are paths. */
+    public List<Path> paths() {
+        return kernel.stream()
+                .filter(value -> BuiltKernel.names(List.of(value)))
+                .map(Path::of)
+                .toList();
     }
 
     /** Whether a version was given, and not a path. */

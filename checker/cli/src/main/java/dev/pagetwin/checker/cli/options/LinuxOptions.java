@@ -44,6 +44,10 @@ public final class LinuxOptions {
     @Option(names = "--no-functional-change", description = "With --linux: fail if the patch changes any behaviour.")
     private boolean noFunctionalChange;
 
+    public @Nullable Path config() {
+        return config;
+    }
+
     /** Sets {@code --fail-under} to 0. */
     public void acceptAnyCoverage() {
         failUnder = 0;

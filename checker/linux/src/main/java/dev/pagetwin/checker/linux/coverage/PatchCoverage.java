@@ -40,6 +40,21 @@ public final class PatchCoverage {
         this.knobs = Knobs.addedBy(series, tree, probes::isCompiled);
     }
 
+    private PatchCoverage(PatchCoverage original) {
+        this.tree = original.tree;
+        this.table = original.table;
+        this.probes = original.probes;
+        this.settings = new ArrayList<>(original.settings);
+        this.knobs = new ArrayList<>(original.knobs);
+        this.changesCode = original.changesCode;
+        this.hunks.addAll(original.hunks);
+    }
+
+    /** A copy for another run. What {@link #found} and {@link #searchedWith} tell one does not reach the other. */
+    public PatchCoverage copy() {
+        return new PatchCoverage(this);
+    }
+
     /**
      * Finds the instructions of each changed line.
      *

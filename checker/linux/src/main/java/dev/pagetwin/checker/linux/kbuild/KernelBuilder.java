@@ -14,6 +14,7 @@ import dev.pagetwin.checker.linux.setup.Toolchain;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.FileSystemException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -53,6 +54,11 @@ public final class KernelBuilder implements AutoCloseable {
         this.cache = new BuildCache(cacheDirectory);
         this.tools = tools;
         this.progress = new BuildProgress(progress, stop);
+    }
+
+    /** Whether a path of a tree is a source, and not made by a build, an editor or a check. */
+    public static boolean isSource(Path tree, String path) {
+        return !Snapshot.isProduct(path, other -> Files.exists(tree.resolve(other)));
     }
 
     /**

@@ -14,6 +14,7 @@ import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Errno;
 import dev.pagetwin.spec.syscall.Observation;
 import dev.pagetwin.spec.syscall.Program;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeMap;
@@ -28,16 +29,25 @@ public final class FeatureProbe {
     /** The errors of a kernel that has understood a request. One that lacks a feature returns EINVAL, ENOSYS or the like. */
     private static final Set<String> FORBIDDING_ERRORS = Set.of("EPERM", "EACCES", "EBUSY");
 
+    /** The result of all probes, their {@link Runner#cost}, and the instructions that they ran. */
+    private record Probed(Capabilities features, long cost, BitSet coverage) {}
+
     private FeatureProbe() {}
 
     /**
-     * Tries every feature, each from the initial state.
+     * Tries every feature, each from the initial state. If the image remembers the result, the runner counts the same work.
      *
      * @throws Runner.Crash if the kernel crashes before any call
      * @throws GuestException if QEMU fails
      */
     public static Capabilities features(Runner runner) {
         runner.reset(PLAIN);
+        Probed probed = runner.image().remembered(Probed.class, () -> runner.withoutAccounting(() -> probeAll(runner)));
+        runner.account(probed.cost(), probed.coverage());
+        return probed.features();
+    }
+
+    private static Probed probeAll(Runner runner) {
         Vm vm = runner.vm();
         String release = vm.read("/proc/sys/kernel/osrelease").text().strip();
         boolean countsSlabs = vm.read(LeakCounter.SLAB_DEBUGGING).text().startsWith("1");
@@ -48,7 +58,7 @@ public final class FeatureProbe {
                 found.missing().put(feature, reason);
             }
         }
-        return found;
+        return new Probed(found, runner.cost(), (BitSet) runner.coverage().clone());
     }
 
     /** The probes that work on a kernel. Together they use each of its features. */
@@ -88,7 +98,12 @@ public final class FeatureProbe {
             return Reason.unavailable(
                     "a file of " + (pmdSize >> 20) + " MB is too large for the disk of pagetwin's guest");
         }
-        return runProbe(probe, feature.counter(), runner);
+        Reason reason = runProbe(probe, feature.counter(), runner);
+        // The executor returns its failure to open that file as the result of the call.
+        if (feature == Feature.FAIL_NTH && reason != null && reason.text().endsWith("ENOENT")) {
+            return Reason.unavailable("no /proc/PID/fail-nth, which needs CONFIG_FAULT_INJECTION");
+        }
+        return reason;
     }
 
     /** Returns why a probe has failed, or null. {@code event} is the counter that it must raise, or empty. */

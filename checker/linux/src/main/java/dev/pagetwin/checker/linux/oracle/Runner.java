@@ -395,14 +395,28 @@ public final class Runner implements AutoCloseable {
         return new LeakDetector(this, idleUsage, programs);
     }
 
-    /** Takes a reading that only a cache miss has made necessary, and so must not count towards a budget or the coverage. */
-    Reading withoutAccounting(Supplier<Reading> work) {
+    /** Counts work whose result was cached, as if it had been done now. */
+    void account(long workCost, BitSet workCoverage) {
+        cost += workCost;
+        coverage.or(workCoverage);
+    }
+
+    /**
+     * Does work that only a cache miss has made necessary, and so must not count towards a budget or the coverage. During
+     * the work, {@link #cost} and {@link #coverage} count it alone.
+     */
+    <T> T withoutAccounting(Supplier<T> work) {
         long costBefore = cost;
         BitSet coverageBefore = (BitSet) coverage.clone();
-        Reading reading = work.get();
-        cost = costBefore;
-        coverage.and(coverageBefore);
-        return reading;
+        cost = 0;
+        coverage.clear();
+        try {
+            return work.get();
+        } finally {
+            cost = costBefore;
+            coverage.clear();
+            coverage.or(coverageBefore);
+        }
     }
 
     /** Applies a setup that undoes the last program's settings, lets the kernel settle, and reads its counters. */

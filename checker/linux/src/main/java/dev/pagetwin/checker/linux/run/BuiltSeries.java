@@ -19,7 +19,9 @@ import dev.pagetwin.checker.linux.patch.Series;
 import dev.pagetwin.checker.linux.setup.KernelImage;
 import dev.pagetwin.checker.linux.vm.VmConfig;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -29,6 +31,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param builder builds the versions between them
  * @param base null if there is no patch, or the base does not build
  * @param stacks of the patched kernel
+ * @param coverages the results of {@link #coverage} so far, since reading a line table takes seconds
  */
 record BuiltSeries(
         LinuxTarget target,
@@ -36,7 +39,8 @@ record BuiltSeries(
         KernelBuilder builder,
         @Nullable Build base,
         Build patched,
-        Stacks stacks) {
+        Stacks stacks,
+        Map<Changes, PatchCoverage> coverages) {
     private static final int NODE_MEGABYTES = 96;
 
     /** The default config's image is far smaller. */
@@ -49,8 +53,12 @@ record BuiltSeries(
                 builder,
                 base,
                 patched,
-                new Stacks(patched, target.setup().toolchain()));
+                new Stacks(patched, target.setup().toolchain()),
+                new HashMap<>());
     }
+
+    /** A series, and the kernel that it leads to. */
+    record Changes(Series series, Build build) {}
 
     /**
      * Builds both kernels, and adds the compiler's findings to the summary.
@@ -115,12 +123,15 @@ record BuiltSeries(
 
     /** Maps the lines that a series adds to instructions of a build. */
     PatchCoverage coverage(Series changes, Build build) {
-        return PatchCoverage.of(
-                target.request().tree(),
-                changes,
-                build,
-                target.setup().toolchain(),
-                target.request().setNames());
+        PatchCoverage coverage = coverages.computeIfAbsent(
+                new Changes(changes, build),
+                unused -> PatchCoverage.of(
+                        target.request().tree(),
+                        changes,
+                        build,
+                        target.setup().toolchain(),
+                        target.request().setNames()));
+        return coverage.copy();
     }
 
     /** Adds files and lines to the stacks in a result of the patched kernel. */

@@ -10,12 +10,13 @@ import java.util.concurrent.Executors;
 
 /** Makes runners whose guests stay booted until {@link #close}. */
 final class Guests implements AutoCloseable {
+    private final Map<VmConfig, VmPool> poolsByConfig = new HashMap<>();
     private final Map<Runner, VmPool> pools = new HashMap<>();
     private final ExecutorService background = Executors.newSingleThreadExecutor();
 
-    /** A new runner, which boots when it is first used. */
+    /** A new runner, which takes an idle guest or boots one when it is first used. */
     Runner runner(VmConfig vm) {
-        VmPool pool = new VmPool(vm);
+        VmPool pool = poolsByConfig.computeIfAbsent(vm, VmPool::new);
         Runner runner = new Runner(pool);
         pools.put(runner, pool);
         return runner;
@@ -32,10 +33,16 @@ final class Guests implements AutoCloseable {
         }
     }
 
+    /** Takes the guests back from all runners, for those of the next run. */
+    void release() {
+        pools.keySet().forEach(Runner::close);
+        pools.clear();
+    }
+
     @Override
     public void close() {
         background.shutdown();
-        pools.keySet().forEach(Runner::close);
-        pools.values().forEach(VmPool::close);
+        release();
+        poolsByConfig.values().forEach(VmPool::close);
     }
 }

@@ -88,6 +88,12 @@ final class KernelSummary {
         }
     }
 
+    /** Adds the lines and caveats of another summary. */
+    void addNotes(KernelSummary other) {
+        notes.addAll(other.notes);
+        caveats.addAll(other.caveats);
+    }
+
     /** Whether a behaviour change is yet to be reported. From now on it is not. */
     boolean isNewChange(String name, String signature) {
         return changed.add(name) && changed.add(signature);

@@ -2,10 +2,8 @@ package dev.pagetwin.checker.linux.run;
 
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
-import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.replay.KernelInput;
 import dev.pagetwin.checker.linux.vm.VmConfig;
-import dev.pagetwin.checker.linux.vm.VmPool;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -50,8 +48,20 @@ public record KernelTarget(
     }
 
     @Override
-    public RunResult run(UserTests tests, RunContext context) {
-        return run(context, run -> tests.run(run, null, 1), UserTests.PASSED).brief();
+    public OpenKernel open() {
+        Guests guests = new Guests();
+        return new OpenKernel() {
+            @Override
+            public RunResult run(UserTests tests, RunContext context) {
+                return runOn(guests, context, run -> tests.run(run, null, 1), UserTests.PASSED)
+                        .brief();
+            }
+
+            @Override
+            public void close() {
+                guests.close();
+            }
+        };
     }
 
     @Override
@@ -77,10 +87,17 @@ public record KernelTarget(
     }
 
     private KernelReport run(RunContext context, Consumer<KernelRun> command, String passed) {
+        try (Guests guests = new Guests()) {
+            return runOn(guests, context, command, passed);
+        }
+    }
+
+    private KernelReport runOn(Guests guests, RunContext context, Consumer<KernelRun> command, String passed) {
         KernelSummary summary = new KernelSummary();
-        try (VmPool vms = new VmPool(vm);
-                Runner runner = new Runner(vms)) {
-            KernelRun.run(this, runner, null, context, summary, command);
+        try {
+            KernelRun.run(this, guests.runner(vm), null, context, summary, command);
+        } finally {
+            guests.release();
         }
         return summary.report(summary.tests(), context, passed);
     }

@@ -1,18 +1,11 @@
 package dev.pagetwin.checker.linux.run;
 
-import dev.pagetwin.checker.common.host.SetupException;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
-import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.linux.coverage.CoverageGate;
 import dev.pagetwin.checker.linux.kbuild.DebugOptions;
 import dev.pagetwin.checker.linux.kbuild.KernelBuilder;
-import dev.pagetwin.checker.linux.kbuild.ProgramBuilder;
-import dev.pagetwin.checker.linux.kbuild.UserProgram;
-import dev.pagetwin.checker.linux.patch.Overlay;
-import dev.pagetwin.checker.linux.patch.Series;
-import dev.pagetwin.checker.linux.patch.SeriesReader;
 import dev.pagetwin.checker.linux.replay.KernelInput;
 import dev.pagetwin.checker.linux.setup.Setup;
 import dev.pagetwin.checker.linux.vm.Setting;
@@ -103,8 +96,8 @@ public record LinuxTarget(Request request, Setup setup, SearchSettings search, L
     }
 
     @Override
-    public RunResult run(UserTests tests, RunContext context) {
-        return run(tests, false, context, (run, compiled) -> run.run(compiled).brief());
+    public OpenKernel open() {
+        return new OpenSeries(this);
     }
 
     @Override
@@ -137,47 +130,13 @@ public record LinuxTarget(Request request, Setup setup, SearchSettings search, L
         return run(UserTests.NONE, false, context, (run, none) -> command.apply(run));
     }
 
-    /**
-     * Applies and builds the series, so that bad input is reported before anything boots. With {@code selftests}, those of
-     * the series join the tests.
-     */
     private RunResult run(
-            UserTests named, boolean selftests, RunContext given, BiFunction<LinuxRun, UserTests, RunResult> command) {
-        RunContext context = OverallProgress.in(given);
-        KernelSummary summary = new KernelSummary();
-        try {
-            setup.checkHost();
-            Series series = series(summary);
-            try (KernelBuilder builder = builder(context);
-                    Guests guests = new Guests()) {
-                BiFunction<Overlay, UserProgram, byte[]> build =
-                        (version, program) -> programs(version, context).build(program);
-                List<CompiledProgram> more =
-                        selftests ? Selftests.of(request.tree, series, named.programs(), build, summary) : List.of();
-                UserTests tests = named.compile(programs(series.patched(), context), series.changes(), more);
-                BuiltSeries kernels = BuiltSeries.of(this, series, builder, context, summary);
-                return command.apply(new LinuxRun(Session.first(kernels, context, summary), guests), tests);
-            }
-        } catch (SetupException e) {
-            throw context.stop().requested()
-                    ? new Unsupported("INCONCLUSIVE: interrupted during setup")
-                    : new BadInput(String.valueOf(e.getMessage()));
+            UserTests named,
+            boolean selftests,
+            RunContext context,
+            BiFunction<LinuxRun, UserTests, RunResult> command) {
+        try (OpenSeries series = new OpenSeries(this)) {
+            return series.run(named, selftests, context, command);
         }
-    }
-
-    private ProgramBuilder programs(Overlay version, RunContext context) {
-        return new ProgramBuilder(setup, request.tree, version, context.progress());
-    }
-
-    private Series series(KernelSummary summary) {
-        Series series = SeriesReader.read(request.tree, request.patch, System.in);
-        int patches = series.patches().size();
-        if (patches == 0 && request.noFunctionalChange) {
-            throw new BadInput("--no-functional-change: found no patch, expected --patch or uncommitted changes");
-        }
-        String size = patches + (patches == 1 ? " patch" : " patches");
-        summary.line(Topic.SERIES, patches == 0 ? "none: testing the tree itself" : series.description() + ", " + size);
-        series.notes().forEach(note -> summary.line(Topic.SERIES, note));
-        return series;
     }
 }

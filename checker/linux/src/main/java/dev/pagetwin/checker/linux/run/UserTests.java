@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.run;
 
+import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.linux.coverage.PatchCoverage;
@@ -81,7 +82,12 @@ public record UserTests(
         if (litmus.isEmpty()) {
             throw new BadInput("--trace: has no effect without a litmus test");
         }
-        return new UserTests(litmus, exhaustive, new DebugRequest(true, null), programs, compiled);
+        return with(exhaustive, true);
+    }
+
+    /** These tests with {@code --exhaustive} and {@code --trace} as given, even if they have no effect on them. */
+    public UserTests with(boolean everyInstruction, boolean trace) {
+        return new UserTests(litmus, everyInstruction, new DebugRequest(trace, null), programs, compiled);
     }
 
     /**
@@ -129,6 +135,11 @@ public record UserTests(
         Debugger debugger = new Debugger(run, debug, built == null ? null : built.kernels());
         for (int i = 0; i < litmus.size() && !run.context().stop().requested(); i++) {
             new LitmusRun(run, built, debugger, litmus.get(i)).run(exhaustive, share / (litmus.size() - i));
+        }
+        if (built != null && !compiled.isEmpty()) {
+            ProgramReport.addressSpaceLimit(
+                            Directories.text(built.kernels().patched().config()))
+                    .ifPresent(note -> run.summary().line(Topic.NOTE, note));
         }
         BitSet ranOnBase = built == null ? new BitSet() : built.ranOnBase();
         for (int i = 0; i < compiled.size() && !run.context().stop().requested(); i++) {

@@ -22,8 +22,8 @@ public sealed interface WholeKernel extends Target permits KernelTarget, LinuxTa
     /** Searches the kernel's page states up to a depth, and compares it with its base if it has one. */
     RunResult explore(ExploreRequest request, RunContext context);
 
-    /** Runs the user's tests and nothing else. */
-    RunResult run(UserTests tests, RunContext context);
+    /** Returns this kernel for any number of runs of the user's tests. */
+    OpenKernel open();
 
     /** A check that begins with the user's tests. */
     RunResult check(UserTests tests, RunContext context);

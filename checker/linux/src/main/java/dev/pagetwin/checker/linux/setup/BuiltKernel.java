@@ -34,7 +34,8 @@ public record BuiltKernel(KernelCache cache) {
     private static final int SECTION_OFFSET_AT = 20;
     private static final int SECTION_BYTES = 40;
     private static final Pattern BANNER = Pattern.compile("Linux version (\\S+) \\(");
-    private static final String BUILT = "arch/arm64/boot/Image";
+    /** Where a build tree has its image. */
+    public static final String BUILT = "arch/arm64/boot/Image";
 
     /** Whether the arguments of {@code --kernel} are paths rather than one kernel version. */
     public static boolean names(List<String> arguments) {

@@ -106,6 +106,10 @@ final class Guest implements AutoCloseable {
         return !closed && !stopped;
     }
 
+    boolean hasEnded() {
+        return !qemu.isAlive();
+    }
+
     void restore(Protocol.Snapshot snapshot) {
         byte[] request = Protocol.request(Protocol.Request.RESTORE, snapshot.ordinal());
         if (stopped) {

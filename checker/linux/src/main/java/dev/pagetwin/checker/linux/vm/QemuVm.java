@@ -220,6 +220,11 @@ final class QemuVm implements Vm {
     }
 
     @Override
+    public boolean hasEnded() {
+        return guest.hasEnded();
+    }
+
+    @Override
     public @Nullable String slowBecause() {
         return slowBecause;
     }

@@ -3,6 +3,7 @@ package dev.pagetwin.checker.linux.vm;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.BitSet;
+import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -20,6 +21,11 @@ public interface Vm extends AutoCloseable {
          */
         default String symbols(Vm vm) {
             return vm.read("/proc/kallsyms").text();
+        }
+
+        /** Computes something that depends only on this kernel. An image may remember one value of each type. */
+        default <T extends Record> T remembered(Class<T> type, Supplier<T> compute) {
+            return compute.get();
         }
 
         /** Takes back a VM that was booted for this setup. */
@@ -90,6 +96,11 @@ public interface Vm extends AutoCloseable {
 
     /** Reads a file of the guest; its text is empty if there is none. A path that ends in "/" lists the files below. */
     Trace read(String path);
+
+    /** Whether the VM is beyond a reset, such as after QEMU was killed. */
+    default boolean hasEnded() {
+        return false;
+    }
 
     /** Why going back costs a boot, or null if it does not. */
     @Nullable

@@ -8,10 +8,12 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.FutureTask;
+import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Keeps the VMs of one kernel for their next user. A VM that is reset is as good as a new one, and spares a boot. */
@@ -22,6 +24,7 @@ public final class VmPool implements Vm.Image, AutoCloseable {
     private final Map<Call, Deque<Vm>> idle = new HashMap<>();
 
     private final Deque<FutureTask<Vm>> ahead = new ConcurrentLinkedDeque<>();
+    private final Map<Class<?>, Record> remembered = new ConcurrentHashMap<>();
     private @Nullable String symbols;
     private @Nullable VmPool recording;
     private volatile boolean closed;
@@ -68,7 +71,14 @@ public final class VmPool implements Vm.Image, AutoCloseable {
     }
 
     private synchronized @Nullable Vm take(Call setup) {
-        return idle.computeIfAbsent(setup, unused -> new ArrayDeque<>()).poll();
+        Deque<Vm> vms = idle.computeIfAbsent(setup, unused -> new ArrayDeque<>());
+        Vm vm = vms.poll();
+        // An idle QEMU is a likely victim of the host's OOM killer.
+        while (vm != null && vm.hasEnded()) {
+            vm.close();
+            vm = vms.poll();
+        }
+        return vm;
     }
 
     @Override
@@ -95,6 +105,11 @@ public final class VmPool implements Vm.Image, AutoCloseable {
         String known = symbols == null ? image.symbols(vm) : symbols;
         symbols = known;
         return known;
+    }
+
+    @Override
+    public <T extends Record> T remembered(Class<T> type, Supplier<T> compute) {
+        return type.cast(remembered.computeIfAbsent(type, unused -> compute.get()));
     }
 
     @Override

@@ -1,0 +1,102 @@
+package dev.pagetwin.checker.cli.watch;
+
+import dev.pagetwin.checker.common.result.BadInput;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.FileSystemException;
+import java.nio.file.FileSystems;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.StandardWatchEventKinds;
+import java.nio.file.WatchEvent;
+import java.nio.file.WatchKey;
+import java.nio.file.WatchService;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** The changes in a growing set of directories, from inotify. Each method throws {@link BadInput} at one of its limits. */
+final class DirectoryEvents implements AutoCloseable {
+    private final WatchService service;
+
+    DirectoryEvents() {
+        try {
+            service = FileSystems.getDefault().newWatchService();
+        } catch (IOException e) {
+            throw atLimit(e, "max_user_instances");
+        }
+    }
+
+    /** Watches a directory. If it does not exist, its nearest ancestor tells when it comes back. */
+    void add(Path directory) {
+        try {
+            directory
+                    .toRealPath()
+                    .register(
+                            service,
+                            StandardWatchEventKinds.ENTRY_CREATE,
+                            StandardWatchEventKinds.ENTRY_MODIFY,
+                            StandardWatchEventKinds.ENTRY_DELETE);
+        } catch (FileSystemException missingOrUnreadable) {
+            Path parent = directory.toAbsolutePath().getParent();
+            if (parent != null) {
+                add(parent);
+            }
+        } catch (IOException e) {
+            throw atLimit(e, "max_user_watches");
+        }
+    }
+
+    /** Watches a directory and all below it but those of git, and returns their files. Each is listed after its watch has begun. */
+    List<Path> addBelow(Path directory) {
+        add(directory);
+        List<Path> files = new ArrayList<>();
+        for (Path entry : entries(directory)) {
+            if (!Files.isDirectory(entry, LinkOption.NOFOLLOW_LINKS)) {
+                files.add(entry);
+            } else if (!entry.endsWith(".git")) {
+                files.addAll(addBelow(entry));
+            }
+        }
+        return files;
+    }
+
+    /** The entries of a directory; none if it has just vanished. */
+    static List<Path> entries(Path directory) {
+        String[] names = directory.toFile().list();
+        return names == null
+                ? List.of()
+                : Stream.of(names).map(directory::resolve).toList();
+    }
+
+    /** Returns the real paths that have changed since the last call. A directory stands for events that it has lost. */
+    Set<Path> take() {
+        Set<Path> changed = new HashSet<>();
+        for (WatchKey key = service.poll(); key != null; key = service.poll()) {
+            Path directory = (Path) key.watchable();
+            for (WatchEvent<?> event : key.pollEvents()) {
+                changed.add(event.context() instanceof Path name ? directory.resolve(name) : directory);
+            }
+            if (!key.reset()) {
+                changed.add(directory);
+            }
+        }
+        return changed;
+    }
+
+    private static BadInput atLimit(IOException e, String sysctl) {
+        return new BadInput("--watch: " + e.getMessage() + "; raise the sysctl fs.inotify." + sysctl);
+    }
+
+    @Override
+    public void close() {
+        try {
+            service.close();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}

@@ -1,0 +1,183 @@
+package dev.pagetwin.checker.cli.watch;
+
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.linux.kbuild.UserProgram;
+import dev.pagetwin.checker.linux.litmus.Litmus;
+import dev.pagetwin.checker.linux.setup.BuiltKernel;
+import dev.pagetwin.checker.model.input.CexFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.concurrent.locks.LockSupport;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Tells which tests were saved, and whether the kernel has changed. An event only prompts a look at the files, so it does not
+ * matter how an editor saves them.
+ */
+final class Saves implements AutoCloseable {
+    /** How long the files must stay as they are. A save may be several writes, and a checkout is many. */
+    private static final Duration QUIET = Duration.ofMillis(100);
+
+    /** The names that count in a directory of patches. It may also get the files that a run writes. */
+    private static final Pattern PATCH = Pattern.compile("series|[^.].*\\.(patch|diff|mbox|mbx|eml)(\\.gz)?");
+
+    private final Watch.Inputs inputs;
+    private final DirectoryEvents events = new DirectoryEvents();
+    private final @Nullable TreeWatch tree;
+    /** The files as they were before the last run. So a save during a run counts. */
+    private Stamps answered = new Stamps(Map.of(), Map.of());
+
+    /** The tests that are new or changed, and the changed files of the kernel. */
+    record Saved(List<Path> tests, SortedSet<Path> kernelFiles) {}
+
+    /** A stamp for each test and each file of the kernel that exists. Every save changes it. */
+    private record Stamps(Map<Path, String> tests, Map<Path, String> kernelFiles) {}
+
+    Saves(Watch.Inputs inputs) {
+        Path linux = inputs.tree();
+        this.inputs = inputs;
+        this.tree = linux == null ? null : new TreeWatch(linux);
+    }
+
+    /** Takes the files as they are now for unchanged. */
+    void start() {
+        answered = look();
+    }
+
+    /** All tests as of the last save, with the litmus tests of a directory in its place. */
+    List<Path> tests() {
+        return List.copyOf(answered.tests().keySet());
+    }
+
+    /** Waits for a save. Returns null after a stop. */
+    @Nullable
+    Saved await(Stop stop) {
+        SortedSet<Path> kernelFiles = new TreeSet<>();
+        Stamps latest = answered;
+        while (!stop.requested()) {
+            LockSupport.parkNanos(QUIET.toNanos());
+            List<Path> sources = tree == null ? List.of() : tree.take();
+            kernelFiles.addAll(sources);
+            Stamps earlier = latest;
+            if (!events.take().isEmpty()) {
+                latest = look();
+            }
+            boolean quiet = sources.isEmpty() && latest.equals(earlier);
+            if (quiet && !(kernelFiles.isEmpty() && latest.equals(answered))) {
+                kernelFiles.addAll(newOrChanged(answered.kernelFiles(), latest.kernelFiles()));
+                // A patch that has left its directory changes the series too.
+                kernelFiles.addAll(newOrChanged(latest.kernelFiles(), answered.kernelFiles()));
+                List<Path> tests = newOrChanged(answered.tests(), latest.tests());
+                answered = latest;
+                if (!tests.isEmpty() || !kernelFiles.isEmpty()) {
+                    return new Saved(tests, kernelFiles);
+                }
+            }
+        }
+        return null;
+    }
+
+    private static List<Path> newOrChanged(Map<Path, String> before, Map<Path, String> after) {
+        List<Path> changed = new ArrayList<>();
+        after.forEach((path, stamp) -> {
+            if (!stamp.equals(before.get(path))) {
+                changed.add(path);
+            }
+        });
+        return changed;
+    }
+
+    /** Stamps all files, and watches the directories that they are in by now. */
+    private Stamps look() {
+        Map<Path, String> tests = new LinkedHashMap<>();
+        for (Path argument : inputs.tests()) {
+            for (Path test : testsOf(CexFiles.named(argument))) {
+                String stamp = filesOf(test).stream().map(this::stamp).collect(Collectors.joining());
+                // A selftest may exist only in the series.
+                if (!stamp.isEmpty() || tree != null && test.normalize().startsWith(UserProgram.SELFTESTS)) {
+                    tests.put(test, stamp);
+                }
+            }
+        }
+        Map<Path, String> kernelFiles = new HashMap<>();
+        kernelFiles().forEach(file -> kernelFiles.put(file, stamp(file)));
+        return new Stamps(tests, kernelFiles);
+    }
+
+    private List<Path> testsOf(Path argument) {
+        if (!Files.isDirectory(argument)) {
+            return List.of(argument);
+        }
+        events.add(argument.resolve(".."));
+        return events.addBelow(argument).stream()
+                .filter(file -> file.toString().endsWith(Litmus.ENDING))
+                .sorted()
+                .toList();
+    }
+
+    private static List<Path> filesOf(Path test) {
+        List<Path> files = new ArrayList<>();
+        for (Path file : UserProgram.filesIn(test.toString())) {
+            files.add(file);
+            if (file.toString().endsWith(".c")) {
+                files.addAll(UserProgram.headersBeside(file));
+            } else if (file.toAbsolutePath().toString().contains(UserProgram.SELFTESTS)) {
+                files.add(Path.of(file + ".c"));
+            }
+        }
+        return files;
+    }
+
+    private List<Path> kernelFiles() {
+        List<Path> files = new ArrayList<>(tree == null ? List.of() : tree.headFiles());
+        for (Path path : inputs.kernelFiles()) {
+            if (path.endsWith("series") && Files.isRegularFile(path)) {
+                files.addAll(patchesBelow(Directories.parent(path)));
+            } else if (!Files.isDirectory(path)) {
+                files.add(path);
+            } else if (tree == null) {
+                files.add(path.resolve(BuiltKernel.BUILT));
+            } else {
+                files.addAll(patchesBelow(path));
+            }
+        }
+        return files;
+    }
+
+    private List<Path> patchesBelow(Path directory) {
+        return events.addBelow(directory).stream()
+                .filter(file -> PATCH.matcher(Directories.name(file)).matches())
+                .toList();
+    }
+
+    /** Watches a file, also behind a link, and returns its stamp. That is empty if there is no file. */
+    private String stamp(Path file) {
+        events.add(Directories.parent(file));
+        try {
+            events.add(Directories.parent(file.toRealPath()));
+            return Files.readAttributes(file, "unix:ino,size,ctime").toString();
+        } catch (IOException missing) {
+            return "";
+        }
+    }
+
+    @Override
+    public void close() {
+        events.close();
+        if (tree != null) {
+            tree.close();
+        }
+    }
+}

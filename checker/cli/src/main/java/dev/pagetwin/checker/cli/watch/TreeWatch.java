@@ -1,0 +1,78 @@
+package dev.pagetwin.checker.cli.watch;
+
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.linux.kbuild.KernelBuilder;
+import dev.pagetwin.checker.linux.patch.TreeFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
+
+/** Notices changes of the sources in a kernel tree. They are too many to compare after each event. */
+final class TreeWatch implements AutoCloseable {
+    /** The paths that a build may read. A list of what to ignore would miss some report, whose every writing would start a run. */
+    private static final Pattern SOURCE = Pattern.compile(".*\\.([chS]|rs|lds|tbl|sh|awk|pl|bc|asn1|mk|uc)|.*_shipped"
+            + "|(.*/)?(Makefile|Kbuild|Kconfig|localversion)[^/]*" + "|(scripts|arch/arm64/tools)/(.*/)?[a-z][^/.]*");
+
+    private final Path tree;
+    private final DirectoryEvents events = new DirectoryEvents();
+
+    /** Starts to watch. Throws {@link BadInput} if there is no such tree, or inotify has too few watches for it. */
+    TreeWatch(Path given) {
+        try {
+            tree = given.toRealPath();
+        } catch (IOException e) {
+            throw new BadInput("--linux " + given + ": found no directory, expected a Linux source tree");
+        }
+        events.add(tree);
+        for (Path top : DirectoryEvents.entries(tree)) {
+            if (Files.isDirectory(top) && TreeFiles.isSource(top)) {
+                events.addBelow(top);
+            }
+        }
+    }
+
+    /** The files in which git records a move of HEAD. A commit changes the series, and no source. */
+    List<Path> headFiles() {
+        Path git = tree.resolve(".git");
+        if (Files.isRegularFile(git)) {
+            git = tree.resolve(
+                    Directories.text(git).replaceFirst("^gitdir:", "").strip());
+        }
+        return Files.isDirectory(git) ? List.of(git.resolve("HEAD"), git.resolve("logs/HEAD")) : List.of();
+    }
+
+    /** Returns the sources that have changed since the last call, relative to the tree. */
+    List<Path> take() {
+        List<Path> changed = new ArrayList<>();
+        for (Path path : events.take()) {
+            if (!isInKernel(path)) {
+                continue;
+            }
+            changed.addAll(Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS) ? events.addBelow(path) : List.of(path));
+        }
+        return changed.stream().map(tree::relativize).filter(this::isSource).toList();
+    }
+
+    private boolean isInKernel(Path path) {
+        return path.startsWith(tree)
+                && !path.equals(tree)
+                && TreeFiles.isSource(tree.resolve(tree.relativize(path).getName(0)));
+    }
+
+    private boolean isSource(Path file) {
+        String path = file.toString();
+        return SOURCE.matcher(path).matches()
+                && !path.contains("include/generated/")
+                && KernelBuilder.isSource(tree, path);
+    }
+
+    @Override
+    public void close() {
+        events.close();
+    }
+}
