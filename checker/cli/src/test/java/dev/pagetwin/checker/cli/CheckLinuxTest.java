@@ -109,6 +109,25 @@ class CheckLinuxTest {
     }
 
     @Test
+    void anEarlyFailureBuildsNoIndexAndIgnoresACachedOne() throws IOException {
+        Path series = directory.resolve("series.mbox");
+        String wrong = patch("mm: warn", "fork", seed("warning new_bug on fork"));
+        List<Path> others = linux.indexes();
+        Output.write(series, wrong);
+        Ran first = checkAgain("--append=early", "--verbose");
+        assertThat(first.code()).as("%s", first).isEqualTo(ExitCode.FAIL);
+        assertThat(first.words()).contains("without the base's index").doesNotContain("the rest, after a failure");
+        assertThat(linux.indexes()).isEqualTo(others);
+
+        Output.write(series, patch("mm: count forks", "fork", HARMLESS));
+        assertThat(checkAgain("--append=early", "--verbose").words()).contains("with the base's index", "PASS: ");
+        assertThat(linux.indexes()).hasSize(others.size() + 1);
+
+        Output.write(series, wrong);
+        assertThat(checkAgain("--append=early", "--verbose").out()).isEqualTo(first.out());
+    }
+
+    @Test
     void theReportDoesNotDependOnThePathOfTheCache(@TempDir Path root) throws IOException {
         Output.write(directory.resolve("series.mbox"), patch("mm: warn", "fork", seed("warning new_bug on fork")));
         Path report = directory.resolve("new/pagetwin-report.txt");

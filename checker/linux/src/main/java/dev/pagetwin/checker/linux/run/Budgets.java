@@ -45,10 +45,19 @@ record Budgets(Budget given, Set<Purpose> planned) {
         return new Budget(null, steps == null ? SHORT_SEARCH : share(steps, purpose, searches));
     }
 
-    /** The budget of the base's index. It is the same for all searches and all series, so that they share one index. */
-    SearchBudget index() {
+    /** The first search asks for the base's index only after it has found nothing without. */
+    KernelSearch.Indexing firstIndex() {
+        return new KernelSearch.Indexing(whole().forIndex(), whole().beforeIndex());
+    }
+
+    /** The budget of the base's index is the same for all searches and all series, so that they share one index. */
+    KernelSearch.Indexing index() {
+        return new KernelSearch.Indexing(whole().forIndex(), 0);
+    }
+
+    private SearchBudget whole() {
         Long steps = given.steps();
-        return (steps == null ? SearchBudget.FOR_PATCH : SearchBudget.of(steps)).forIndex();
+        return steps == null ? SearchBudget.FOR_PATCH : SearchBudget.of(steps);
     }
 
     private long share(long steps, Purpose purpose, int searches) {

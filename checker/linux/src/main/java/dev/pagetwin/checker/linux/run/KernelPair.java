@@ -7,7 +7,6 @@ import dev.pagetwin.checker.linux.calls.Capabilities;
 import dev.pagetwin.checker.linux.coverage.CoverageGate;
 import dev.pagetwin.checker.linux.coverage.PatchCoverage;
 import dev.pagetwin.checker.linux.oracle.Runner;
-import dev.pagetwin.checker.linux.search.SearchBudget;
 import dev.pagetwin.checker.linux.state.State;
 import dev.pagetwin.checker.linux.vm.VmConfig;
 import java.util.ArrayList;
@@ -87,11 +86,11 @@ record KernelPair(
     /**
      * Searches for failures in the changed code.
      *
-     * @param index the budget of the base's index, or null to do without one
+     * @param index how to get the base's index, or null to do without one
      * @param earlier what other sessions have run. The default budget grows only for lines that they have missed too.
      * @param seeds transitions to make before those of the index
      */
-    void search(KernelRun run, @Nullable SearchBudget index, SeriesResults earlier, List<State> seeds) {
+    void search(KernelRun run, KernelSearch.@Nullable Indexing index, SeriesResults earlier, List<State> seeds) {
         CoverageGate gate = session.request().gate();
         Predicate<BitSet> incomplete = ran ->
                 gate.wantsMoreSearch(coverage.measure(earlier.plusRan(ran).ran()));
@@ -101,7 +100,7 @@ record KernelPair(
     }
 
     /** Boots the patched kernel anew for a further session, and searches it against the same base. */
-    SeriesResults searchAgain(Session further, SearchBudget index, SeriesResults earlier, List<State> seeds) {
+    SeriesResults searchAgain(Session further, KernelSearch.Indexing index, SeriesResults earlier, List<State> seeds) {
         return testAgain(further, earlier, (pair, run) -> pair.search(run, index, earlier, seeds));
     }
 

@@ -24,6 +24,7 @@ import dev.pagetwin.checker.linux.search.campaign.Store;
 import dev.pagetwin.checker.linux.search.strategy.SearchPlan;
 import dev.pagetwin.checker.linux.state.Dice;
 import dev.pagetwin.checker.linux.state.StartState;
+import dev.pagetwin.checker.linux.state.StartStates;
 import dev.pagetwin.checker.linux.state.State;
 import dev.pagetwin.checker.linux.vm.VmConfig;
 import dev.pagetwin.checker.linux.vm.VmPool;
@@ -41,8 +42,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The commands {@code check} and {@code explore}: it connects the strategies to an engine, the judge and the report. */
 final class KernelSearch {
-    /** The parts of the remaining progress bar that the index and the search take. */
-    private static final double INDEX_PROGRESS = 0.7, SEARCH_PROGRESS = 0.85;
+    /** The parts of the remaining progress bar that the search before the index, the index and the main search take. */
+    private static final double EARLY_PROGRESS = 0.05, INDEX_PROGRESS = 0.7, SEARCH_PROGRESS = 0.85;
 
     /** Entries of the corpus up to this rank together take each known path through the changed functions. */
     private static final int MAX_SAMPLE_RANK = 2;
@@ -50,18 +51,29 @@ final class KernelSearch {
     /**
      * What the check of a source tree needs beyond that of a kernel image.
      *
-     * @param index the budget for the base's index, or null to search without an index
+     * @param indexing null to search without an index
      * @param features gives the features of the base, from those of the tested kernel
      * @param incomplete whether the instructions that have run leave changed lines that are worth a longer search
      * @param firstTransitions made before those of the index, each given as the state after its call
      */
     record Tree(
             BuiltSeries kernels,
-            @Nullable SearchBudget index,
+            @Nullable Indexing indexing,
             UnaryOperator<Capabilities> features,
             SearchReport.Policy policy,
             Predicate<BitSet> incomplete,
             List<State> firstTransitions) {}
+
+    /**
+     * How a search gets the base's index.
+     *
+     * @param budget the work of building the index
+     * @param stepsBefore the steps in which a new failure makes the index unnecessary
+     */
+    record Indexing(SearchBudget budget, long stepsBefore) {}
+
+    /** A search whose engine is open. */
+    private record Search(Corpus corpus, List<StartState> starts, Scheduler scheduler, Engine engine) {}
 
     /** The saved seed, reused by {@code --resume}. */
     private record Seed(long value) {}
@@ -70,7 +82,8 @@ final class KernelSearch {
     private final KernelTarget target;
     private final RunContext context;
     private final Campaign campaign;
-    private final Corpus corpus;
+    private final Kernels kernels;
+    private final StartStates valid;
     private final @Nullable Store saved;
     private final long seed;
     private final Set<String> changedFunctions = new HashSet<>();
@@ -90,9 +103,10 @@ final class KernelSearch {
                 .map(KernelFunction::name)
                 .toList());
         this.campaign = new Campaign(target.vm(), base, run.features(), patch);
-        this.corpus = new Corpus(
-                new Kernels(run.features(), patch, run.runner().image(), unpatched == null ? null : unpatched.image()),
-                false);
+        this.kernels =
+                new Kernels(run.features(), patch, run.runner().image(), unpatched == null ? null : unpatched.image());
+        this.valid = new StartStates(run.features());
+
         Path resume = target.search().resume();
         // A subdirectory can be made owner-only without changing the user's directory.
         Store store = resume == null ? null : new Store(resume.resolve("private"), campaign, context.errors());
@@ -121,39 +135,72 @@ final class KernelSearch {
     List<State> check(@Nullable Tree tree) {
         List<KernelInput> inputs =
                 target.regressions().stream().map(KernelInputs::read).toList();
-        Index index = tree == null ? null : index(tree, inputs);
+        reportSkippedStrategies(target.search().strategies());
+        Triage triage = new Triage(run, target.failFast(), tree == null ? ran -> false : tree.incomplete);
+        Search search = chooseSearch(tree, inputs, triage);
+        SearchBudget budget = budget(context, tree == null ? SearchBudget.FOR_KERNEL : SearchBudget.FOR_PATCH);
+        finish(search, budget, triage, 0, tree == null ? SearchReport.Policy.LENIENT : tree.policy);
+        return hits(search.corpus);
+    }
+
+    /**
+     * Returns the search that gets the budget. The index costs more than that search, and most bugs show without it. So a short search
+     * comes first, and goes on if it finds one. It also precedes a cached index, since the report must not depend on the cache.
+     */
+    private Search chooseSearch(@Nullable Tree tree, List<KernelInput> inputs, Triage triage) {
         Dice dice = new Dice(seed);
-        List<StartState> starts = startStates(index, dice.split());
+        Dice earlyDice = dice.split();
+        List<StartState> starts = valid.covering(earlyDice);
+        Indexing indexing = tree == null ? null : tree.indexing;
+        if (tree == null || indexing == null || !kernels.compared() || !kernels.directed()) {
+            return plan(tree, null, inputs, starts, dice);
+        }
+
+        if (indexing.stepsBefore > 0) {
+            Search early = plan(tree, null, inputs, starts, earlyDice);
+            run.releaseVms();
+            OverallProgress.stage(context, EARLY_PROGRESS);
+            if (triage.decidesWithin(indexing.stepsBefore, early.corpus, early.scheduler, early.engine)) {
+                run.summary().detail(Topic.SEARCHED, "without the base's index");
+                return early;
+            }
+            early.engine.close();
+            run.summary()
+                    .detail(
+                            Topic.SEARCHED,
+                            "with the base's index, after " + Phrases.count(indexing.stepsBefore, "step")
+                                    + " without it, which are not counted");
+        }
+        Index index = index(tree, indexing.budget, inputs);
+        if (index != null) {
+            index.failures().forEach(triage::failsOnBase);
+        }
+        return plan(tree, index, inputs, starts, dice);
+    }
+
+    private Search plan(
+            @Nullable Tree tree, @Nullable Index index, List<KernelInput> inputs, List<StartState> starts, Dice dice) {
         Set<Strategy> chosen = target.search().strategies();
-        reportSkippedStrategies(chosen);
         Set<String> redundant = index != null && chosen.contains(Strategy.DIRECTED)
                 ? index.redundant(names(inputs), this::isChanged)
                 : Set.of();
         List<String> changedFiles = tree == null ? List.of() : tree.kernels.changedFiles();
-        SearchPlan plan = new SearchPlan(corpus, starts, seedTransitions(tree, index), inputs, dice);
+        SearchPlan plan =
+                new SearchPlan(new Corpus(kernels, false), starts, seedTransitions(tree, index), inputs, dice);
         List<Scheduler.Share> shares = new ArrayList<>(plan.forCheck(chosen, redundant, changedFiles));
         if (tree != null && !tree.firstTransitions.isEmpty()) {
             shares.add(plan.forGiven(seedTransitions(tree, null)));
         }
-        Scheduler scheduler = new Scheduler(corpus, shares);
-
-        Triage triage = new Triage(run, target.failFast(), tree == null ? ran -> false : tree.incomplete);
-        if (index != null) {
-            index.failures().forEach(triage::failsOnBase);
-        }
-        SearchBudget budget = budget(context, tree == null ? SearchBudget.FOR_KERNEL : SearchBudget.FOR_PATCH);
-        search(scheduler, budget, triage, starts, 0, tree == null ? SearchReport.Policy.LENIENT : tree.policy);
-        return hits();
+        return open(plan, shares);
     }
 
-    /** Returns the covering start states of this seed. They take seconds to compute, and the index has those of the default seed. */
-    private List<StartState> startStates(@Nullable Index index, Dice dice) {
-        if (index != null
-                && seed == SearchSettings.DEFAULT_SEED
-                && index.starts().stream().allMatch(corpus.valid()::contains)) {
-            return index.starts();
+    private Search open(SearchPlan plan, List<Scheduler.Share> shares) {
+        Engine engine = target.search().engine(campaign, kernels, context);
+        Store store = saved;
+        if (store != null) {
+            engine = new Journal(store, engine, context.stop());
         }
-        return corpus.valid().covering(dice);
+        return new Search(plan.corpus(), plan.starts(), new Scheduler(plan.corpus(), shares), engine);
     }
 
     private List<State> seedTransitions(@Nullable Tree tree, @Nullable Index index) {
@@ -165,7 +212,7 @@ final class KernelSearch {
             seeds.addAll(index.entering(this::isChanged));
         }
         // The patch may have broken a feature that a state uses.
-        seeds.removeIf(state -> !corpus.valid().contains(state.start()));
+        seeds.removeIf(state -> !valid.contains(state.start()));
         return seeds;
     }
 
@@ -184,7 +231,7 @@ final class KernelSearch {
         }
     }
 
-    private List<State> hits() {
+    private static List<State> hits(Corpus corpus) {
         return corpus.entries().stream()
                 .sorted(Comparator.comparingInt(Corpus.Entry::rank))
                 .map(Corpus.Entry::transition)
@@ -196,32 +243,20 @@ final class KernelSearch {
 
     /** Makes every call in every state. With a patch, failures are injected into the calls that reach it. */
     void explore(ExploreRequest request, SearchReport.Policy policy) {
-        List<StartState> starts = request.starts(corpus.valid(), new Dice(seed));
-        SearchPlan plan = new SearchPlan(corpus, starts, List.of(), List.of(), new Dice(seed));
-        Scheduler scheduler = new Scheduler(corpus, plan.forExplore(request.depth()));
-        search(scheduler, SearchBudget.UNLIMITED, new Triage(run, true, ran -> false), starts, request.depth(), policy);
+        List<StartState> starts = request.starts(valid, new Dice(seed));
+        SearchPlan plan = new SearchPlan(new Corpus(kernels, false), starts, List.of(), List.of(), new Dice(seed));
+        Search search = open(plan, plan.forExplore(request.depth()));
+        finish(search, SearchBudget.UNLIMITED, new Triage(run, true, ran -> false), request.depth(), policy);
     }
 
-    private void search(
-            Scheduler scheduler,
-            SearchBudget budget,
-            Triage triage,
-            List<StartState> starts,
-            int depth,
-            SearchReport.Policy policy) {
-
-        Engine engine = target.search().engine(campaign, corpus.kernels(), context);
-        Store store = saved;
-        Journal journal = store == null ? null : new Journal(store, engine, context.stop());
+    /** Runs a search to its end, and reports it. */
+    private void finish(Search search, SearchBudget budget, Triage triage, int depth, SearchReport.Policy policy) {
+        Corpus corpus = search.corpus;
         run.releaseVms();
         OverallProgress.stage(context, SEARCH_PROGRESS);
-        Comparison comparison = triage.run(
-                corpus,
-                scheduler,
-                journal == null ? engine : journal,
-                budget,
-                () -> journal == null ? 0 : journal.reused());
-        if (journal != null) {
+        Comparison comparison = triage.run(corpus, search.scheduler, search.engine, budget);
+
+        if (search.engine instanceof Journal journal) {
             run.summary()
                     .line(
                             Topic.RESUMED,
@@ -234,16 +269,15 @@ final class KernelSearch {
         run.summary().detail(Topic.SEARCHED, "seed " + seed);
         target.search().rerun().forEach(line -> run.summary().detail(Topic.RERUN, line));
 
-        new SearchReport(corpus, scheduler.rows(), starts, depth, comparison, triage).addTo(run, policy);
+        new SearchReport(corpus, search.scheduler.rows(), search.starts, depth, comparison, triage).addTo(run, policy);
         run.findFixed(triage.ofBase());
     }
 
-    /** Reads the base's index from the cache, or builds it. Returns null if none is wanted, or there is no base or no changed code. */
-    private @Nullable Index index(Tree tree, List<KernelInput> inputs) {
+    /** Reads the base's index from the cache, or builds it. Returns null if there is no base. */
+    private @Nullable Index index(Tree tree, SearchBudget budget, List<KernelInput> inputs) {
         Runner base = run.base();
         VmConfig vm = target.base();
-        SearchBudget budget = tree.index;
-        if (base == null || vm == null || budget == null || !corpus.kernels().directed()) {
+        if (base == null || vm == null) {
             return null;
         }
         Capabilities features = tree.features.apply(run.features());
@@ -277,7 +311,7 @@ final class KernelSearch {
             SearchPlan plan = new SearchPlan(baseCorpus, starts, List.of(), inputs, dice);
             Engine engine = target.search().engine(ofBase, baseCorpus.kernels(), context);
             new Scheduler(baseCorpus, plan.forIndex()).run(engine, budget, builder);
-            return builder.build(starts, names(inputs));
+            return builder.build(names(inputs));
         }
     }
 

@@ -8,7 +8,6 @@ import dev.pagetwin.checker.linux.calls.CallTable;
 import dev.pagetwin.checker.linux.calls.Feature;
 import dev.pagetwin.checker.linux.coverage.Knob;
 import dev.pagetwin.checker.linux.coverage.PatchCoverage;
-import dev.pagetwin.checker.linux.search.SearchBudget;
 import java.util.ArrayList;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -88,7 +87,7 @@ final class KnobStage {
         return results;
     }
 
-    private SeriesResults search(Session further, SearchBudget index, SeriesResults earlier) {
+    private SeriesResults search(Session further, KernelSearch.Indexing index, SeriesResults earlier) {
         KnobValues values = further.knobs();
         SeriesResults found;
         try {

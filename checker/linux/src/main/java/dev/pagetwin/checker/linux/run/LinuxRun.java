@@ -156,7 +156,7 @@ final class LinuxRun {
                 summary.line(Topic.SKIPPED, "the search, because of --fail-fast");
                 return;
             }
-            tests.before(run, pair.forUserTests(run), () -> pair.search(run, budgets.index(), earlier, List.of()));
+            tests.before(run, pair.forUserTests(run), () -> pair.search(run, budgets.firstIndex(), earlier, List.of()));
             if (kernels.provesLocking() && run.regressions().isEmpty()) {
                 new LockOrder(run).check(run.hits());
             }

@@ -11,6 +11,7 @@ import dev.pagetwin.checker.linux.search.Scheduler;
 import dev.pagetwin.checker.linux.search.SearchBudget;
 import dev.pagetwin.checker.linux.search.Strategy;
 import dev.pagetwin.checker.linux.search.Subject;
+import dev.pagetwin.checker.linux.search.campaign.Journal;
 import dev.pagetwin.checker.linux.triage.Bug;
 import dev.pagetwin.checker.linux.triage.Bugs;
 import dev.pagetwin.checker.linux.triage.Finding;
@@ -33,9 +34,9 @@ final class Triage implements Scheduler.Listener {
     private final InterimFiles files;
     private final Bugs bugs;
     private final TriageAllowance allowance;
-    private final Extension extension = new Extension();
     private final Map<Finding, String> foundBy = new HashMap<>();
     private final Map<String, Finding> ofBase = new LinkedHashMap<>();
+    private Extension extension = new Extension();
     private LongSupplier reused = () -> 0;
     private long lastReused;
     private long start;
@@ -54,13 +55,14 @@ final class Triage implements Scheduler.Listener {
     /**
      * Runs the search, and reports its bugs even if QEMU fails.
      *
-     * @param saved counts the steps that a journal had
      * @return the differences from the base, or null if the search has {@link #endedEarly}: nobody then waits for the rest
      */
     @Nullable
-    Comparison run(Corpus corpus, Scheduler scheduler, Engine engine, SearchBudget budget, LongSupplier saved) {
-        reused = saved;
-        start = System.nanoTime();
+    Comparison run(Corpus corpus, Scheduler scheduler, Engine engine, SearchBudget budget) {
+        // After an early failure the same search goes on, and so does its clock.
+        if (!failed) {
+            begin(engine);
+        }
         boolean whole = false;
         try {
             scheduler.run(engine, budget, this);
@@ -77,6 +79,30 @@ final class Triage implements Scheduler.Listener {
             run.runner().coverage().or(corpus.total().coverage());
             report(whole);
         }
+    }
+
+    /**
+     * Runs the first steps of a search, and returns whether a new failure or an interrupt has decided the run. The engine stays open,
+     * and the bugs wait for {@link #run}, unless QEMU fails.
+     */
+    boolean decidesWithin(long steps, Corpus corpus, Scheduler scheduler, Engine engine) {
+        begin(engine);
+        try {
+            scheduler.runUntil(steps, engine, this);
+            return failed || context.stop().requested();
+        } catch (RuntimeException e) {
+            engine.close();
+            run.runner().coverage().or(corpus.total().coverage());
+            report(false);
+            throw e;
+        }
+    }
+
+    private void begin(Engine engine) {
+        extension = new Extension();
+        reused = engine instanceof Journal journal ? journal::reused : () -> 0;
+        lastReused = 0;
+        start = System.nanoTime();
     }
 
     /** Reports all bugs. Unless the work was {@code whole}, the files of unshrunk failures stay. */

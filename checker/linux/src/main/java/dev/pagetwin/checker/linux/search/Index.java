@@ -1,8 +1,6 @@
 package dev.pagetwin.checker.linux.search;
 
 import dev.pagetwin.checker.linux.oracle.KernelFunction;
-import dev.pagetwin.checker.linux.state.StartState;
-import dev.pagetwin.checker.linux.state.StartStates;
 import dev.pagetwin.checker.linux.state.State;
 import dev.pagetwin.checker.linux.triage.Finding;
 import java.util.ArrayList;
@@ -16,13 +14,11 @@ import java.util.stream.IntStream;
  * The cheapest transition for each path through each function of a base kernel. It is a function of that kernel and a
  * budget, so it can be cached. It comes close to bugs of released kernels, and is private.
  *
- * @param starts see {@link StartStates#covering}
  * @param programs each a {@link State} whose last move is the call
  * @param passing the positions of the counterexamples that the base passes. Their names depend on the directory
  * @param failures the failures of the base, one for each title
  */
-public record Index(
-        List<StartState> starts, List<String> programs, int[] passing, List<Row> rows, List<Finding> failures) {
+public record Index(List<String> programs, int[] passing, List<Row> rows, List<Finding> failures) {
 
     /** The numbers of the programs that enter a function. The first ones together run all that any of them does. */
     public record Row(KernelFunction function, int[] programs, int[] counterexamples) {}

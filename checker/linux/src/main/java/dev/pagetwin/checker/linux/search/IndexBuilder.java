@@ -6,7 +6,6 @@ import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.KernelFunction;
 import dev.pagetwin.checker.linux.state.Dimension;
-import dev.pagetwin.checker.linux.state.StartState;
 import dev.pagetwin.checker.linux.state.State;
 import dev.pagetwin.checker.linux.triage.Finding;
 import dev.pagetwin.checker.linux.vm.Code;
@@ -187,8 +186,8 @@ public final class IndexBuilder implements Scheduler.Listener {
         return kept.stream().map(Candidate::after).toList();
     }
 
-    /** Makes the index of a search that had these start states, and counterexamples of these names. */
-    public Index build(List<StartState> starts, List<String> counterexamples) {
+    /** Makes the index of a search that had counterexamples of these names. */
+    public Index build(List<String> counterexamples) {
         Map<State, Integer> programNumbers = new LinkedHashMap<>();
         List<Index.Row> rows = new ArrayList<>();
         for (Map.Entry<Integer, Visitors> function : visitorsByFunction.entrySet()) {
@@ -206,6 +205,6 @@ public final class IndexBuilder implements Scheduler.Listener {
         List<String> texts =
                 programNumbers.keySet().stream().map(State::toString).toList();
         int[] positions = passing.stream().mapToInt(counterexamples::indexOf).toArray();
-        return new Index(starts, texts, positions, rows, List.copyOf(failuresByTitle.values()));
+        return new Index(texts, positions, rows, List.copyOf(failuresByTitle.values()));
     }
 }

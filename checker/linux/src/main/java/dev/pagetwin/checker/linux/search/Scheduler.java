@@ -107,7 +107,12 @@ public final class Scheduler {
         }
     }
 
-    private void runUntil(long limit, Engine engine, Listener listener) {
+    /**
+     * Searches until {@code limit} steps are spent in all. The engine stays open, so that {@link #run} can go on with it.
+     *
+     * @throws GuestException if QEMU fails
+     */
+    public void runUntil(long limit, Engine engine, Listener listener) {
         while (spent < limit && !listener.requested()) {
             listener.progress(spent, limit);
             submitJobs(limit, engine);

@@ -30,6 +30,7 @@ public record SearchBudget(long steps, long extended) {
     /** The guest instructions in a step, and those that take as long as the host needs for a request. */
     static final int STEP_INSTRUCTIONS = 160_000, REQUEST_INSTRUCTIONS = 130_000;
 
+    private static final int BEFORE_INDEX_DIVISOR = 6;
     private static final int INDEX_FACTOR = 3;
     private static final int MAX_INDEX_STEPS = 90_000;
     private static final int MIN_WINDOW = 4;
@@ -38,6 +39,11 @@ public record SearchBudget(long steps, long extended) {
 
     public static SearchBudget of(long steps) {
         return new SearchBudget(steps, steps);
+    }
+
+    /** The steps of the search before the {@link Index}. Every check that passes pays for them. */
+    public long beforeIndex() {
+        return Math.min(steps, FOR_PATCH.steps) / BEFORE_INDEX_DIVISOR;
     }
 
     /** The budget for the {@link Index}. It is larger, since an index is built once for each base. */

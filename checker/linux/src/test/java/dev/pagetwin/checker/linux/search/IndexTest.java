@@ -37,7 +37,7 @@ public class IndexTest {
                 .check(FakeSearch.AMPLE, Strategy.REPLAY)
                 .results
                 .forEach(result -> builder.take(Strategy.DIRECTED, result));
-        return builder.build(FakeSearch.STARTS, FILES);
+        return builder.build(FILES);
     }
 
     private static Predicate<KernelFunction> named(String name) {
