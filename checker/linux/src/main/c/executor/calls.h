@@ -39,7 +39,8 @@ static int protection(const struct call *call)
 {
 	static const int bits[] = { [ARG_PROT_RW] = PROT_READ | PROT_WRITE,
 		                    [ARG_PROT_RO] = PROT_READ,
-		                    [ARG_PROT_NONE] = 0 };
+		                    [ARG_PROT_NONE] = 0,
+		                    [ARG_PROT_RX] = PROT_READ | PROT_EXEC };
 
 	return bits[call->prot] | (call->mte ? PROT_MTE : 0) |
 	       (shared->setup.file == ARG_FILE_TEXT ? PROT_EXEC : 0);
@@ -122,7 +123,7 @@ static long do_fork_idle(struct thread *self)
 }
 
 /* Most kernels move one VMA at a time, and where VMAs end is their choice. So a refused range is
- * moved in halves. */
+ * moved in halves. grow is negative for a range that shrinks. */
 static long move_range(struct thread *self, u64 from, u64 to, int pages, int grow)
 {
 	const struct call *call = &self->call;
@@ -138,6 +139,9 @@ static long move_range(struct thread *self, u64 from, u64 to, int pages, int gro
 	/* The attempt that failed may have moved this page already. */
 	if (pages == 1)
 		return self->repeating ? 0 : result;
+	if (grow < 0)
+		return sys(munmap, from + (pages + grow) * shared->unit, -grow * shared->unit)
+		               ?: move_range(self, from, to, pages + grow, 0);
 	return move_range(self, from, to, pages / 2, 0)
 	               ?: move_range(self, from + half, to + half, pages - pages / 2, grow);
 }
@@ -150,9 +154,9 @@ static long do_mremap(struct thread *self)
 	u64 temporary = address_of(call->va) + FAR_DISTANCE;
 
 	if (call->to == call->va || __builtin_abs(call->to - call->va) >= call->len)
-		return move_range(self, from, to, call->len, call->grow);
+		return move_range(self, from, to, call->len, call->grow - call->shrink);
 	return move_range(self, from, temporary, call->len, 0)
-	               ?: move_range(self, temporary, to, call->len, call->grow);
+	               ?: move_range(self, temporary, to, call->len, call->grow - call->shrink);
 }
 
 static long do_migrate(const struct call *call)

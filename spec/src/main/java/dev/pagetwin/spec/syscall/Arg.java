@@ -12,8 +12,9 @@ public enum Arg {
     LEN("the number of pages, by default 1", 1, 8192),
     TO("the first page of the destination", 0, 8191),
     GROW("the pages that mremap() adds", 0, 8191),
+    SHRINK("the pages that mremap() unmaps at the end", 0, 8191),
     DONTUNMAP("MREMAP_DONTUNMAP"),
-    PROT("the protection, by default read and write", "rw ro none"),
+    PROT("the protection, by default read and write", "rw ro none rx"),
     MTE("PROT_MTE"),
     MAP("anonymous, the file shared or private, or MAP_DROPPABLE", "anon shared private droppable"),
     POPULATE("faults the pages in at once"),
@@ -79,8 +80,9 @@ public enum Arg {
                     + " thp-max-ptes-none fault-around ksm-smart-scan zswap-shrinker proactive-compaction"
                     + " hugetlb-pool"),
     VIEW(
-            "what is reported: three pages, the process's VMAs, the system's counters, the file's holes, or each page",
-            "pages process system file each"),
+            "what is reported: three pages, the process's VMAs, the system's counters, the file's holes, each page,"
+                    + " or the THP counters of every size",
+            "pages process system file each thp"),
     WAIT("microseconds to sleep, or for which reclaim may try longer", 0, 1_000_000),
     COUNT("the number of children", 1, 200),
     NO_ROOM("the swap device is too small for the image"),

@@ -129,7 +129,7 @@ public final class Call {
 
     /** The pages that the call moves to. */
     public Range destination() {
-        return new Range(mm(), get(Arg.TO), len() + get(Arg.GROW));
+        return new Range(mm(), get(Arg.TO), len() + get(Arg.GROW) - get(Arg.SHRINK));
     }
 
     @Override

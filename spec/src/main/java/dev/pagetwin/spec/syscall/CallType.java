@@ -53,7 +53,7 @@ public enum CallType {
     MUNMAP("munmap va len", Mappings.MUNMAP, CallFlag.KILLABLE),
     MUNMAP_ALL("munmap.all", Mappings.MUNMAP_ALL, CallFlag.alone()),
     MPROTECT("mprotect va len prot mte", Mappings.MPROTECT, CallFlag.KILLABLE),
-    MREMAP("mremap va len to grow dontunmap", Mappings.MREMAP, CallFlag.KILLABLE),
+    MREMAP("mremap va len to grow shrink dontunmap", Mappings.MREMAP, CallFlag.KILLABLE),
     MREMAP_FAR("mremap.far va off", Mappings.MREMAP_FAR),
     MLOCK("mlock va len populate", Locks.MLOCK, CallFlag.KILLABLE),
     MUNLOCK("munlock va len", Locks.MUNLOCK),

@@ -36,6 +36,7 @@ public final class Limits {
         return memory.alive(call.mm())
                 && !(call.has(Arg.WIDE) && (memory.setup().has(Arg.LOW) || call.has(Arg.POPULATE)))
                 && Math.max(call.range().end(), call.destination().end()) <= memory.pages()
+                && call.get(Arg.SHRINK) < call.len()
                 && call.get(Arg.OFF) + call.len() <= memory.pages()
                 && call.get(Arg.GRANULE) + call.get(Arg.GRANULES) <= Content.GRANULES;
     }

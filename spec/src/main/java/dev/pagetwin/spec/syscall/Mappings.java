@@ -18,7 +18,7 @@ final class Mappings {
                     memory.all(call.range(), vma -> vma.mapped() && !(call.has(Arg.MTE) && memory.onDisk(vma))),
             (memory, call) -> memory.update(call.range(), page -> new Page(protect(page.vma(), call), page.values())));
 
-    /** Moves pages with their data and tags, or grows in place ({@code move_vma}, {@code move_page_tables}). */
+    /** Moves pages with their data and tags, or grows or shrinks in place ({@code move_vma}, {@code move_page_tables}). */
     static final Rule MREMAP =
             Rule.changing(Mappings::remappable, Mappings::remap).limitedTo(Mappings::mremapLimit);
 
@@ -67,6 +67,7 @@ final class Mappings {
     private static Vma protect(Vma vma, Call call) {
         return vma.with(Flag.READ, !call.is(Arg.PROT, "none"))
                 .with(Flag.WRITE, call.is(Arg.PROT, "rw"))
+                .with(Flag.EXEC, call.is(Arg.PROT, "rx"))
                 .with(Flag.MTE, vma.has(Flag.MTE) || call.has(Arg.MTE));
     }
 
@@ -79,6 +80,9 @@ final class Mappings {
         if (!first.mapped() || !uniform || grows && keepsSource || memory.hugetlb() && (grows || keepsSource)) {
             return false;
         }
+        if (call.has(Arg.SHRINK)) {
+            return !grows && !keepsSource;
+        }
         Range added = new Range(call.mm(), call.range().end(), call.get(Arg.GROW));
         return !inPlace(call) || grows && memory.all(added, vma -> !vma.mapped());
     }
@@ -90,6 +94,10 @@ final class Mappings {
         }
         // A move that fails half-way cannot be repeated if its source stays mapped.
         if (call.has(Arg.DONTUNMAP) && call.has(Arg.FAIL_NTH) && call.len() > 1) {
+            return false;
+        }
+        // Nor can a move that may have unmapped the end of its source.
+        if (call.has(Arg.SHRINK) && call.has(Arg.FAIL_NTH) && !inPlace(call)) {
             return false;
         }
         // It unlocks the whole source VMA, whose bounds are the kernel's choice.
@@ -118,7 +126,7 @@ final class Mappings {
         IntFunction<Page> source =
                 i -> i < call.len() ? memory.page(call.range().page(i)) : Page.fresh(first.advanced(i));
         if (inPlace(call)) {
-            return memory.set(call.destination(), source);
+            return memory.set(call.range(), i -> Page.HOLE).set(call.destination(), source);
         }
         return memory.update(
                         call.range(),

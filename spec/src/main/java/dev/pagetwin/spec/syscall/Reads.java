@@ -29,8 +29,8 @@ final class Reads {
     static final Rule PTRACE_PEEK = Rule.observing(Rule.every(Reads::showsTags), reading(Field.TAG));
 
     /** A load through a tagged pointer, with synchronous tag checks. A failed allocation would lose the signal's code. */
-    static final Rule CHECKED_LOAD =
-            Rule.observing(Rule.every(Reads::showsTags), Reads::checkedLoad).limitedTo(Rule::noInjection);
+    static final Rule CHECKED_LOAD = Rule.observing(Rule.every(vma -> vma.permits(Flag.READ)), Reads::checkedLoad)
+            .limitedTo(Rule::noInjection);
 
     private Reads() {}
 
@@ -113,10 +113,12 @@ final class Reads {
             return memory;
         }
         Fault fault = seen.pages().get(0).fault();
+        // Without PROT_MTE no tag is checked, whatever the page has.
+        boolean checksTags = memory.vma(call.mm(), call.va()).has(Flag.MTE);
         Set<Content> matching = Sets.filter(
                 memory.contents(call.mm(), call.va()),
-                content ->
-                        (content.get(Field.TAG, call.get(Arg.GRANULE)) == call.get(Arg.TAG)) == (fault == Fault.NONE));
+                content -> (!checksTags || content.get(Field.TAG, call.get(Arg.GRANULE)) == call.get(Arg.TAG))
+                        == (fault == Fault.NONE));
         if (matching.isEmpty()) {
             throw Violation.fault(call, 0, fault, fault == Fault.NONE ? Fault.TAG_CHECK : Fault.NONE);
         }

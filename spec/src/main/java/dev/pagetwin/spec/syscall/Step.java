@@ -95,7 +95,7 @@ public record Step(List<Call> calls) {
 
     /** munmap drops the VMA before its PTEs. In between, an access that needs the kernel fails and a later one may not. */
     private boolean seesHalfOfMunmap() {
-        return first().type() == CallType.MUNMAP
+        return (first().type() == CallType.MUNMAP || first().has(Arg.SHRINK))
                 && calls.stream()
                                 .filter(call -> call.type().access() && call.mm() == first().mm())
                                 .count()

@@ -34,7 +34,8 @@ public record Vma(Backing backing, int offset, int flags) {
         /** The PTE is a guard marker. */
         GUARD,
         /** The PTE maps the page that this process has pinned. */
-        PINNED
+        PINNED,
+        EXEC
     }
 
     public boolean mapped() {

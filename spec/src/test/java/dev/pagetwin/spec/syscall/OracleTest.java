@@ -34,6 +34,14 @@ class OracleTest {
             coredump va=2 | ok | returns 1 | WRONG_RESULT
             coredump fail-nth=1 | ERROR, returns 1, returns 1 tag 3 | returns 1 tag 4 | WRONG_TAGS
             checked-load tag=3 | ok | TAG_CHECK | WRONG_FAULT
+            checked-load va=2 tag=3 | ok | TAG_CHECK | WRONG_FAULT
+            mmap va=3 map=shared; checked-load va=3 tag=3 | ok | TAG_CHECK | WRONG_FAULT
+            mprotect prot=rx; load | data 5 | SIGSEGV | WRONG_FAULT
+            mprotect prot=rx; store | SIGSEGV | ok | WRONG_FAULT
+            mmap va=1 mte=yes; mremap len=2 shrink=1; load va=1 | SIGSEGV | data 0 | WRONG_FAULT
+            mmap va=1 mte=yes; mremap len=2 shrink=1; ldg | tag 3 | tag 0 | LOST_TAGS
+            mmap va=1 mte=yes; mremap len=2 to=2 shrink=1; ldg va=2 | tag 3 | tag 0 | LOST_TAGS
+            mmap va=1 mte=yes; mremap len=2 to=2 shrink=1; load va=3 | SIGSEGV | data 0 | WRONG_FAULT
             checked-load tag=2 | TAG_CHECK | ok | WRONG_FAULT
             load va=3 | SIGSEGV | ok | WRONG_FAULT
             store | ok | SIGBUS | WRONG_FAULT
@@ -309,6 +317,8 @@ class OracleTest {
             file.udmabuf; load | load
             vm.write race=1; load | vm.write; load
             checked-load fail-nth=1; load | load
+            mmap len=2; mremap len=2 shrink=2; mremap len=2 to=2 shrink=1 dontunmap=yes; mremap len=2 to=2 shrink=1 fail-nth=1 | mmap len=2
+            mmap prot=ro; mmap va=1 prot=rx; mremap len=2 to=2 | mmap prot=ro; mmap va=1 prot=rx
             """)
     void undefinedCallsAreDroppedAndUndefinedRacesRunInSequence(String calls, String kept) {
         assertThat(program(START + calls).defined()).isEqualTo(program(START + kept));

@@ -116,6 +116,7 @@ final class CaseBuilder {
         LitmusWord line = lineOf(index);
         line.expect(call.type() != CallType.SETUP, "a call such as mmap");
         line.expect(memory.alive(call.mm()), "a process that exists; fork child=B creates B");
+        line.expect(call.get(Arg.SHRINK) < call.len(), "shrink= below len=");
         line.expect(pagesNeeded(call) <= memory.pages(), "pages within the setup's pages=" + memory.pages());
         line.expect(
                 call.get(Arg.GRANULE) + call.get(Arg.GRANULES) <= Content.GRANULES,

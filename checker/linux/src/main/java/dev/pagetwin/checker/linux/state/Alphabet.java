@@ -167,6 +167,8 @@ public record Alphabet(List<Move> all, List<Move> builders) {
                 arg.words().forEach(word -> variants.add(plain.with(arg, word)));
             }
         }
+        // Executable mappings are left to the start states with file=text.
+        variants.removeIf(call -> call.is(Arg.PROT, "rx"));
         if (type == CallType.PUNCH || type == CallType.TRUNCATE) {
             variants.add(plain.with(Arg.GRANULE, Content.GRANULES / 2));
         }

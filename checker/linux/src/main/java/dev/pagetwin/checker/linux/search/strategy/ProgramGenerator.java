@@ -169,6 +169,12 @@ final class ProgramGenerator {
         if (after == null || IntStream.range(0, Memory.PROCESSES).noneMatch(after::alive)) {
             return false;
         }
+        // Without PROT_MTE a checked load is only a slower load.
+        if (call.type() == CallType.CHECKED_LOAD
+                && !memory.unchecked()
+                && !memory.vma(call.mm(), call.va()).has(Vma.Flag.MTE)) {
+            return false;
+        }
         // A wrong tag should show as that, and not as a wrong tag check.
         Call ldg = call.type() == CallType.CHECKED_LOAD ? call.as(CallType.LDG) : null;
         if (ldg != null && (calls.isEmpty() || !calls.get(calls.size() - 1).equals(ldg))) {
@@ -401,8 +407,21 @@ final class ProgramGenerator {
         CallType type = call.type();
         Vma vma = memory.vma(range.mm(), range.va());
         return switch (arg) {
-            case MM, VA, LEN, BEYOND, WAIT, FAIL_NTH, ERROR, VA_TAG, TO_TAG, RACE, KILL, DELAY, RESUME, RESUME_FLUSH ->
-                call.get(arg);
+            case MM,
+                    VA,
+                    LEN,
+                    SHRINK,
+                    BEYOND,
+                    WAIT,
+                    FAIL_NTH,
+                    ERROR,
+                    VA_TAG,
+                    TO_TAG,
+                    RACE,
+                    KILL,
+                    DELAY,
+                    RESUME,
+                    RESUME_FLUSH -> call.get(arg);
             case IO -> memory.setup().has(Arg.FILE) ? dice.weighted(2, 1, 1) : 0;
             case OFF ->
                 dice.oneIn(6)
