@@ -442,6 +442,7 @@ struct ucontext {
 
 #define PAGEMAP_PRESENT_BIT 63
 #define PAGEMAP_UFFD_WP_BIT 57
+#define KPF_COMPOUND_TAIL_BIT 16
 #define KPF_ZERO_PAGE_BIT 24
 #define PAGEMAP_PFN ((1UL << 55) - 1)
 #define MAX_FILE_SIZE (~0UL >> 1)

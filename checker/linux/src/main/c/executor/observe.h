@@ -38,6 +38,18 @@ static u64 read_entry(int fd, u64 index)
 	return entry;
 }
 
+/* A folio is aligned to its size, so it covers an aligned block whose middle is a tail page. */
+static long folio_order(u64 pfn)
+{
+	int order = 0;
+
+	while (read_entry(page_flags_fd, (pfn & -(2UL << order)) + (1UL << order)) >>
+	               KPF_COMPOUND_TAIL_BIT &
+	       1)
+		order++;
+	return status(page_flags_fd) ?: order;
+}
+
 static void observe_pages(struct thread *self, int va, int len)
 {
 	int pages[SAMPLES] = { va, va + len / 2, va + len - 1 };
@@ -60,6 +72,9 @@ static void observe_pages(struct thread *self, int va, int len)
 		states[i].count = present ? read_entry(page_count_fd, entry & PAGEMAP_PFN) : 0;
 		states[i].resident = sys(mincore, pointers[i], page_size, &resident) ?: resident;
 		states[i].node = result ?: nodes[i];
+		/* A search has no use for the order, and observes pages after every call. */
+		if (self->call.view == ARG_VIEW_EACH)
+			states[i].order = folio_order(entry & PAGEMAP_PFN);
 	}
 	sys(close, pagemap);
 	send(self, MESSAGE_PAGE_STATES, SAMPLES * sizeof(*states));
@@ -113,6 +128,12 @@ static void observe_thp_size(struct thread *self, int order)
 		          (int)read_number_at(files.fd, entry->name, ""));
 }
 
+static void observe_every_thp_size(struct thread *self)
+{
+	for (int order = 1; sizeof(u64) << order <= page_size; order++)
+		observe_thp_size(self, order);
+}
+
 static void observe_system(struct thread *self)
 {
 	static const char *const cgroup_files[] = { "memory.current", "memory.swap.current",
@@ -149,6 +170,8 @@ static long do_observe(struct thread *self)
 		observe_process(self);
 	else if (self->call.view == ARG_VIEW_FILE)
 		observe_file(self);
+	else if (self->call.view == ARG_VIEW_THP)
+		observe_every_thp_size(self);
 	else
 		observe_system(self);
 	flush_console();

@@ -155,6 +155,7 @@ enum {
 	SYS_SPSR_EL1 = 0xc200,
 	SYS_ELR_EL1 = 0xc201,
 	SYS_SP_EL0 = 0xc208,
+	SYS_FAR_EL1 = 0xc300,
 	SYS_MAIR_EL1 = 0xc510,
 	SYS_TPIDR_EL1 = 0xc684,
 	SYS_DAIF = 0xda11,
@@ -275,7 +276,8 @@ static int read_directly(int which, u64 *value)
 {
 	static const u16 encodings[REGISTERS] = {
 		[SPSR] = SYS_SPSR_EL1, [TTBR0] = SYS_TTBR0_EL1, [TTBR1] = SYS_TTBR1_EL1,
-		[TCR] = SYS_TCR_EL1,   [TPIDR] = SYS_TPIDR_EL1, [SP_EL0] = SYS_SP_EL0
+		[TCR] = SYS_TCR_EL1,   [TPIDR] = SYS_TPIDR_EL1, [SP_EL0] = SYS_SP_EL0,
+		[FAR] = SYS_FAR_EL1
 	};
 	struct cpu *cpu;
 

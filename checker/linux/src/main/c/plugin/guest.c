@@ -28,7 +28,7 @@ static void find_registers(void)
 {
 	static const char *const names[] = {
 		"pc",      "sp",        "cpsr",   "SPSR_EL1",         "TTBR0_EL1", "TTBR1_EL1",
-		"TCR_EL1", "TPIDR_EL1", "SP_EL0", "ID_AA64MMFR2_EL1", "TPIDR_EL0"
+		"TCR_EL1", "TPIDR_EL1", "SP_EL0", "ID_AA64MMFR2_EL1", "TPIDR_EL0", "FAR_EL1"
 	};
 	struct array *all = qemu_plugin_get_registers();
 	u64 found = 0;

@@ -19,6 +19,7 @@ enum {
 	SP_EL0,
 	MMFR2,
 	TPIDR_EL0,
+	FAR,
 	REGISTERS
 };
 enum {

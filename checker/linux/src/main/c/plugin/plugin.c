@@ -43,6 +43,7 @@ enum {
 };
 
 #define MSR_TTBR1 0xd5182020
+#define MRS_FAR 0xd5386000
 #define SMC 0xd4000003
 #define PSCI_SYSTEM_RESET 0x84000009
 
@@ -67,6 +68,8 @@ static u64 earlier_work;
 /* Running totals, and their values when the latest call began. */
 static struct cost cost, cost_before;
 static int begun_call = NO_CALL;
+/* The pages of the latest call. */
+static struct range begun_range;
 /* The first call of the step that is under way. */
 static int unfinished_call = NO_CALL;
 static struct block blocks[MAX_BLOCKS];
@@ -169,7 +172,8 @@ static void emit_cost(int call)
 {
 	struct cost spent = { work - cost_before.instructions,
 		              cost.invalidations - cost_before.invalidations,
-		              cost.interrupts - cost_before.interrupts };
+		              cost.interrupts - cost_before.interrupts,
+		              cost.faults - cost_before.faults };
 
 	if (call == begun_call)
 		emit(MESSAGE_COST, call, &spent, sizeof(spent));
@@ -261,6 +265,7 @@ static void answer(unsigned int cpu, const struct tables *tables, struct message
 			                  calls[0].hugetlb);
 		footprint_emit(begun_call);
 		begun_call = message->index;
+		begun_range = message->range;
 		if (unfinished_call == NO_CALL)
 			unfinished_call = begun_call;
 		hibernating = calls[message->index % MAX_CALLS].type == CALL_HIBERNATE;
@@ -449,6 +454,15 @@ static void on_interrupt(unsigned int cpu, void *unused)
 		emit(MESSAGE_INTERRUPT, profiled_call, &vector_time, sizeof(vector_time));
 		awaits_interrupt = 0;
 	}
+}
+
+/* The handler of a fault reads its address once. The executor's own faults are at other pages. */
+static void on_fault(unsigned int cpu, void *unused)
+{
+	const u64 untagged = ~0UL >> 8;
+
+	if ((read_register(FAR) & untagged) - begun_range.address < begun_range.size)
+		cost.faults++;
 }
 
 static void on_invalidation(unsigned int cpu, void *unused)
@@ -658,6 +672,9 @@ static void on_translate(void *block, void *unused)
 			qemu_plugin_register_vcpu_insn_exec_cb(
 				instruction, is_tlbi(word) ? on_invalidation : on_interrupt,
 				NO_REGISTERS, NULL);
+		if (record && (word & ~31U) == MRS_FAR)
+			qemu_plugin_register_vcpu_insn_exec_cb(instruction, on_fault,
+			                                       READS_REGISTERS, NULL);
 		if (record && cpus > 1 && is_full_dsb(word))
 			qemu_plugin_register_vcpu_insn_exec_cb(instruction, on_full_dsb,
 			                                       READS_REGISTERS, NULL);

@@ -2,7 +2,6 @@ package dev.pagetwin.checker.linux.litmus;
 
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.text.Phrases;
-import dev.pagetwin.checker.linux.vm.Protocol;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
@@ -34,10 +33,12 @@ final class CaseBuilder {
     private final List<LitmusWord> setupLine;
     private final List<List<LitmusWord>> callLines;
     private final Map<String, String> values;
+    private final Sizes sizes;
     private final Set<String> usedVariables = new HashSet<>();
 
     /** {@code setupLine} is empty if the test has none. {@code values} has the value of each variable. */
-    CaseBuilder(List<LitmusWord> setupLine, List<List<LitmusWord>> callLines, Map<String, String> values) {
+    CaseBuilder(List<LitmusWord> setupLine, List<List<LitmusWord>> callLines, Map<String, String> values, Sizes sizes) {
+        this.sizes = sizes;
         this.setupLine = setupLine;
         this.callLines = callLines;
         this.values = values;
@@ -46,7 +47,7 @@ final class CaseBuilder {
     /** Builds the case. Throws {@link BadInput} at the first mistake, with the values of the variables. */
     Litmus.Case build() {
         try {
-            return new Litmus.Case(values, program(), sweptCall(Arg.FAIL_NTH), sweptCall(Arg.DELAY));
+            return new Litmus.Case(values, program(), sweptCall(Arg.FAIL_NTH), sweptCall(Arg.DELAY), NamedFacts.NONE);
         } catch (BadInput mistake) {
             if (values.isEmpty()) {
                 throw mistake;
@@ -212,13 +213,26 @@ final class CaseBuilder {
         }
         StringBuilder text = new StringBuilder(name);
         for (LitmusWord word : words.subList(1, words.size())) {
-            text.append(" " + substituted(word).replaceFirst("^(delay|fail-nth)=\\*$", "$1=1"));
+            String argument = word.parse(() -> computed(substituted(word)));
+            text.append(" " + argument.replaceFirst("^(delay|fail-nth)=\\*$", "$1=1"));
             word.parse(() -> Call.parse(text.toString()));
         }
         Call call = Call.parse(text.toString());
-        // A search samples three pages, but a claim is about every page.
-        boolean wouldSample = call.type() == CallType.OBSERVE && !call.has(Arg.VIEW) && call.len() > Protocol.SAMPLES;
+        // A search samples three pages, but a claim is about every page, and may be about its folio order.
+        boolean wouldSample = call.type() == CallType.OBSERVE && !call.has(Arg.VIEW);
         return wouldSample ? call.with(Arg.VIEW, "each") : call;
+    }
+
+    /** An argument with a number in place of a size such as {@code 2*cont}. */
+    private String computed(String argument) {
+        String name = argument.substring(0, argument.indexOf('=') + 1);
+        String value = argument.substring(name.length());
+        return name
+                + switch (name) {
+                    case "" -> value;
+                    case "order=", "hugetlb=" -> sizes.order(value);
+                    default -> sizes.pages(value);
+                };
     }
 
     private String substituted(LitmusWord word) {

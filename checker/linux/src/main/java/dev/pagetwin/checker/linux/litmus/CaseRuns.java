@@ -5,8 +5,10 @@ import dev.pagetwin.checker.linux.search.JobResult;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /** The outcomes that one case has had on one kernel. */
 final class CaseRuns {
@@ -19,10 +21,12 @@ final class CaseRuns {
     }
 
     private final Map<Answer, Tally> tallies = new LinkedHashMap<>();
+    private final Set<Answer> behaviours = new LinkedHashSet<>();
     private long failed;
     private boolean incomplete;
 
     void add(Variant variant, JobResult.Answered runs) {
+        behaviours.add(Measure.removeFrom(runs.answer()));
         tallies.merge(
                 runs.answer(),
                 new Tally(variant, runs.program(), runs.count()),
@@ -51,8 +55,14 @@ final class CaseRuns {
         return List.copyOf(tallies.keySet());
     }
 
+    /** The outcomes without their measures. */
+    List<Answer> behaviours() {
+        return List.copyOf(behaviours);
+    }
+
+    /** Whether a run had this outcome, apart from its measures. */
     boolean has(Answer outcome) {
-        return tallies.containsKey(outcome);
+        return behaviours.contains(Measure.removeFrom(outcome));
     }
 
     long count(Answer outcome) {

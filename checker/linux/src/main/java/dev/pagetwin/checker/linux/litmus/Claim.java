@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.function.IntPredicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -40,12 +41,74 @@ public record Claim(int line, String text, Kind kind, Map<String, List<String>> 
         }
     }
 
-    /** Says that a fact has one of some values or, if {@code negated}, none of them. */
-    public record Term(Fact fact, boolean negated, List<String> values) {
-        private boolean matches(Answer outcome, int page) {
-            List<String> seen = fact.valuesIn(outcome);
-            return values.contains(seen.get(page % seen.size())) != negated;
+    /** How a fact compares with a value. Only numbers are less or greater than others. */
+    public enum Relation {
+        EQUAL("="),
+        LESS("<"),
+        AT_MOST("<="),
+        GREATER(">"),
+        AT_LEAST(">=");
+
+        private final String symbol;
+
+        Relation(String symbol) {
+            this.symbol = symbol;
         }
+
+        static Relation of(String symbol) {
+            return Stream.of(values())
+                    .filter(relation -> relation.symbol.equals(symbol))
+                    .findFirst()
+                    .orElseThrow();
+        }
+
+        private boolean holds(String left, String right) {
+            if (!Fact.isNumber(left) || !Fact.isNumber(right)) {
+                return this == EQUAL && left.equals(right);
+            }
+            int sign = Long.compare(Long.parseLong(left), Long.parseLong(right));
+            return switch (this) {
+                case EQUAL -> sign == 0;
+                case LESS -> sign < 0;
+                case AT_MOST -> sign <= 0;
+                case GREATER -> sign > 0;
+                case AT_LEAST -> sign >= 0;
+            };
+        }
+    }
+
+    /**
+     * Says that a fact has a relation to one of some values or, if {@code negated}, to none of them.
+     *
+     * @param other a fact whose value on the same page takes the place of the values, or null
+     */
+    public record Term(
+            Fact fact,
+            boolean negated,
+            Relation relation,
+            List<String> values,
+            @Nullable Fact other) {
+        private List<Fact> facts() {
+            Fact compared = other;
+            return compared == null ? List.of(fact) : List.of(fact, compared);
+        }
+
+        private boolean matches(Answer outcome, int page) {
+            Fact compared = other;
+            String seen = fact.valueIn(outcome, page);
+            List<String> wanted = compared == null ? values : List.of(compared.valueIn(outcome, page));
+            return wanted.stream().anyMatch(value -> relation.holds(seen, value)) != negated;
+        }
+    }
+
+    /** The facts that the claim is about. */
+    List<Fact> facts() {
+        return terms.stream().flatMap(term -> term.facts().stream()).toList();
+    }
+
+    /** Whether the kernel has reported all facts of the claim. */
+    boolean isKnownIn(Collection<Answer> outcomes) {
+        return facts().stream().noneMatch(fact -> fact.isUnknownIn(outcomes));
     }
 
     boolean covers(Litmus.Case testCase) {
@@ -70,7 +133,9 @@ public record Claim(int line, String text, Kind kind, Map<String, List<String>> 
     private boolean matchTogether(List<Term> callTerms, Answer outcome) {
         int pages = 0;
         for (Term term : callTerms) {
-            pages = Math.max(pages, term.fact.valuesIn(outcome).size());
+            for (Fact fact : term.facts()) {
+                pages = Math.max(pages, fact.valuesIn(outcome).size());
+            }
         }
         IntPredicate pageMatches = page -> callTerms.stream().allMatch(term -> term.matches(outcome, page));
         if (kind == Kind.REQUIRE || kind == Kind.ASSUME) {

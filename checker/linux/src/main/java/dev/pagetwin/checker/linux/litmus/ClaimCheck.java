@@ -20,6 +20,13 @@ record ClaimCheck(Litmus test, Claim claim) {
         if (!broken.isEmpty()) {
             return base == null ? doesNotHold(Verdict.FAIL, broken, "") : blame(broken, base);
         }
+        for (Fact fact : claim.facts()) {
+            if (coveredCases().stream()
+                    .anyMatch(
+                            testCase -> fact.isUnknownIn(tested.runsOf(testCase).outcomes()))) {
+                return result(Verdict.INCONCLUSIVE, "cannot be judged: the kernel reports no " + fact.name());
+            }
+        }
         if (coveredCases().stream().anyMatch(testCase -> isUndecided(testCase, tested))) {
             return result(Verdict.INCONCLUSIVE, "cannot be judged: some runs have no outcome");
         }
@@ -32,7 +39,9 @@ record ClaimCheck(Litmus test, Claim claim) {
         if (onlyWithPatch.isEmpty()) {
             return doesNotHold(Verdict.INCONCLUSIVE, broken, "; nor does it on the base");
         }
-        boolean holdsOnBase = onlyWithPatch.stream().allMatch(base::isComplete);
+        boolean holdsOnBase = onlyWithPatch.stream()
+                .allMatch(testCase -> base.isComplete(testCase)
+                        && claim.isKnownIn(base.runsOf(testCase).outcomes()));
         return doesNotHold(Verdict.FAIL, onlyWithPatch, holdsOnBase ? "; it does on the base" : "");
     }
 
@@ -61,7 +70,7 @@ record ClaimCheck(Litmus test, Claim claim) {
 
     private boolean breaks(Litmus.Case testCase, Sweep sweep) {
         List<Answer> outcomes = sweep.runsOf(testCase).outcomes();
-        if (claim.holds(outcomes)) {
+        if (!claim.isKnownIn(outcomes) || claim.holds(outcomes)) {
             return false;
         }
         return switch (claim.kind()) {
@@ -74,7 +83,7 @@ record ClaimCheck(Litmus test, Claim claim) {
     private boolean meetsAssumptions(Litmus.Case testCase, List<Answer> outcomes) {
         return test.claims().stream()
                 .filter(other -> other.kind() == Claim.Kind.ASSUME && other.covers(testCase))
-                .allMatch(assumption -> assumption.holds(outcomes));
+                .allMatch(assumption -> assumption.isKnownIn(outcomes) && assumption.holds(outcomes));
     }
 
     /** Whether a run without an outcome could have changed the verdict on a case. */

@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Parses the claims of a litmus test. A term that could never match would make a claim pass, so facts and values are checked.
@@ -18,8 +19,9 @@ import java.util.regex.Pattern;
  * @param variables the values of each variable
  * @param labels the name of each call
  */
-record ClaimParser(Map<String, List<String>> variables, List<String> labels, List<Litmus.Case> cases) {
-    private static final Pattern TERM = Pattern.compile("(?<call>\\w+):(?<not>!)?(?<fact>[\\w-]+)(=(?<values>.+))?");
+record ClaimParser(Map<String, List<String>> variables, List<String> labels, List<Litmus.Case> cases, Sizes sizes) {
+    private static final Pattern TERM =
+            Pattern.compile("(?<call>\\w+):(?<not>!)?(?<fact>[\\w.-]+)((?<relation>=|[<>]=?)(?<values>.+))?");
 
     /** Parses the words of a line, the first of which names its kind. Throws {@link BadInput} at the first mistake. */
     Claim parse(Claim.Kind kind, List<LitmusWord> words) {
@@ -49,30 +51,80 @@ record ClaimParser(Map<String, List<String>> variables, List<String> labels, Lis
         if (sides.length < 2 || declared == null || limits.containsKey(variable)) {
             throw word.unexpected("CALL:FACT such as 5:tag=1, or VARIABLE=VALUES");
         }
-        List<String> chosen = word.parse(() -> Ranges.expand(sides[1]));
+        List<String> chosen = word.parse(() -> Ranges.expand(sizes.withNumericRanges(sides[1])));
         word.expect(declared.containsAll(chosen), "values among " + Ranges.text(declared));
         limits.put(variable, chosen);
     }
 
+    /** Parses a word of a {@code show} line, such as {@code 5:order,cont}. Throws {@link BadInput} at a mistake. */
+    List<Fact> shown(LitmusWord word) {
+        String[] sides = word.text().split(":", 2);
+        word.expect(sides.length == 2, "CALL:FACT such as 5:faults or 5:order,cont");
+        return Stream.of(sides[1].split(",", -1))
+                .map(name -> fact(word, sides[0], name, cases))
+                .toList();
+    }
+
     private Claim.Term term(LitmusWord word, List<Litmus.Case> covered) {
         Matcher parts = TERM.matcher(word.text());
-        word.expect(parts.matches(), "CALL:FACT such as 5:tag=1 or 5:!cont");
-        int call = labels.indexOf(String.valueOf(parts.group("call")));
-        word.expect(call >= 0, "one of the calls " + Ranges.text(labels));
-        Fact fact = new Fact(call, String.valueOf(parts.group("fact")));
-        covered.forEach(testCase -> checkShown(word, fact, testCase.program()));
+        word.expect(parts.matches(), "CALL:FACT such as 5:tag=1, 5:!cont or 5:faults<=2");
+        Fact fact = fact(word, String.valueOf(parts.group("call")), String.valueOf(parts.group("fact")), covered);
+        boolean negated = parts.group("not") != null;
+        Claim.Relation relation = Claim.Relation.of(Objects.requireNonNullElse(parts.group("relation"), "="));
+        word.expect(
+                relation == Claim.Relation.EQUAL || fact.type().isNumeric(),
+                "=, since " + fact.name() + " is no number");
+        String operand = Objects.requireNonNullElse(parts.group("values"), Answer.YES);
+        if (operand.contains(":")) {
+            return new Claim.Term(fact, negated, relation, List.of(), comparedFact(word, fact, operand, covered));
+        }
+        List<String> values = word.parse(
+                () -> Ranges.expand(Sizes.each(operand, fact.type() == Fact.Type.ORDER ? sizes::order : sizes::pages)));
+        if (relation == Claim.Relation.EQUAL) {
+            word.expect(
+                    fact.type().allows(values), fact.name() + "=" + fact.type().expected());
+        } else {
+            word.expect(values.size() == 1 && Fact.isNumber(values.get(0)), "one number or CALL:FACT to compare with");
+        }
+        return new Claim.Term(fact, negated, relation, values, null);
+    }
 
-        String list = Objects.requireNonNullElse(parts.group("values"), Answer.YES);
-        List<String> values = word.parse(() -> Ranges.expand(list));
-        word.expect(fact.type().allows(values), fact.name() + "=" + fact.type().expected());
-        return new Claim.Term(fact, parts.group("not") != null, values);
+    private Fact comparedFact(LitmusWord word, Fact left, String text, List<Litmus.Case> covered) {
+        String[] sides = text.split(":", 2);
+        Fact right = fact(word, sides[0], sides[1], covered);
+        word.expect(left.type() == right.type(), "two facts of one kind");
+        boolean perPage = left.type() != Fact.Type.MEASURE && left.type() != Fact.Type.RESULT;
+        for (Litmus.Case testCase : covered) {
+            Call first = testCase.program().calls().get(left.call());
+            Call second = testCase.program().calls().get(right.call());
+            word.expect(
+                    !perPage || first.type() == second.type() && first.len() == second.len(),
+                    "two calls of one type and length");
+        }
+        return right;
+    }
+
+    private Fact fact(LitmusWord word, String label, String name, List<Litmus.Case> covered) {
+        int call = labels.indexOf(label);
+        word.expect(call >= 0, "one of the calls " + Ranges.text(labels));
+        Fact fact = new Fact(call, name);
+        covered.forEach(testCase -> checkShown(word, fact, testCase.program()));
+        return fact;
     }
 
     private static void checkShown(LitmusWord word, Fact fact, Program program) {
         Call call = program.calls().get(fact.call());
         List<String> shown = Answer.names(call);
         word.expect(!shown.isEmpty(), "a call that is not killed");
-        word.expect(shown.contains(fact.name()), "a fact of " + call.type().text() + ": " + String.join(", ", shown));
+        Measure measure = Measure.named(fact.name());
+        if (measure != null) {
+            measure.check(word, program, fact.call());
+            return;
+        }
+        word.expect(
+                shown.contains(fact.name()),
+                "a fact of " + call.type().text() + ": " + String.join(", ", shown) + "; or a measure: "
+                        + Measure.NAMES);
         if (fact.type() == Fact.Type.RESULT && Variant.repeats(program, call)) {
             throw word.unexpected("setup unchecked=yes: otherwise a call that fail-nth has failed is repeated");
         }

@@ -24,7 +24,9 @@ public record Fact(int call, String name) {
         TAG("0.." + Arg.TAG.max(), Answer.NOTHING),
         NODE("0,1", "0"),
         MAPCOUNT("0.." + Arg.PAGES.max(), "0"),
-        FLAG(Answer.YES + "," + Answer.NO, Answer.NO);
+        ORDER("0..18", Answer.NOTHING),
+        MEASURE("a number", Answer.NOTHING),
+        FLAG(Answer.YES + "," + Answer.NO, Answer.NOTHING);
 
         private final String range;
 
@@ -36,7 +38,14 @@ public record Fact(int call, String name) {
             this.usual = usual;
         }
 
+        boolean isNumeric() {
+            return this != SIGNAL && this != FLAG;
+        }
+
         boolean allows(List<String> values) {
+            if (this == MEASURE) {
+                return values.stream().allMatch(Fact::isNumber);
+            }
             Set<String> possible = Set.copyOf(Ranges.expand(range));
             return values.stream().allMatch(value -> possible.contains(value) || this == RESULT && Errno.isName(value));
         }
@@ -60,6 +69,15 @@ public record Fact(int call, String name) {
         return facts;
     }
 
+    static boolean isNumber(String value) {
+        return value.matches("-?\\d{1,18}");
+    }
+
+    /** Whether the kernel has not reported this fact in one of some outcomes. */
+    boolean isUnknownIn(Collection<Answer> outcomes) {
+        return outcomes.stream().anyMatch(outcome -> valuesIn(outcome).contains(Answer.UNKNOWN));
+    }
+
     Type type() {
         return switch (name) {
             case Answer.RESULT -> Type.RESULT;
@@ -68,13 +86,19 @@ public record Fact(int call, String name) {
             case "tag" -> Type.TAG;
             case "node" -> Type.NODE;
             case "mapcount" -> Type.MAPCOUNT;
-            default -> Type.FLAG;
+            case Answer.ORDER -> Type.ORDER;
+            default -> Measure.named(name) == null ? Type.FLAG : Type.MEASURE;
         };
     }
 
     /** This fact's value for each page or granule, or one value if all are equal. */
     List<String> valuesIn(Answer outcome) {
         return outcome.values(call, name);
+    }
+
+    String valueIn(Answer outcome, int page) {
+        List<String> values = valuesIn(outcome);
+        return values.get(page % values.size());
     }
 
     boolean variesAmong(Collection<Answer> outcomes) {

@@ -22,15 +22,18 @@ final class LitmusParser {
     private record ClaimLine(Claim.Kind kind, List<LitmusWord> words) {}
 
     private final String name;
+    private final Sizes sizes;
     private final Map<String, List<String>> variables = new LinkedHashMap<>();
     private final List<LitmusWord> declarations = new ArrayList<>();
     private final List<String> labels = new ArrayList<>();
     private final List<List<LitmusWord>> calls = new ArrayList<>();
     private final List<ClaimLine> claimLines = new ArrayList<>();
+    private final List<LitmusWord> shownWords = new ArrayList<>();
     private List<LitmusWord> setup = List.of();
     private List<Map<String, String>> combinations = List.of(Map.of());
 
-    LitmusParser(String name) {
+    LitmusParser(String name, Sizes sizes) {
+        this.sizes = sizes;
         this.name = name;
     }
 
@@ -46,13 +49,19 @@ final class LitmusParser {
                 .expect(!calls.isEmpty(), "a call such as mmap");
 
         List<Litmus.Case> cases = buildCases();
-        ClaimParser claimParser = new ClaimParser(variables, labels, cases);
+        ClaimParser claimParser = new ClaimParser(variables, labels, cases, sizes);
         List<Claim> claims = claimLines.stream()
                 .map(line -> claimParser.parse(line.kind, line.words))
                 .toList();
         List<String> callTexts =
                 calls.stream().map(call -> LitmusWord.join(call).text()).toList();
-        return new Litmus(name, question(lines), labels, callTexts, cases, claims);
+        List<Fact> shown = shownWords.stream()
+                .flatMap(word -> claimParser.shown(word).stream())
+                .toList();
+        List<Litmus.Case> asking = cases.stream()
+                .map(testCase -> testCase.withFacts(NamedFacts.of(testCase, shown, claims)))
+                .toList();
+        return new Litmus(name, text, question(lines), labels, callTexts, asking, claims);
     }
 
     /** The first paragraph of the comment at the top of the file. */
@@ -69,6 +78,9 @@ final class LitmusParser {
         Claim.Kind claim = Claim.Kind.named(first.text());
         if (claim != null) {
             claimLines.add(new ClaimLine(claim, words));
+        } else if (first.text().equals("show")) {
+            LitmusWord.at(words, 1).expect(words.size() > 1, "CALL:FACT such as 5:faults");
+            shownWords.addAll(words.subList(1, words.size()));
         } else if (first.text().equals("for")) {
             addVariable(words);
         } else if (first.text().equals(CallType.SETUP.text())) {
@@ -104,9 +116,13 @@ final class LitmusParser {
         LitmusWord list = words.size() > FOR_VALUES
                 ? LitmusWord.join(words.subList(FOR_VALUES, words.size()))
                 : LitmusWord.at(words, FOR_VALUES);
-        List<String> values = list.parse(() -> Ranges.expand(list.text().replace(", ", ","))).stream()
-                .distinct()
-                .toList();
+        List<String> values =
+                list
+                        .parse(() -> Ranges.expand(
+                                sizes.withNumericRanges(list.text().replace(", ", ","))))
+                        .stream()
+                        .distinct()
+                        .toList();
         list.expect(
                 (long) combinations.size() * values.size() <= Litmus.MAX_CASES,
                 "at most " + Phrases.count(Litmus.MAX_CASES, "case") + " in all");
@@ -131,7 +147,7 @@ final class LitmusParser {
         List<Litmus.Case> cases = new ArrayList<>();
         Set<String> used = new HashSet<>();
         for (Map<String, String> combination : combinations) {
-            CaseBuilder builder = new CaseBuilder(setup, calls, combination);
+            CaseBuilder builder = new CaseBuilder(setup, calls, combination, sizes);
             cases.add(builder.build());
             used.addAll(builder.usedVariables());
         }

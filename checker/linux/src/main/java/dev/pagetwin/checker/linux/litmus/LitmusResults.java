@@ -14,7 +14,9 @@ import java.util.Map;
 
 /** What the jobs of a litmus test have shown on one kernel. */
 public final class LitmusResults {
-    private final Map<Litmus.Case, CaseRuns> cases = new HashMap<>();
+    /** By the values of the variables, which name a case with any page size. */
+    private final Map<Map<String, String>, CaseRuns> cases = new HashMap<>();
+
     private final Statistics statistics = new Statistics();
     private final BitSet coverage = new BitSet();
     private final BitSet ranByCalls = new BitSet();
@@ -24,7 +26,7 @@ public final class LitmusResults {
     LitmusResults() {}
 
     CaseRuns of(Litmus.Case testCase) {
-        return cases.computeIfAbsent(testCase, absent -> new CaseRuns());
+        return cases.computeIfAbsent(testCase.values(), absent -> new CaseRuns());
     }
 
     /** Adds the counters, coverage and failures of a job. */

@@ -112,7 +112,10 @@ final class LitmusSource implements Source {
         if (!pending.delays.hasNext()) {
             schedules.remove();
         }
-        return new CaseJob(pending.race.testCase(), new Schedules(pending.race.variant(), delays));
+        return new CaseJob(
+                pending.race.testCase(),
+                new Schedules(
+                        pending.race.variant(), delays, pending.race.testCase().facts()));
     }
 
     @Override
@@ -190,7 +193,7 @@ final class LitmusSource implements Source {
     }
 
     private void addSingleRun(Litmus.Case testCase, Variant variant) {
-        singleRuns.add(new CaseJob(testCase, new Schedules(variant, List.of())));
+        singleRuns.add(new CaseJob(testCase, new Schedules(variant, List.of(), testCase.facts())));
     }
 
     private void noteLimits(Program program, boolean unchecked) {
@@ -203,8 +206,8 @@ final class LitmusSource implements Source {
                 .anyMatch(call -> Variant.repeats(program, call) && !call.type().access())) {
             notes.add("a call that fail-nth has failed is repeated, and has the second result");
         }
-        if (program.calls().stream().anyMatch(call -> call.is(Arg.VIEW, "system"))) {
-            notes.add("left out: the counters of view=system");
+        if (program.calls().stream().anyMatch(call -> call.is(Arg.VIEW, "system") || call.is(Arg.VIEW, "thp"))) {
+            notes.add("left out: the counters that observe reads; ask for one as in show 2:vmstat.pswpin");
         }
     }
 

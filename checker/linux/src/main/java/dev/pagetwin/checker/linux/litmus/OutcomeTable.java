@@ -13,6 +13,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BiFunction;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -45,13 +46,18 @@ public record OutcomeTable(
     }
 
     /** The rows, each with the cases that have its outcome. */
-    Map<Row, List<Litmus.Case>> rows() {
+    private Map<Row, List<Litmus.Case>> rows() {
+        return rows(test, sweeps(), this::side);
+    }
+
+    static Map<Row, List<Litmus.Case>> rows(
+            Litmus test, List<Sweep> sweeps, BiFunction<Litmus.Case, Answer, Side> side) {
         Map<Row, List<Litmus.Case>> rows = new LinkedHashMap<>();
         for (Litmus.Case testCase : test.cases()) {
             Set<Answer> outcomes = new LinkedHashSet<>();
-            sweeps().forEach(sweep -> outcomes.addAll(sweep.runsOf(testCase).outcomes()));
+            sweeps.forEach(sweep -> outcomes.addAll(sweep.runsOf(testCase).outcomes()));
             for (Answer outcome : outcomes) {
-                rows.computeIfAbsent(new Row(outcome, side(testCase, outcome)), row -> new ArrayList<>())
+                rows.computeIfAbsent(new Row(outcome, side.apply(testCase, outcome)), row -> new ArrayList<>())
                         .add(testCase);
             }
         }
@@ -145,6 +151,7 @@ public record OutcomeTable(
 
     /** The table as text. Empty if no run has ended. */
     public List<String> lines() {
-        return new OutcomeText(this).lines();
+        return new OutcomeText(test, base == null ? List.of("runs") : List.of("base", "patch"), sweeps(), rows())
+                .lines();
     }
 }

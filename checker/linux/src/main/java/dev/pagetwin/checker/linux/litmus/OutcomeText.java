@@ -4,30 +4,39 @@ import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.linux.observe.Answer;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.StringJoiner;
 import java.util.function.ToLongFunction;
 
 /** Prints an {@link OutcomeTable}: the calls with the facts that all outcomes share, and then a row with the other facts for each outcome. */
 final class OutcomeText {
+    private static final int MIN_COLUMN_WIDTH = 8;
+
     private final Litmus test;
+    private final List<String> headings;
     private final List<Sweep> sweeps;
     private final Map<OutcomeTable.Row, List<Litmus.Case>> rows;
     private final List<Answer> outcomes;
     private final List<Fact> sharedFacts = new ArrayList<>();
     private final List<Fact> varyingFacts = new ArrayList<>();
 
-    OutcomeText(OutcomeTable table) {
-        this.test = table.test();
-        this.sweeps = table.sweeps();
-        this.rows = table.rows();
+    /** Each of the {@code sweeps} is a column, with one of the {@code headings}. */
+    OutcomeText(Litmus test, List<String> headings, List<Sweep> sweeps, Map<OutcomeTable.Row, List<Litmus.Case>> rows) {
+        this.test = test;
+        this.headings = headings;
+        this.sweeps = sweeps;
+        this.rows = rows;
         this.outcomes = rows.keySet().stream().map(OutcomeTable.Row::outcome).toList();
+        Set<Fact> named = new HashSet<>();
+        test.cases().forEach(testCase -> named.addAll(testCase.facts().named()));
         for (Fact fact : Fact.of(outcomes)) {
             if (fact.variesAmong(outcomes)) {
                 varyingFacts.add(fact);
-            } else if (!fact.isUsualIn(outcomes.get(0))) {
+            } else if (named.contains(fact) || !fact.isUsualIn(outcomes.get(0))) {
                 sharedFacts.add(fact);
             }
         }
@@ -43,7 +52,7 @@ final class OutcomeText {
         for (int call = 0; call < test.calls().size(); call++) {
             lines.addAll(callLines(call, failed.isEmpty() ? " -> always " : " -> in the runs that pass, "));
         }
-        lines.add(sweeps.size() == 1 ? "    runs  outcome" : "    base   patch  outcome");
+        lines.add(columns(headings) + "outcome");
         rows.forEach((row, cases) -> lines.addAll(rowLines(row, cases)));
         if (!failed.isEmpty()) {
             lines.addAll(Wrap.words(counts(failed, CaseRuns::failed), "FAILED" + forCases(failed)));
@@ -55,11 +64,12 @@ final class OutcomeText {
         return sweeps.stream().anyMatch(sweep -> sweep.runsOf(testCase).failed() > 0);
     }
 
-    /** A call with its shared facts. A call that shows nothing of interest has no line. */
+    /** A call with its shared facts, the false ones last. A call that shows nothing of interest has no line. */
     private List<String> callLines(int call, String beforeFacts) {
         List<String> shared = sharedFacts.stream()
                 .filter(fact -> fact.call() == call)
                 .map(fact -> fact.textIn(outcomes.get(0)))
+                .sorted(Comparator.comparing(text -> text.startsWith("!")))
                 .toList();
         if (shared.isEmpty() && varyingFacts.stream().noneMatch(fact -> fact.call() == call)) {
             return List.of();
@@ -80,12 +90,21 @@ final class OutcomeText {
 
     /** A column for each kernel, with the sum of a count over some cases. */
     private String counts(List<Litmus.Case> cases, ToLongFunction<CaseRuns> count) {
-        StringBuilder columns = new StringBuilder();
+        List<String> sums = new ArrayList<>();
         for (Sweep sweep : sweeps) {
             long sum = cases.stream().map(sweep::runsOf).mapToLong(count).sum();
-            columns.append(String.format(Locale.ROOT, "%,8d", sum));
+            sums.add(String.format(Locale.ROOT, "%,d", sum));
         }
-        return columns + "  ";
+        return columns(sums);
+    }
+
+    private String columns(List<String> cells) {
+        StringBuilder line = new StringBuilder();
+        for (int i = 0; i < cells.size(); i++) {
+            int width = Math.max(MIN_COLUMN_WIDTH, headings.get(i).length() + 2);
+            line.append(" ".repeat(Math.max(1, width - cells.get(i).length()))).append(cells.get(i));
+        }
+        return line + "  ";
     }
 
     private String forCases(List<Litmus.Case> cases) {

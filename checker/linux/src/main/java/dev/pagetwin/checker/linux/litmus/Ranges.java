@@ -11,7 +11,7 @@ import java.util.stream.IntStream;
 /** Lists of values as a litmus test writes them, such as {@code 1,15,32..47}. */
 final class Ranges {
     private static final String NUMBER = "\\d{1,9}";
-    private static final String WORD = "[\\w+*-]+(\\.[\\w-]+)*";
+    private static final String WORD = "[\\w+*/-]+(\\.[\\w-]+)*";
 
     /** Fewer rising numbers are shorter as a list. */
     private static final int SHORTEST_RANGE = 3;

@@ -16,7 +16,7 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The job that runs a variant with each of some delays, or once as it is if there are none. */
-record Schedules(Variant variant, List<Integer> delays) implements Job {
+record Schedules(Variant variant, List<Integer> delays, NamedFacts facts) implements Job {
     /** A bug fails many neighbouring schedules, so a job ends after this many failures. */
     private static final int MAX_FAILURES = 3;
 
@@ -62,7 +62,7 @@ record Schedules(Variant variant, List<Integer> delays) implements Job {
             answers.add(new JobResult.Answered(program, new Answer(List.of()), 0, codeOfCalls(trace)));
             return;
         }
-        Answer answer = Answer.of(program, trace, variant.numbers());
+        Answer answer = facts.outcomeOf(worker, program, trace, variant.numbers());
         boolean reachedNewCode = trace.addCoverageTo(ran);
         int earlier = answers.stream().map(JobResult.Answered::answer).toList().indexOf(answer);
         if (reachedNewCode || earlier < 0) {

@@ -15,6 +15,7 @@ import dev.pagetwin.checker.linux.vm.GuestException;
 import dev.pagetwin.spec.syscall.Arg;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
@@ -170,8 +171,8 @@ public final class Sweep {
      */
     public void confirmAgainst(Sweep base) {
         for (Litmus.Case testCase : cases) {
-            List<Answer> ours = runsOf(testCase).outcomes();
-            List<Answer> theirs = base.runsOf(testCase).outcomes();
+            List<Answer> ours = runsOf(testCase).behaviours();
+            List<Answer> theirs = base.runsOf(testCase).behaviours();
             boolean comparable = testCase.comparable() && isComplete(testCase) && base.isComplete(testCase);
             if (comparable && !Set.copyOf(ours).equals(Set.copyOf(theirs))) {
                 listener.at("confirming differences", 0, 0);
@@ -228,6 +229,20 @@ public final class Sweep {
         lines.add(Phrases.count(statistics.get(Counter.CHECKED_FOR_LEAKS), "run") + " checked for leaks");
         lines.addAll(results.withoutOutcome());
         lines.addAll(source.notes());
+        lines.addAll(unknownFacts());
+        return lines;
+    }
+
+    /** A statement for each fact that the test names and the kernel has not reported. */
+    public Set<String> unknownFacts() {
+        Set<String> lines = new LinkedHashSet<>();
+        for (Litmus.Case testCase : cases) {
+            for (Fact fact : testCase.facts().named()) {
+                if (fact.isUnknownIn(runsOf(testCase).outcomes())) {
+                    lines.add("the kernel reports no " + fact.name());
+                }
+            }
+        }
         return lines;
     }
 }

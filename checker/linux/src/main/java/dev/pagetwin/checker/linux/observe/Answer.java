@@ -19,7 +19,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The outcome of one run of a litmus test: all that its calls have shown, and no time, address or counter.
+ * The outcome of one run of a litmus test: what its calls have shown. It has costs and counters only if the test asks.
  *
  * @param calls the facts of each call, by name. A fact has a value for each page or granule, or one if all are equal.
  */
@@ -32,6 +32,12 @@ public record Answer(List<Map<String, List<String>>> calls) {
 
     /** The data or tag of an access that has faulted, and a fact that a call does not have. */
     public static final String NOTHING = "-";
+
+    /** The value of a fact that this kernel does not report. */
+    public static final String UNKNOWN = "unknown";
+
+    /** The name of the fact for the order of a page's folio. */
+    public static final String ORDER = "order";
 
     /** The values of {@link #SIGNAL}, in the order of {@link Observation.Fault}. */
     public static final List<String> SIGNALS = List.of("none", "SIGSEGV", "SIGBUS", "SEGV_MTESERR", "error");
@@ -50,6 +56,9 @@ public record Answer(List<Map<String, List<String>>> calls) {
             fields(call).forEach(field -> names.add(Output.lower(field)));
         } else if (!PageState.reported(call).isEmpty()) {
             names.addAll(PageState.EMPTY.facts().keySet());
+        }
+        if (call.is(Arg.VIEW, "each")) {
+            names.add(ORDER);
         }
         return call.has(Arg.KILL) ? List.of() : names;
     }
@@ -81,6 +90,9 @@ public record Answer(List<Map<String, List<String>>> calls) {
         }
         for (PageState page : new LinkedHashSet<>(PageState.of(program, trace, number))) {
             page.facts().forEach(facts::add);
+        }
+        if (call.is(Arg.VIEW, "each")) {
+            PageState.folioOrders(call, trace, number).forEach(order -> facts.add(ORDER, order));
         }
         if (call.is(Arg.VIEW, "process") || call.is(Arg.VIEW, "file")) {
             Behaviour.of(program.first(number), trace, number, Map.of())

@@ -35,7 +35,8 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
             COUNT_WORD = 2,
             RESIDENT_WORD = 3,
             NODE_WORD = 4,
-            WORDS = 5;
+            ORDER_WORD = 5,
+            WORDS = 6;
 
     private static final long VALID = 1;
 
@@ -148,6 +149,23 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
      */
     static boolean reportsSharing(Program program) {
         return !program.setup().has(Arg.HUGETLB) || program.setup().get(Arg.HUGETLB) >= MIN_PMD_ORDER;
+    }
+
+    /** The folio order of each page that a call with {@code view=each} has reported, as the values of a fact. */
+    static List<String> folioOrders(Call call, Trace trace, int index) {
+        long[] words = trace.pageStates(index);
+        List<String> orders = new ArrayList<>();
+        for (int page = 0; words != null && page < Math.min(call.len(), words.length / WORDS); page++) {
+            long order = words[page * WORDS + ORDER_WORD];
+            if (order < 0) {
+                orders.add(Answer.UNKNOWN);
+            } else if (PAGEMAP.isSet("present", words[page * WORDS + PAGEMAP_WORD])) {
+                orders.add(Long.toString(order));
+            } else {
+                orders.add(Answer.NOTHING);
+            }
+        }
+        return orders;
     }
 
     /** Reduces a descriptor to the bits that {@link #PTE} names. */

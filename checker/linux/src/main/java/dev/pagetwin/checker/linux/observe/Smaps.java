@@ -20,6 +20,11 @@ final class Smaps {
 
     /** The address of page 0, the size of a page, and the offset of page 0 in the file. */
     private record TestRange(long address, long pageSize, long fileOffset) {
+        static TestRange parse(String text) {
+            String[] numbers = text.split(" ");
+            return new TestRange(hex(numbers[0]), hex(numbers[1]), hex(numbers[2]));
+        }
+
         /** Describes a VMA in pages, such as {@code 0-3 rw-s at 2}. Returns null if it starts outside the range. */
         @Nullable
         String describe(String heading) {
@@ -45,15 +50,29 @@ final class Smaps {
      * @param range the numbers of a {@link TestRange} in hexadecimal, as the executor reports them
      */
     static Map<String, String> parse(String range, List<String> lines) {
-        String[] numbers = range.split(" ");
-        TestRange testRange = new TestRange(hex(numbers[0]), hex(numbers[1]), hex(numbers[2]));
+
         Map<String, String> joined = new LinkedHashMap<>();
-        valuesByField(testRange, lines).forEach((field, values) -> {
+        valuesByField(TestRange.parse(range), lines).forEach((field, values) -> {
             if (!ZEROS.containsAll(values)) {
                 joined.put(field, String.join(" / ", values));
             }
         });
         return joined;
+    }
+
+    /** Returns the sum of each field with a size over the test range, in kB. The other VMAs tell which fields the kernel has. */
+    static Map<String, Long> totals(String range, List<String> lines) {
+        TestRange testRange = TestRange.parse(range);
+        Map<String, Long> totals = new LinkedHashMap<>();
+        boolean inRange = false;
+        for (String line : lines) {
+            if (startsVma(line)) {
+                inRange = testRange.describe(line) != null;
+            } else if (line.endsWith(" kB")) {
+                totals.merge(Behaviour.key(line), inRange ? CounterFiles.number(Behaviour.rest(line)) : 0, Long::sum);
+            }
+        }
+        return totals;
     }
 
     private static Map<String, List<String>> valuesByField(TestRange range, List<String> lines) {

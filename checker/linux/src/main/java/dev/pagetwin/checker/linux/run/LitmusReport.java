@@ -110,6 +110,9 @@ record LitmusReport(
         if (table.examples().stream().anyMatch(program -> program.uses(Arg.UNCHECKED))) {
             run.summary().caveat("some runs were unchecked");
         }
+        if (!table.tested().unknownFacts().isEmpty()) {
+            run.summary().caveat("some facts are unknown");
+        }
         if (table.base() != null && table.uncompared() > 0) {
             run.summary().caveat("some cases were not compared");
         }
@@ -164,6 +167,9 @@ record LitmusReport(
         List<String> lines = new ArrayList<>(table.tested().extent());
         lines.addAll(skipped);
         Sweep base = table.base();
+        if (base != null) {
+            base.unknownFacts().forEach(text -> lines.add("on the base, " + text));
+        }
         if (base != null && table.uncompared() > 0) {
             base.results().withoutOutcome().forEach(text -> lines.add("on the base, " + text));
             lines.add(Phrases.count(table.uncompared(), "case") + " not compared with the base: a run has no outcome,"

@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.linux.run;
 
 import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.text.Phrases;
@@ -42,9 +43,17 @@ final class LitmusRun {
     private final List<String> skipped;
 
     /** {@code built} is null for a kernel image. */
-    LitmusRun(KernelRun run, UserTests.@Nullable Built built, Debugger debugger, Litmus written) {
+    LitmusRun(KernelRun run, UserTests.@Nullable Built built, Debugger debugger, Litmus parsed) {
         Map<String, Long> skipCounts = new TreeMap<>();
         List<Litmus.Case> runnable = new ArrayList<>();
+        Litmus written;
+        try {
+            written = parsed.forPageSize(run.features().pageSize());
+        } catch (BadInput mistake) {
+            written = parsed.withCases(List.of());
+            skipCounts.put("with " + run.features().pageSize() / 1024 + " KB pages, " + mistake.getMessage(), (long)
+                    parsed.cases().size());
+        }
         for (Litmus.Case testCase : written.cases()) {
             String reason = whySkipped(testCase.program(), run.features(), built == null);
             if (reason == null) {

@@ -99,7 +99,7 @@ public final class Protocol {
             struct block { u32 first, count; };
             struct point { u32 delay, mark, context; };
             struct touch { int time, section, instruction; };
-            struct cost { u64 instructions, invalidations, interrupts; };
+            struct cost { u64 instructions, invalidations, interrupts, faults; };
             struct event {
             \tu8 type, shift, cpu, cpus, atomic, bbm_level, page_bits, unused;
             \tu64 asid, thread, address, was, now, stack[EVENT_FRAMES];
@@ -107,7 +107,7 @@ public final class Protocol {
             struct frame { u64 pfn, flags, mapcount, references, slot; };
             struct slot { u64 entry, use, count, saved_tags; };
             struct mapping { u64 process, address, descriptor, pfn, slot, exclusive, block_folios; };
-            struct page_state { long pagemap, flags, count, resident, node; };
+            struct page_state { long pagemap, flags, count, resident, node, order; };
 
             /* Aligned to its size, so that it lies in one page. */
             struct message {

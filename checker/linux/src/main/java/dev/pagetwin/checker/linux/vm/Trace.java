@@ -60,8 +60,9 @@ public final class Trace {
      * What the CPUs did from the start of a call to its end.
      *
      * @param invalidations TLBI instructions
+     * @param faults the aborts that a CPU took at the pages of the call
      */
-    public record Cost(long instructions, long invalidations, long interrupts) {}
+    public record Cost(long instructions, long invalidations, long interrupts, long faults) {}
 
     /** One outcome of a conditional branch among the changed instructions. */
     public record Branch(int instruction, boolean taken) {}
@@ -334,7 +335,8 @@ public final class Trace {
             case REFUSED_SETTING -> refusedSettings.put(call, payload.getLong());
             case WORK -> instructions += payload.getLong();
             case PAGE_STATES -> pageStates.merge(call, longs(payload), Trace::concat);
-            case COST -> costs.put(call, new Cost(payload.getLong(), payload.getLong(), payload.getLong()));
+            case COST ->
+                costs.put(call, new Cost(payload.getLong(), payload.getLong(), payload.getLong(), payload.getLong()));
             case TEXT ->
                 texts.computeIfAbsent(call, unused -> new StringBuilder())
                         .append(new String(payload.array(), StandardCharsets.ISO_8859_1));

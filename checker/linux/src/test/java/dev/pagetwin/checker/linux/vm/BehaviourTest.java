@@ -54,7 +54,7 @@ class BehaviourTest {
         trace.add(Protocol.Message.TEXT, 1, ByteBuffer.wrap(files.getBytes(StandardCharsets.US_ASCII)));
         trace.add(Protocol.Message.RESULT, 1, words(0, 0, 0, 0));
         trace.add(Protocol.Message.PAGE_TABLES, 1, words(pte));
-        long[] page = {pagemap, 0, 1, 1, 0};
+        long[] page = {pagemap, 0, 1, 1, 0, 0};
         trace.add(
                 Protocol.Message.PAGE_STATES,
                 1,

@@ -14,7 +14,8 @@ final class FakePages {
     private static final long VALID_PAGE = 3;
     private static final long CONTIGUOUS = 1L << 52;
     private static final long THP = 1L << 22;
-    private static final int BLOCK_PAGES = 16;
+    private static final int BLOCK_ORDER = 4;
+    private static final int BLOCK_PAGES = 1 << BLOCK_ORDER;
 
     private final long[][] entries;
     private long descriptor;
@@ -57,7 +58,8 @@ final class FakePages {
     /** The words of {@code struct page_state} for each page that a call observes. */
     long[] observed(Call call) {
         return PageState.reported(call).stream()
-                .flatMapToLong(va -> LongStream.of(entries[call.mm()][va], flags, 0, 0, 0))
+                .flatMapToLong(
+                        va -> LongStream.of(entries[call.mm()][va], flags, 0, 0, 0, flags == THP ? BLOCK_ORDER : 0))
                 .toArray();
     }
 }

@@ -148,7 +148,13 @@ public final class FakeVm implements Vm {
             } else if (calls.get(index).type() == CallType.OBSERVE) {
                 observe(answer, program, index, pages, events);
             }
-            answer.send(Protocol.Message.COST, index, instructions, 0, 0);
+            answer.send(
+                    Protocol.Message.COST,
+                    index,
+                    instructions,
+                    0,
+                    0,
+                    seen.pages().size());
             complete(answer, calls, index, seen, profile);
         }
         if (pause != Protocol.NO_CALL) {
