@@ -31,6 +31,7 @@ final class CallJudge {
     private final Program program;
     private final Trace trace;
     private final int pageSize;
+    private final boolean checksPageTables;
     private final Map<Trace, Prefix> prefixes;
     private final Map<String, Long> checksMade = new HashMap<>();
 
@@ -46,7 +47,8 @@ final class CallJudge {
             int steps, int calls, Oracle oracle, @Nullable PageTables tables) {}
 
     /** @param prefixes the judgements of paused traces, to which this judge adds */
-    CallJudge(Program program, Trace trace, int pageSize, Map<Trace, Prefix> prefixes) {
+    CallJudge(Program program, Trace trace, int pageSize, Map<Trace, Prefix> prefixes, boolean checksPageTables) {
+        this.checksPageTables = checksPageTables;
         this.program = program;
         this.trace = trace;
         this.pageSize = pageSize;
@@ -115,7 +117,7 @@ final class CallJudge {
         if (before != null) {
             before.count(step.first(), this::countCheck);
         }
-        long[] descriptors = Outcome.checksPageTables(program) ? trace.pageTables(nextCall()) : null;
+        long[] descriptors = checksPageTables ? trace.pageTables(nextCall()) : null;
         PageTables after = null;
         if (descriptors != null) {
             after = new PageTables(descriptors, oracle.memory(), step.first().mm(), pageSize);

@@ -36,7 +36,7 @@ public record Outcome(
      * @param prefixes the judgements of paused traces. The one for {@link Trace#earlier} is continued, and this trace's added.
      */
     static Outcome judge(Program program, Trace trace, int pageSize, Map<Trace, CallJudge.Prefix> prefixes) {
-        CallJudge judge = new CallJudge(program, trace, pageSize, prefixes);
+        CallJudge judge = new CallJudge(program, trace, pageSize, prefixes, checksPageTables(program));
         Outcome calls = judge.judge();
         Monitoring monitoring = Monitoring.of(program.calls(), trace).plus(judge.checksMade());
         Failure invariant = monitoring.invariants().failure();
@@ -62,9 +62,11 @@ public record Outcome(
         return Stream.concat(failures.stream(), impliedLeaks.stream()).toList();
     }
 
-    /** The first failure of a call's results or page tables, even if a broken rule came before it; or null. */
+    /** The first failure of a call's results, even if a broken rule or a wrong PTE came before it; or null. */
     public @Nullable Failure observed(int pageSize) {
-        return new CallJudge(program, trace, pageSize, new HashMap<>()).judge().failure();
+        return new CallJudge(program, trace, pageSize, new HashMap<>(), false)
+                .judge()
+                .failure();
     }
 
     /** Whether the kernel has reported a bug, so that whatever it does next may be a consequence. */

@@ -47,8 +47,13 @@ final class MainFunction {
     List<String> statements(List<Observation> seen) throws NoShortForm {
         Failure failure = cex.finding().failure();
         Mismatch wrong = failure.mismatch();
-        List<Call> calls = wrong == null ? program.calls() : program.calls().subList(0, failure.call());
-        if (seen.size() < calls.size()) {
+        List<Call> calls = new ArrayList<>(
+                wrong == null ? program.calls() : program.calls().subList(0, failure.call()));
+        // All processes exit at the end, and one has to be left to say so.
+        while (!calls.isEmpty() && calls.get(calls.size() - 1).type() == CallType.EXIT) {
+            calls.remove(calls.size() - 1);
+        }
+        if (wrong != null && seen.size() < calls.size()) {
             throw new NoShortForm("the calls do not complete");
         }
         setUp();
@@ -68,11 +73,11 @@ final class MainFunction {
             if (wrong != null && i == calls.size() - 1) {
                 check(call, wrong);
             } else {
-                addCall(call, seen.get(i).result() >= 0 && !faulted(seen.get(i)));
+                addCall(call, i < seen.size() && seen.get(i).result() >= 0 && !faulted(seen.get(i)));
             }
         }
         if (wrong == null) {
-            checkForWarning(forks);
+            leave(forks);
         }
         if (forks) {
             lines.addAll(List.of("}", "return pause();"));
@@ -94,14 +99,13 @@ final class MainFunction {
         indent = "\t";
     }
 
-    /** Ends the program by unmapping its pages, and fails it if the kernel has warned. */
-    private void checkForWarning(boolean forks) throws NoShortForm {
+    /** Ends the process that has made the last call, and with it the others. {@link ParentCheck} has the verdict. */
+    private void leave(boolean forks) {
         if (forks) {
             // After a last call that is a fork, the child is in this block too.
             lines.addAll(List.of("\twhile (!running)", "\t\tpause();"));
         }
-        addCall(Call.of(CallType.MUNMAP).with(Arg.LEN, program.setup().get(Arg.PAGES)), true);
-        add("return report(!warned());");
+        add("return 0;");
     }
 
     private static boolean faulted(Observation seen) {
@@ -182,6 +186,8 @@ final class MainFunction {
         } else if (wrong.kind() == Kind.WRONG_RESULT && (wrong.found() < 0 || expected < 0)) {
             conclude(
                     "ERROR_OF(" + expression(call) + ")", "errno", error(expected), "value != " + error(wrong.found()));
+        } else if (wrong.kind() == Kind.WRONG_RESULT && wrong.found() < expected) {
+            conclude(expression(call), "pages", "more than " + wrong.found(), "value > " + wrong.found());
         } else if (wrong.kind() == Kind.WRONG_RESULT) {
             conclude(expression(call), "pages", "at most " + expected, "value <= " + expected);
         } else {
@@ -255,10 +261,11 @@ final class MainFunction {
             values.put(arg.text(), (call.type().takes(arg) ? call : program.setup()).get(arg));
         }
         long unit = (long) cex.pageSize() << program.setup().get(Arg.HUGETLB);
-        String page = call.has(Arg.LEN) ? "PAGE({va:;{va} + }i)" : "PAGE({va})";
+        String page = tagged(call.has(Arg.LEN) ? "PAGE({va:;{va} + }i)" : "PAGE({va})", call.get(Arg.VA_TAG));
         String granule = call.has(Arg.GRANULES) ? "g" : "{granule}";
 
-        values.put("range", "PAGE({va}), {len} * SIZE");
+        values.put("range", tagged("PAGE({va})", rangeTag(call)) + ", {len} * SIZE");
+        values.put("target", tagged("PAGE({to})", call.get(Arg.TO_TAG)));
         values.put("at", call.has(Arg.GRANULE) || call.has(Arg.GRANULES) ? page + " + GRANULE(" + granule + ")" : page);
         values.put("value", storedValue(call, granule));
         values.put("moves", call.get(Arg.TO) == call.va() ? 0 : 1);
@@ -272,6 +279,18 @@ final class MainFunction {
                 "pool-size", (2 * Arg.MM.words().size() + 1) * program.setup().get(Arg.PAGES));
         values.put("copied", Content.COPIED);
         return values;
+    }
+
+    /** With {@code setup tagged=yes}, the calls that the ABI lets take a tagged pointer get one. */
+    private int rangeTag(Call call) {
+        boolean takesTag = call.type()
+                .text()
+                .matches("madvise.*|collapse|ksm|m(un)?lock|munmap|mprotect|mremap|migrate|inspect|vmsplice");
+        return program.uses(Arg.TAGGED) && takesTag && !call.has(Arg.VA_TAG) ? 1 : call.get(Arg.VA_TAG);
+    }
+
+    private static String tagged(String address, int tag) {
+        return tag == 0 ? address : "TAGGED(" + address + ", " + tag + ")";
     }
 
     /** Returns the expression for the data or tag that a call stores, which may vary by page and by granule. */

@@ -10,6 +10,7 @@ import dev.pagetwin.checker.linux.cex.CReproducer;
 import dev.pagetwin.checker.linux.cex.KernelCex;
 import dev.pagetwin.checker.linux.kbuild.ProgramBuilder;
 import dev.pagetwin.checker.linux.kbuild.UserProgram;
+import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.vm.GuestException;
 import dev.pagetwin.checker.linux.vm.Trace;
@@ -49,12 +50,17 @@ public record Reproducers(ProgramBuilder builder, VmConfig patched, VmConfig bas
             String device = runner.vm().read("/proc/swaps").text().replaceFirst("(?s)[^/]*(\\S*).*", "$1");
             List<String> arguments = program.argumentsWith(device);
             byte[] archive = compile("reproducer.c", program.source(), arguments);
-            require(Verdict.FAIL, run(patched, archive, setup), "with the patch");
+            String output = run(patched, archive, setup);
+            boolean stopped = stoppedBy(cex.finding().failure(), output);
+            if (!stopped) {
+                require(Verdict.FAIL, output, "with the patch");
+            }
             require(Verdict.PASS, run(base, archive, setup), "on the base");
             return new Reproducer(
                     program.source(),
                     "It has " + program.source().lines().count()
-                            + " lines, fails with the patch and passes on the base."
+                            + " lines, " + (stopped ? "does not end" : "fails")
+                            + " with the patch and passes on the base."
                             + (arguments.isEmpty()
                                     ? ""
                                     : "\nIts arguments in the guest: " + String.join(" ", arguments)));
@@ -63,6 +69,13 @@ public record Reproducers(ProgramBuilder builder, VmConfig patched, VmConfig bas
         } catch (BadInput | Unsupported | SetupException | GuestException | Runner.Crash e) {
             return longReproducer(cex, "A short one could not be tried: ", e);
         }
+    }
+
+    /** Whether a program has no result, which is how a panic or a stall fails it. */
+    static boolean stoppedBy(Failure failure, String output) {
+        return failure.source() == Failure.Source.CRASH
+                && failure.kind() != Failure.Kind.WARNING
+                && !output.contains("ok 1 ");
     }
 
     private static Reproducer longReproducer(KernelCex cex, String why, Exception e) {

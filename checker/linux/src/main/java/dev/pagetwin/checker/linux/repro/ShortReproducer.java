@@ -4,11 +4,9 @@ import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.linux.cex.KernelCex;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Runner;
-import dev.pagetwin.checker.linux.triage.Finding;
 import dev.pagetwin.checker.linux.vm.Trace;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Observation;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
@@ -37,12 +35,13 @@ record ShortReproducer(String source, List<String> arguments) {
         if (!found.finding().earlier().isEmpty()) {
             throw new NoShortForm("it needs earlier programs");
         }
-        KernelCex cex = visible(found, runner);
+        KernelCex cex = Damage.visible(found, runner);
         Call setup = cex.finding().program().setup();
         MainFunction main = new MainFunction(cex);
         List<String> statements =
                 main.statements(observations(runner, cex.finding().program()));
-        String code = "main\n" + String.join("\n", statements);
+        List<String> parent = ParentCheck.statements(cex);
+        String code = "main\n" + String.join("\n", parent) + "\n" + String.join("\n", statements);
         String helpers = String.join("\n", CTemplates.helpers(code, main.values(setup)));
         List<String> arguments = new ArrayList<>();
         if (CTemplates.uses(helpers, "configure")) {
@@ -53,8 +52,8 @@ record ShortReproducer(String source, List<String> arguments) {
         }
         String source = heading(cex, helpers, arguments)
                 + includes(helpers)
-                + helpers.replaceAll("(?m)^(#include|->|--) .*\n", "")
-                + mainFunction(helpers, statements, !arguments.isEmpty());
+                + helpers.replaceAll("(?m)^(#include|->|=>|--) .*\n", "")
+                + mainFunction(helpers, parent, statements, !arguments.isEmpty());
         return new ShortReproducer(withoutExtraBlankLines(source), arguments);
     }
 
@@ -65,6 +64,9 @@ record ShortReproducer(String source, List<String> arguments) {
         if (CTemplates.uses(helpers, "sysinfo")) {
             summary += " Swap device: "
                     + Arg.SWAP.text(cex.finding().program().setup().get(Arg.SWAP)) + ".";
+        }
+        if (cex.finding().failure().kind() == Failure.Kind.STALL) {
+            summary += " It fails by never ending.";
         }
         String usage = "cc -o repro FILE.c && ./repro " + String.join(" ", arguments);
         return comment(Stream.concat(Stream.of(summary, usage), marked(helpers, "-- ")));
@@ -79,8 +81,10 @@ record ShortReproducer(String source, List<String> arguments) {
     }
 
     /** Returns {@code main()}, which starts with the statements that the helpers ask for. */
-    private static String mainFunction(String helpers, List<String> statements, boolean takesArguments) {
-        String body = Stream.concat(marked(helpers, "-> "), statements.stream())
+    private static String mainFunction(
+            String helpers, List<String> parent, List<String> statements, boolean takesArguments) {
+        String body = Stream.of(marked(helpers, "-> "), parent.stream(), marked(helpers, "=> "), statements.stream())
+                .flatMap(lines -> lines)
                 .map(line -> wrap("\t" + line).stripTrailing() + "\n")
                 .collect(Collectors.joining());
         return "\nint main(" + (takesArguments ? "int argc, char **argv" : "void") + ")\n{\n" + body + "}\n";
@@ -88,29 +92,6 @@ record ShortReproducer(String source, List<String> arguments) {
 
     private static String withoutExtraBlankLines(String source) {
         return source.replaceAll("\n{3,}", "\n\n").replaceAll("(#define .*\n)\n(?=#define)", "$1");
-    }
-
-    /**
-     * Returns a counterexample whose failure a process can see. A monitor often reports a bug before its damage is
-     * read, so each process then reads all pages at the end.
-     */
-    private static KernelCex visible(KernelCex cex, Runner runner) throws NoShortForm {
-        Failure failure = cex.finding().failure();
-        if (failure.mismatch() != null || failure.kind() == Failure.Kind.WARNING) {
-            return cex;
-        }
-        Program program = cex.finding().program();
-        Call read = Call.of(CallType.READ).with(Arg.LEN, program.setup().get(Arg.PAGES));
-        Program longer = program.then(
-                        Arg.MM.words().stream().map(mm -> read.with(Arg.MM, mm)).toList())
-                .defined();
-        Failure wrong = failure.source() == Failure.Source.CRASH
-                ? null
-                : runner.run(longer).observed(cex.pageSize());
-        if (wrong == null || wrong.mismatch() == null) {
-            throw new NoShortForm("a process sees no wrong value and no WARNING");
-        }
-        return new KernelCex(cex.kernel(), cex.pageSize(), cex.replay(), new Finding(longer, wrong));
     }
 
     List<String> argumentsWith(String device) {

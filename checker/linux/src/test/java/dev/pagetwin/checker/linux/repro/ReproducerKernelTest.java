@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Compiles every template, and runs it on Debian's 6.12. Some rows expect a wrong value, so that their programs fail. */
 @Tag("qemu")
 class ReproducerKernelTest {
-    /** The program; the kind, page, granule, found and allowed value of its failure; the arguments; the exit status. */
+    /** The program; the kind, page, granule, found and allowed value of its failure, or its title; the arguments; the exit status. */
     static final String ROWS = """
             setup; mmap mte=yes; stg tag=1; madvise.pageout; swapoff; ldg | LOST_TAGS 0 0 0 1 | /dev/zram0 | 0
             setup; mmap mte=yes; swapoff; ldg | LOST_TAGS 0 0 0 1 | | 4
@@ -58,6 +58,22 @@ class ReproducerKernelTest {
             uffd.move to=1; uffd.poison va=2; uffd.continue va=3; uffd.unregister; uffd.close; load va=1 | LOST_DATA 0 0 0 200 | | 0
             setup pages=2; mmap len=2; uffd.register len=2; uffd.zero len=2 | WRONG_RESULT 0 0 2 1 | | 1
             setup pages=3 tracking=async; mmap len=3; uffd.register len=3 mode=wp; uffd.protect len=3 wp=yes; store; uffd.protected len=3 | WRONG_RESULT 0 0 3 2 | | 0
+            setup pages=4 tagged=yes; mmap len=4; store len=4 data=5 vary=by-page; mremap len=4 shrink=1; mremap len=3 to=3 shrink=2; \
+            mprotect va=3 prot=rx; fork.idle count=2; load va=3 | LOST_DATA 0 0 0 5 | | 0
+            setup unchecked=yes; mmap map=shared; remap-file-pages va-tag=9 | WRONG_RESULT 0 0 0 -22 | | 0
+            setup pages=2; mmap len=2; mlock; munmap.all | WRONG_RESULT 0 0 4 0 | | 0
+            setup pages=3 tracking=async; mmap len=3; store len=3; uffd.register len=3 mode=wp; uffd.scan len=3; store; \
+            uffd.protected len=3 scan=yes | WRONG_RESULT 0 0 1 2 | | 0
+            setup file=disk; mmap map=shared; direct.read granule=2 data=6; file.splice granule=2 | LOST_DATA 0 2 0 6 | | 0
+            setup; mmap; pin; dma data=2; dma granule=1 data=3; unpin; direct.write granule=1 | LOST_DATA 0 1 0 3 | | 0
+            setup; mmap map=shared; store data=1; inspect walk=numa_maps; inspect walk=pagemap_scan; inspect walk=move_pages; \
+            inspect walk=get_mempolicy; inspect walk=futex; inspect walk=lseek; compact; shrink-slab; khugepaged; reclaim; \
+            load | LOST_DATA 0 0 0 1 | --configure | 0
+            setup swap=zram-backed; mmap; zram.writeback; load | LOST_DATA 0 0 1 0 | /dev/zram2 | 4
+            setup; mmap map=shared; store; fork child=B; exit mm=B | leaked committed memory | | 0
+            setup; mmap; fork child=B | WARNING in f | | 0
+            setup; mmap | BUG: Bad rss-counter state | | 0
+            setup; swapoff | Adding | /dev/zram0 | 1
             setup pages=2 hugetlb=4; mmap len=2; vm.write va=1 granule=255 data=4; read len=2 | LOST_DATA 1 255 0 4 | --configure | 0
             setup pages=2 unchecked=yes mglru=yes readahead=none; mmap len=2; madvise.guard-install; madvise.guard-remove; \
             madvise.free; madvise.dontneed; madvise.dontfork; madvise.dofork; madvise.wipeonfork; madvise.keeponfork; \
@@ -95,6 +111,9 @@ class ReproducerKernelTest {
             new Reproducers(new ProgramBuilder(setup, null, Overlay.NONE, Progress.NONE), vm, vm, Stop.NEVER);
 
     private static KernelCex cex(String program, String failure) {
+        if (!failure.matches("[A-Z_]+ \\d.*")) {
+            return ShortReproducerTest.cex(program, failure);
+        }
         int[] numbers = Stream.of(failure.split(" "))
                 .skip(1)
                 .mapToInt(Integer::parseInt)

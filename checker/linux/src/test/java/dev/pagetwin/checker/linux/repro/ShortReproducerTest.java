@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ShortReproducerTest {
     private static final Mismatch LOST_TAG = new Mismatch(Kind.LOST_TAGS, 0, 0, 0, List.of(1L));
@@ -32,6 +33,13 @@ class ShortReproducerTest {
                 4096,
                 "none",
                 new Finding(program, new Failure(kind, "", program.calls().size(), "", "", wrong, 0)));
+    }
+
+    /** The program leaks, or the kernel reports something. */
+    static KernelCex cex(String text, String title) {
+        Failure failure =
+                Failure.titled(title.startsWith("leaked") ? Failure.Source.LEAK : Failure.Source.CRASH, title);
+        return new KernelCex("6.12", 4096, "none", new Finding(Program.parse(text), failure));
     }
 
     private static ShortReproducer of(KernelCex cex) throws NoShortForm {
@@ -87,7 +95,7 @@ class ShortReproducerTest {
             setup; mmap mte=yes; stg tag=1 race=1; madvise.pageout; ldg | a race
             setup; mmap mte=yes; madvise.pageout fail-nth=1; ldg | an injected failure
             setup limit=64 zswap=yes; mmap mte=yes; ldg | a memory cgroup
-            setup; mmap mte=yes; compact; ldg | compact, which acts on the whole machine
+            setup; mmap mte=yes; numa.scan; ldg | numa.scan, which acts on the whole machine
             """)
     void saysWhatAnOrdinaryProgramCannotDo(String program, String reason) {
         assertThatThrownBy(() -> of(cex(program, LOST_TAG))).hasMessage("it needs " + reason);
@@ -103,5 +111,40 @@ class ShortReproducerTest {
     void onlyTheWantedResultConfirms(Verdict wanted, String output, String found) {
         assertThatThrownBy(() -> Reproducers.require(wanted, output, "here"))
                 .hasMessage("an ordinary program " + found + " here");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"store data=2", "madvise.pageout", "reclaim"})
+    void furtherCallsBringOutTheDamageOfABrokenRule(String call) throws NoShortForm {
+        Failure breach = Failure.titled(Failure.Source.MONITOR, "DirtyStateIsKept in f");
+        KernelCex cex =
+                new KernelCex("6.12", 4096, "none", new Finding(Program.parse("setup; mmap; store data=1"), breach));
+        try (Runner runner = new Runner(FakeKernel.parse("lost-data on " + call + ", read"))) {
+            assertThat(ShortReproducer.of(cex, runner).source()).contains("lost data");
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            leaked committed memory | now += counter("/proc/meminfo", "Committed_AS:");
+            leaked uncharges of committed memory | now -= counter("/proc/meminfo", "Committed_AS:");
+            WARNING: possible recursive locking detected at &a | logged("WARNING: possible recursive locking detected")
+            stack dump in f | logged("f")
+            stall in munmap | never ending
+            """)
+    void aParentLooksForWhatNoCallReturns(String title, String code) throws NoShortForm {
+        assertThat(of(cex("setup; mmap", title)).source()).contains(code, "in_child(");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "stall in f, 1..1, true",
+        "stall in f, ok 1 a, false",
+        "WARNING in f, 1..1, false",
+        "leaked pages, 1..1, false"
+    })
+    void onlyACrashIsConfirmedByAProgramThatDoesNotEnd(String title, String output, boolean confirmed) {
+        assertThat(Reproducers.stoppedBy(cex("setup", title).finding().failure(), output))
+                .isEqualTo(confirmed);
     }
 }
