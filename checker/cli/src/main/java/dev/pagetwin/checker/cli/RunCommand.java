@@ -4,7 +4,6 @@ import dev.pagetwin.checker.cli.options.Command;
 import dev.pagetwin.checker.cli.options.Converters;
 import dev.pagetwin.checker.cli.options.ProgressReporter;
 import dev.pagetwin.checker.cli.options.Reports;
-import dev.pagetwin.checker.cli.run.RandomCheck;
 import dev.pagetwin.checker.cli.run.StepFileRunner;
 import dev.pagetwin.checker.cli.watch.Watch;
 import dev.pagetwin.checker.common.result.BadInput;
@@ -29,13 +28,14 @@ import picocli.CommandLine.Parameters;
         header = "Run your own litmus tests and programs on a kernel.",
         description = "A litmus test is a file of calls (see pagetwin list calls). 'for NAME in 1,4..7' gives $NAME "
                 + "each value, fail-nth=* injects every failure, and delay=* tries every preemption point of a race. "
-                + "The result is a table of outcomes; with --patch, on both kernels. All checks apply. "
+                + "The result is a table of outcomes; with --patch or a second --kernel, on both kernels. All checks apply. "
                 + "A program is a C file, an arm64 binary or a selftest of the tree; quote it with its other C files and arguments. "
                 + "Without a kernel, a .steps file of model steps runs on the reference, --design or --source.",
         footer = {
             "",
             "Examples:",
             "  pagetwin run --kernel 6.12 mremap.litmus",
+            "  pagetwin run --kernel 6.12 --kernel 7.3 refault.litmus",
             "  pagetwin run --watch --linux . mremap.litmus",
             "  pagetwin run --linux linux --patch series.mbox counterexamples/litmus",
             "  pagetwin run --linux linux tools/testing/selftests/mm/cow 'mine.c -n 3'"
@@ -91,9 +91,7 @@ final class RunCommand extends Command {
         } else if (files.stream().allMatch(StepFileRunner::accepts)) {
             return runSteps();
         }
-        try (KeptKernel kernel =
-                new KeptKernel(context -> target.openKernel(this, context, RandomCheck.Settings.DEFAULT, null)
-                        .open())) {
+        try (KeptKernel kernel = new KeptKernel(context -> target.openForTests(this, context))) {
             return watch ? watch(kernel) : runOnce(kernel);
         }
     }

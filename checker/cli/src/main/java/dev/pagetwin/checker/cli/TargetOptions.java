@@ -18,9 +18,11 @@ import dev.pagetwin.checker.common.result.Target;
 import dev.pagetwin.checker.linux.kbuild.ProgramBuilder;
 import dev.pagetwin.checker.linux.patch.Overlay;
 import dev.pagetwin.checker.linux.replay.KernelInput;
+import dev.pagetwin.checker.linux.run.KernelComparison;
 import dev.pagetwin.checker.linux.run.KernelInputs;
 import dev.pagetwin.checker.linux.run.KernelTarget;
 import dev.pagetwin.checker.linux.run.LinuxTarget;
+import dev.pagetwin.checker.linux.run.OpenKernel;
 import dev.pagetwin.checker.linux.run.SearchSettings;
 import dev.pagetwin.checker.linux.run.UserTests;
 import dev.pagetwin.checker.linux.run.WholeKernel;
@@ -31,7 +33,9 @@ import dev.pagetwin.checker.model.search.cluster.SearchCluster;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine.Mixin;
 
@@ -92,15 +96,7 @@ final class TargetOptions {
     WholeKernel openKernel(
             Command command, RunContext context, RandomCheck.Settings settings, @Nullable Cluster cluster) {
         Path tree = design.tree();
-        boolean seeded = command.commandLine().getParseResult().hasMatchedOption("--seed");
-        SearchSettings search = new SearchSettings(
-                cache.cache(),
-                kernel.mirror(),
-                seeded,
-                kernel.strategies(),
-                settings.resume(),
-                cluster,
-                Rerun.lines(command));
+        SearchSettings search = searchSettings(command, settings, cluster);
         Path directory = settings.counterexamples();
         List<Path> regressions = command instanceof CheckCommand
                 ? CexFiles.below(directory == null ? Counterexamples.directory() : directory)
@@ -112,16 +108,51 @@ final class TargetOptions {
                     search,
                     regressions);
         }
-        Setup.Prepared prepared = kernel.prepare(cache.cache(), command, context.progress());
+        return image(kernel, command, context, search, regressions, settings.verbose());
+    }
+
+    /** The kernel of {@code run}, or the kernels that it compares. */
+    OpenKernel openForTests(Command command, RunContext context) {
+        Map<String, KernelOptions> named = kernel.byKernel();
+        if (named.size() == 1) {
+            return openKernel(command, context, RandomCheck.Settings.DEFAULT, null)
+                    .open();
+        }
+        SearchSettings search = searchSettings(command, RandomCheck.Settings.DEFAULT, null);
+        Map<String, KernelTarget> targets = new LinkedHashMap<>();
+        named.forEach((name, options) -> targets.put(name, image(options, command, context, search, List.of(), false)));
+        return new KernelComparison(targets);
+    }
+
+    private SearchSettings searchSettings(Command command, RandomCheck.Settings settings, @Nullable Cluster cluster) {
+        boolean seeded = command.commandLine().getParseResult().hasMatchedOption("--seed");
+        return new SearchSettings(
+                cache.cache(),
+                kernel.mirror(),
+                seeded,
+                kernel.strategies(),
+                settings.resume(),
+                cluster,
+                Rerun.lines(command));
+    }
+
+    private KernelTarget image(
+            KernelOptions options,
+            Command command,
+            RunContext context,
+            SearchSettings search,
+            List<Path> regressions,
+            boolean verbose) {
+        Setup.Prepared prepared = options.prepare(cache.cache(), command, context.progress());
         return new KernelTarget(
                 prepared.vm(),
                 null,
-                kernel.words(),
-                kernel.stock() ? KernelTarget.knownIn(prepared.image().name()) : List.of(),
+                options.words(),
+                options.stock() ? KernelTarget.knownIn(prepared.image().name()) : List.of(),
                 search,
                 regressions,
-                settings.verbose(),
-                kernel.failFast());
+                verbose,
+                options.failFast());
     }
 
     /** Reads the user's tests, before a kernel is fetched, built or booted. */

@@ -200,4 +200,25 @@ class StockKernelTest {
                         "both   swap-entry no-folio exclusive saved-tags swap-count=1\n",
                         "PASS: the model follows Linux 6.12.");
     }
+
+    /** The plugin and the kernel count faults independently. */
+    @Test
+    void aLitmusTestMeasuresCalls(@TempDir Path out) throws IOException {
+        Path test = Files.writeString(out.resolve("t.litmus"), """
+                setup order=cont
+                mmap len=cont+2
+                w: store len=cont+2 data=1
+                large: observe len=cont
+                small: observe va=cont
+                checked-load tag=3
+                p: mprotect len=cont+2 prot=rx
+                m: mremap len=cont+2 shrink=2
+                read len=cont+2
+                require w:faults=3 w:vmstat.pgfault=3 w:hugepages-cont.anon_fault_alloc=1 w:hugepages-pmd.nr_anon=0
+                require large:order=cont small:order=0 p:tlbi>0 m:smaps.Rss=-8 w:instructions>1000
+                """);
+        assertThat(run(ExitCode.PASS, "run", "--kernel", "6.12", "--out", out, test)
+                        .out())
+                .contains("2 claims hold");
+    }
 }

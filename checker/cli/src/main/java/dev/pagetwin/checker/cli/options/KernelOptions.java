@@ -15,7 +15,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -31,7 +33,7 @@ public final class KernelOptions {
             paramLabel = "IMAGE|VERSION",
             description =
                     "Test a kernel under QEMU: a stock version such as 6.12, 7.3-16k or newest, or your own Image, build tree "
-                            + "or Debian package. Repeat it for a kernel of several packages.")
+                            + "or Debian package. Repeat it for a kernel of several packages, or in run to compare kernels.")
     private List<String> kernel = new ArrayList<>();
 
     @Option(
@@ -127,6 +129,33 @@ public final class KernelOptions {
                 .filter(value -> BuiltKernel.names(List.of(value)))
                 .map(Path::of)
                 .toList();
+    }
+
+    /**
+     * These options once for each kernel that they name, by that name. Several packages are one kernel.
+     *
+     * @throws BadInput if a kernel is named twice, or {@code --modules} could belong to several
+     */
+    public Map<String, KernelOptions> byKernel() {
+        if (kernel.size() < 2 || kernel.stream().allMatch(name -> name.endsWith(".deb"))) {
+            return Map.of(String.join(" ", kernel), this);
+        }
+        if (modules != null) {
+            throw new BadInput("--modules: found " + kernel.size()
+                    + " kernels, expected one; put the modules next to their image");
+        }
+        Map<String, KernelOptions> byName = new LinkedHashMap<>();
+        for (String name : kernel) {
+            KernelOptions single = new KernelOptions();
+            single.kernel = List.of(name);
+            single.append = append;
+            single.settings = settings;
+            single.host = host;
+            if (byName.put(Output.oneLine(name), single) != null) {
+                throw new BadInput("--kernel: found " + name + " twice, expected different kernels");
+            }
+        }
+        return byName;
     }
 
     /** Whether a version was given, and not a path. */

@@ -37,6 +37,10 @@ public record TestResult(
         return new TestResult(name, verdict, message, name + ": " + message, "", null, null, null, false);
     }
 
+    public TestResult withName(String name) {
+        return new TestResult(name, verdict, message, signature, detail, counterexample, location, html, known);
+    }
+
     public TestResult withSignature(String signature) {
         return new TestResult(name, verdict, message, signature, detail, counterexample, location, html, known);
     }

@@ -36,8 +36,8 @@ public record OutcomeTable(
         }
     }
 
-    /** One row of the table. */
-    record Row(Answer outcome, Side side) {}
+    /** One row of the table. {@code seenBy} says for each column whether it has the outcome in all cases of the row, or in none. */
+    record Row(Answer outcome, Side side, List<Boolean> seenBy) {}
 
     /** The columns of the table: the base, if there is one, and the kernel under test. */
     List<Sweep> sweeps() {
@@ -57,7 +57,10 @@ public record OutcomeTable(
             Set<Answer> outcomes = new LinkedHashSet<>();
             sweeps.forEach(sweep -> outcomes.addAll(sweep.runsOf(testCase).outcomes()));
             for (Answer outcome : outcomes) {
-                rows.computeIfAbsent(new Row(outcome, side.apply(testCase, outcome)), row -> new ArrayList<>())
+                List<Boolean> seenBy = sweeps.stream()
+                        .map(sweep -> sweep.runsOf(testCase).count(outcome) > 0)
+                        .toList();
+                rows.computeIfAbsent(new Row(outcome, side.apply(testCase, outcome), seenBy), row -> new ArrayList<>())
                         .add(testCase);
             }
         }

@@ -16,6 +16,7 @@ import dev.pagetwin.checker.linux.calls.Promise;
 import dev.pagetwin.checker.linux.coverage.ChangedLine.Status;
 import dev.pagetwin.checker.linux.coverage.CoverageGate;
 import dev.pagetwin.checker.linux.coverage.CoverageReport;
+import dev.pagetwin.checker.linux.litmus.OutcomeTable;
 import dev.pagetwin.checker.linux.oracle.PageTables;
 import dev.pagetwin.checker.linux.oracle.StateChecks;
 import dev.pagetwin.checker.linux.replay.Replayer;
@@ -44,12 +45,16 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Collects the results of a run on a kernel, and says what was tested and what was not. */
 final class KernelSummary {
+    /** The only page size with which arm64 selects {@code ARCH_WANTS_THP_SWAP}. */
+    private static final int THP_SWAP_PAGE_SIZE = 4096;
+
     private final List<TestResult> tests = new ArrayList<>();
     private final List<Note> notes = new ArrayList<>();
     private final List<String> caveats = new ArrayList<>();
@@ -62,6 +67,7 @@ final class KernelSummary {
     private @Nullable List<TestResult> changes;
     private KernelReport.@Nullable Searched searched;
     private @Nullable CoverageReport coverage;
+    private @Nullable Consumer<OutcomeTable> tables;
     private int unreplayed;
 
     /** The summary of a further search, which repeats no behaviour change of this one. */
@@ -92,6 +98,29 @@ final class KernelSummary {
     void addNotes(KernelSummary other) {
         notes.addAll(other.notes);
         caveats.addAll(other.caveats);
+    }
+
+    /** Adds the results and notes of one of several kernels. */
+    void addKernel(String name, KernelSummary kernel) {
+        kernel.tests.forEach(test -> show(test.withName(test.name() + " on " + name)));
+        kernel.notes.stream().filter(note -> note.topic() != Topic.OUTPUT).forEach(notes::add);
+        kernel.caveats.forEach(this::caveat);
+        searches.add(kernel.searches);
+    }
+
+    /** From now on, the tables of litmus tests go to a comparison of kernels, and not into their own results. */
+    void divertTables(Consumer<OutcomeTable> comparison) {
+        tables = comparison;
+    }
+
+    /** The lines that show a test's question and table in its result. There are none if the table is diverted. */
+    List<String> present(OutcomeTable table) {
+        if (tables != null) {
+            tables.accept(table);
+            return List.of();
+        }
+        return Stream.concat(table.test().questionLines().stream(), table.lines().stream())
+                .toList();
     }
 
     /** Whether a behaviour change is yet to be reported. From now on it is not. */
@@ -284,6 +313,12 @@ final class KernelSummary {
     /** Names the kernel. Without swap or MTE the run is INCONCLUSIVE. */
     boolean testable(Capabilities kernel) {
         line(Topic.KERNEL, "Linux " + kernel.release() + " under QEMU, " + kernel.pageSize() / 1024 + " KB pages");
+        if (kernel.pageSize() > THP_SWAP_PAGE_SIZE) {
+            line(
+                    Topic.SKIPPED,
+                    "swap-out and swap-in of whole large folios: with " + kernel.pageSize() / 1024
+                            + " KB pages reclaim splits them, unless a patch enables CONFIG_THP_SWAP");
+        }
         boolean swaps = Stream.of(Feature.ZRAM, Feature.BRD, Feature.LOOP).anyMatch(kernel::has);
         if (swaps && kernel.has(Feature.MTE)) {
             return true;

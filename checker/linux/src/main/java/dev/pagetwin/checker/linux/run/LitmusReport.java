@@ -1,7 +1,6 @@
 package dev.pagetwin.checker.linux.run;
 
 import dev.pagetwin.checker.common.host.Digest;
-import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.text.Phrases;
@@ -133,10 +132,12 @@ record LitmusReport(
 
     private List<String> detail(@Nullable Bug bug, List<String> skipped) {
         List<String> lines = new ArrayList<>();
-        if (!test().question().isEmpty()) {
-            lines.addAll(Wrap.words("  ", Output.oneLine(test().question())));
+        if (triage.withholdsAny()) {
+            lines.addAll(test().questionLines());
+            lines.addAll(withhold(table.lines()));
+        } else {
+            lines.addAll(run.summary().present(table));
         }
-        lines.addAll(triage.withholdsAny() ? withhold(table.lines()) : table.lines());
         for (String statement : extent(skipped)) {
             lines.addAll(Wrap.words("  - ", statement));
         }

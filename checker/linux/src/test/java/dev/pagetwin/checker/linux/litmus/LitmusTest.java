@@ -57,6 +57,19 @@ class LitmusTest {
             mmap; observe; forbid 2:ksm                | t:3:8: found 2:ksm, expected a fact of observe
             mmap fail-nth=*; forbid 1:result=ENOMEM    | t:2:8: found 1:result=ENOMEM, expected setup unchecked=yes
             for n in 1,2; mmap len=$n; forbid n=3 1:result=0 | t:3:8: found n=3, expected values among 1,2
+            mmap len=cont/0                            | t:1:6: found cont/0, expected a size
+            setup order=cont+1; mmap                   | t:1:7: found cont+1, expected the size of a folio
+            mmap len=2; mremap len=2 shrink=2          | t:2:1: found mremap len=2 shrink=2, expected shrink= below
+            mmap; show                                 | t:2:5: found the end of the line, expected CALL:FACT
+            mmap; show 1:tlbi,                         | t:2:6: found 1:tlbi,, expected a fact of mmap
+            mmap; show 1:faults                        | t:2:6: found 1:faults, expected a load or store of the process; vmstat.pgfault
+            mmap race=1; load; show 2:tlbi             | t:3:6: found 2:tlbi, expected a call outside the race
+            exit; show 1:smaps.Rss                     | t:2:6: found 1:smaps.Rss, expected a call after which
+            mmap; forbid 1:tlbi                        | t:2:8: found 1:tlbi, expected tlbi=a number
+            mmap; forbid 1:tlbi>1,2                    | t:2:8: found 1:tlbi>1,2, expected one number
+            observe; forbid 1:cont>0                   | t:2:8: found 1:cont>0, expected =
+            observe; forbid 1:order=1:cont             | t:2:8: found 1:order=1:cont, expected two facts of one kind
+            observe; observe len=2; forbid 1:order<2:order | t:3:8: found 1:order<2:order, expected two calls of one type and length
             mmap; require                              | t:2:8: found the end of the line, expected CALL:FACT
             """)
     void aMistakeHasItsPlace(String text, String message) {
@@ -102,7 +115,7 @@ class LitmusTest {
     @Provide
     Arbitrary<List<String>> words() {
         return Arbitraries.of(
-                        "; mmap|; load|; exit|; fork child=B|; setup|; for n in|1..2|*|va=$n|$n|race=1|delay=*|kill=yes|mm=B|; a:|; forbid|1:result=0|n=1|:|=|#"
+                        "; mmap|; load|; exit|; fork child=B|; setup|; for n in|1..2|*|va=$n|$n|race=1|delay=*|kill=yes|mm=B|; a:|; forbid|1:result=0|n=1|; show|1:tlbi<1:tlbi|len=pmd/2|:|=|#"
                                 .split("\\|"))
                 .list()
                 .ofMaxSize(8);
@@ -114,5 +127,27 @@ class LitmusTest {
             value = {"1,2,3,0,0,5,6|1..3,0*2,5,6", "1..3,1..3|(1..3)*2", "no,yes,no|no,yes,no"})
     void listsArePrintedShort(String values, String text) {
         assertThat(Ranges.text(Ranges.expand(values))).isEqualTo(text);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"4096, 5, 15, 257, 64", "16384, 8, 127, 1025, 2048", "65536, 6, 31, 4097, 2048"})
+    void sizesFollowThePageSize(int pageSize, int order, int va, int len, int kilobytes) {
+        Litmus test = parse(
+                        "for va in cont-1..cont; setup order=2*cont; observe va=$va len=1+pmd/2; require 1:order=2*cont")
+                .forPageSize(pageSize);
+        Program program = test.cases().get(0).program();
+        assertThat(test.cases()).hasSize(2);
+        assertThat(program.setup().get(Arg.ORDER)).isEqualTo(order);
+        assertThat(program.calls().get(0).va()).isEqualTo(va);
+        assertThat(program.calls().get(0).len()).isEqualTo(len);
+        assertThat(test.claims().get(0).terms().get(0).values()).containsExactly("" + order);
+        assertThat(new Sizes(pageSize).counter("hugepages-cont.swpin"))
+                .isEqualTo("hugepages-" + kilobytes + "kB.swpin");
+    }
+
+    @Test
+    void aTestMayFitOnlySomePageSizes() {
+        Litmus test = parse("mmap va=cont-20");
+        assertThatThrownBy(() -> test.forPageSize(4096)).hasMessageContaining("found va=-4");
     }
 }

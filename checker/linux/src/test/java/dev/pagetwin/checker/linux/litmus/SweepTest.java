@@ -133,7 +133,7 @@ class SweepTest {
                 "small-folios on sleep, mmap");
         table.tested().confirmAgainst(table.base());
         assertThat(table.lines())
-                .filteredOn(line -> line.contains("only"))
+                .filteredOn(line -> line.contains("(only"))
                 .hasSize(2)
                 .allMatch(line -> line.contains("n=3"));
     }
@@ -141,7 +141,9 @@ class SweepTest {
     @Test
     void outcomesAreComparedCaseByCase() {
         OutcomeTable table = table(
-                "for n in 2..4; mmap len=$n; observe", "small-folios on mmap len=2", "small-folios on mmap len=3");
+                "for n in 2..4; mmap len=$n; observe; show 2:valid",
+                "small-folios on mmap len=2",
+                "small-folios on mmap len=3");
         assertThat(table.lines())
                 .containsExactly(
                         "  2: observe",
@@ -172,6 +174,13 @@ class SweepTest {
             forbid r:data=2 r:data=3  |
             forbid r:data=2 1:result=0 | n=1,2
             forbid r:data=2 1:result=EINVAL |
+            require r:data<3          | n=2
+            require r:data<=2         | n=2
+            require r:data>1          | n=1
+            require r:data>=2         | n=1
+            require r:faults=2:faults |
+            require r:faults<2:faults | n=1,2
+            require r:vmstat.pgfault=1 1:vmstat.pgfault=0 |
             exists r:data=2           |
             exists r:data=3           | n=1
             """)
@@ -235,5 +244,62 @@ class SweepTest {
         failFast = true;
         table(RACE, "stall bug on madvise.pageout race=1", null);
         assertThat(failures).containsExactly("stall in bug");
+    }
+
+    @Test
+    void falseFactsAreShownAndShowChoosesAmongThem() {
+        String test = "mmap; store; observe len=2";
+        assertThat(String.join(" ", table(test, "large-folios on store", null).lines()))
+                .contains("order=4,-", "!cont", "!swapped");
+        assertThat(table(test + "; show 3:cont 1:result", "", null).lines())
+                .startsWith("  1: mmap -> always result=0", "  3: observe len=2 -> always !cont");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"forbid", "require", "exists", "assume"})
+    void aCounterThatTheKernelLacksIsNotZero(String kind) {
+        OutcomeTable table = table("mmap; " + kind + " 1:vmstat.new=0", "", null);
+        assertThat(table.lines()).contains("  1: mmap -> always vmstat.new=unknown");
+        assertThat(table.brokenClaims())
+                .extracting(TestResult::text)
+                .containsExactly(
+                        "INCONCLUSIVE: " + kind + " 1:vmstat.new=0 cannot be judged: the kernel reports no vmstat.new");
+    }
+
+    @Test
+    void readingACounterDoesNotChangeTheLaterCalls() {
+        assertThat(table(
+                                "mmap; observe; show 1:vmstat.pgfault; forbid 2:valid",
+                                "small-folios on observe view=system",
+                                null)
+                        .brokenClaims())
+                .isEmpty();
+    }
+
+    @Test
+    void anotherCostIsNoBehaviourChangeButCanBreakAClaim() {
+        OutcomeTable table = table("mmap; munmap; require 2:instructions<=1:instructions", "slow 5 on munmap", "");
+        assertThat(table.change()).isEmpty();
+        assertThat(table.lines())
+                .filteredOn(line -> line.contains("2:instructions="))
+                .hasSize(2);
+        assertThat(table.brokenClaims()).extracting(TestResult::verdict).containsExactly(Verdict.FAIL);
+    }
+
+    @Test
+    void twoKernelsShareATable() {
+        String test = "for n in 1..3; mmap len=$n; observe; show 2:valid";
+        JointTable joint = new JointTable();
+        joint.add("old", table(test, "warning bug on mmap len=3", null));
+        joint.add("the/new/Image", table(test, "small-folios on mmap len=2", null));
+        assertThat(joint.summary()).isEqualTo("the outcomes differ in 1 of 2 cases; 1 case not compared");
+        assertThat(joint.lines())
+                .endsWith(
+                        "     old  the/new/Image  outcome",
+                        "       1              1  2:!valid for n=1",
+                        "       1              0  2:!valid for n=2",
+                        "       0              1  2:valid for n=2",
+                        "       0              1  2:!valid for n=3",
+                        "       1              0  FAILED for n=3");
     }
 }

@@ -13,6 +13,7 @@ import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.linux.calls.Capabilities;
 import dev.pagetwin.checker.linux.calls.Promise;
 import dev.pagetwin.checker.linux.coverage.ChangedLine;
 import dev.pagetwin.checker.linux.coverage.CoverageGate;
@@ -29,9 +30,12 @@ import dev.pagetwin.checker.linux.vm.Code;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** What the user reads during and after a run. */
 class KernelSummaryTest {
@@ -185,5 +189,16 @@ class KernelSummaryTest {
         assertThat(KernelSummary.statusOf(promise, counts)).isEqualTo("9 calls passed");
         counts.add(CounterGroup.BROKEN_PROMISE, promise.name(), 1);
         assertThat(KernelSummary.statusOf(promise, counts)).isEqualTo("failed");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"4096, false", "16384, true"})
+    void saysThatLargerPagesHaveNoLargeSwapIn(int pageSize, boolean said) {
+        KernelSummary summary = new KernelSummary();
+        summary.testable(new Capabilities("7.3", pageSize, Map.of(), true));
+
+        assertThat(summary.report(List.of(), context(), "").notes().stream()
+                        .anyMatch(note -> note.text().contains("swap-in of whole large folios")))
+                .isEqualTo(said);
     }
 }
