@@ -4,6 +4,7 @@ import dev.pagetwin.checker.common.host.CacheRoot;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.host.SetupException;
 import dev.pagetwin.checker.common.host.Subprocess;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -15,9 +16,18 @@ import java.util.List;
  * Nothing outside it is written.
  */
 public record KernelCache(Path root) {
-    /** The cache in a directory, which need not exist yet. */
+    /**
+     * The cache in a directory, which need not exist yet. Symbolic links are resolved.
+     *
+     * @throws SetupException if that fails
+     */
     public static KernelCache at(Path root) {
-        return new KernelCache(root.toAbsolutePath().normalize());
+        try {
+            // A sandbox mounts paths by name, and finds its working directory only under the real one.
+            return new KernelCache(root.toFile().getCanonicalFile().toPath());
+        } catch (IOException e) {
+            throw Directories.failed(root, e);
+        }
     }
 
     /**

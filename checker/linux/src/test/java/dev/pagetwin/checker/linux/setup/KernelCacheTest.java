@@ -70,4 +70,11 @@ class KernelCacheTest {
         Directories.whole(whole, temporary -> Files.writeString(temporary.resolve("b"), "new"));
         assertThat(Directories.files(directory)).containsExactly(whole.resolve("b"));
     }
+
+    @Test
+    void aCacheBehindASymbolicLinkHasItsRealPath(@TempDir Path parent) throws IOException {
+        Path real = Files.createDirectory(parent.resolve("real")).toRealPath();
+        Path link = Files.createSymbolicLink(parent.resolve("link"), real);
+        assertThat(KernelCache.at(link.resolve("new")).root()).isEqualTo(real.resolve("new"));
+    }
 }
