@@ -10,13 +10,16 @@ import dev.pagetwin.checker.linux.patch.Overlay;
 import dev.pagetwin.checker.linux.patch.TreeFiles;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
@@ -58,6 +61,7 @@ final class Snapshot {
     private final String listingDigest;
     private final @Nullable Snapshot disk;
     private @Nullable SortedMap<String, String> files;
+    private @Nullable Map<String, String> sourceStamps;
 
     /**
      * Lists a tree's files.
@@ -191,6 +195,12 @@ final class Snapshot {
 
     /** Returns the stamp of each file in the listing, without unused files and build products. */
     private Map<String, String> sourceStamps() {
+        if (disk != null) {
+            return disk.sourceStamps();
+        }
+        if (sourceStamps != null) {
+            return sourceStamps;
+        }
         String[] fields = listing.split("\0");
         Map<String, String> listed = new LinkedHashMap<>(fields.length);
         for (int i = 0; i + 1 < fields.length; i += 2) {
@@ -200,6 +210,7 @@ final class Snapshot {
         }
         Map<String, String> sources = new LinkedHashMap<>(listed);
         sources.keySet().removeIf(path -> isProduct(path, listed::containsKey));
+        sourceStamps = sources;
         return sources;
     }
 
@@ -237,10 +248,29 @@ final class Snapshot {
      */
     Overlay.Entry read(String path) throws IOException {
         Overlay.Entry entry = read(tree, overlay, path);
-        if (!digest(entry).equals(files().get(path))) {
+        // Hashing a whole tree again would cost more than copying it.
+        if (!hasListedStamp(path) && !digest(entry).equals(files().get(path))) {
             throw new BadInput(tree.resolve(path) + ": changed while the tree was being read; run the command again");
         }
         return entry;
+    }
+
+    /** Whether a file of the tree still has the stamp that {@link #list} gave it. A very recent file never has. */
+    boolean hasListedStamp(String path) {
+        try {
+            Map<String, Object> stat =
+                    Files.readAttributes(tree.resolve(path), "unix:ino,size,ctime", LinkOption.NOFOLLOW_LINKS);
+            if (!(stat.get("ctime") instanceof FileTime ctime)) {
+                return false;
+            }
+            Instant changed = ctime.toInstant();
+            // find prints ten decimal places.
+            String time = String.format(Locale.ROOT, "%d.%09d0", changed.getEpochSecond(), changed.getNano());
+            return (stat.get("ino") + ":" + stat.get("size") + ":" + time)
+                    .equals(sourceStamps().get(path));
+        } catch (IOException gone) {
+            return false;
+        }
     }
 
     /**
