@@ -23,7 +23,7 @@ import java.util.stream.Stream;
  * FakeVmServer}. Everything in pagetwin is real.
  */
 final class FakeLinux implements AutoCloseable {
-    private static final String PATH_PROPERTY = "pagetwin.env.PATH";
+    static final String PATH_PROPERTY = "pagetwin.env.PATH";
     private static final Pattern FILE_OPTION =
             Pattern.compile("(--(?:patch|counterexamples|out|html|baseline|resume)=)(.*)");
     private static final List<String> HOST_TOOLS = List.of("make", "gcc", "flex", "bison", "bc", "perl");
@@ -155,7 +155,7 @@ final class FakeLinux implements AutoCloseable {
         return root.resolve("bin") + ":" + System.getenv("PATH");
     }
 
-    private List<String> line(Path directory, String command, Object... arguments) {
+    List<String> line(Path directory, String command, Object... arguments) {
         List<String> line = new ArrayList<>(
                 List.of(command, "--linux=" + root.resolve("linux"), "--cache=" + cache, "--no-sandbox"));
         for (Object argument : arguments) {

@@ -221,4 +221,31 @@ class StockKernelTest {
                         .out())
                 .contains("2 claims hold");
     }
+
+    @Test
+    void aProgramOfTwoFilesShowsItsOutputAndItsTagFault(@TempDir Path work) throws IOException {
+        Path main = Files.writeString(work.resolve("main.c"), """
+                #include <stdio.h>
+                #include <sys/mman.h>
+                #include <sys/prctl.h>
+                #include "lib/util.h"
+                int main(int argc, char **argv)
+                {
+                    char *page = mmap(0, 4096, PROT_READ | PROT_WRITE | PROT_MTE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+
+                    prctl(PR_SET_TAGGED_ADDR_CTRL, PR_TAGGED_ADDR_ENABLE | PR_MTE_TCF_SYNC, 0, 0, 0);
+                    printf("hello %s\\n", argv[1]);
+                    return *with_tag(page);
+                }
+                """);
+        Path lib = Files.createDirectory(work.resolve("lib"));
+        Files.writeString(lib.resolve("util.h"), "char *with_tag(char *pointer);");
+        Path util = Files.writeString(lib.resolve("util.c"), "char *with_tag(char *p) { return p + (3L << 56); }");
+        assertThat(run(ExitCode.BAD_INPUT, "run", "--kernel", "6.12", main, util)
+                        .err())
+                .contains("quote all C files");
+        assertThat(run(ExitCode.FAIL, "run", "--kernel", "6.12", main + " " + util + " world")
+                        .out())
+                .contains("killed by SIGSEGV", "| hello world", "si_code 9 (SEGV_MTESERR), address 0x0300");
+    }
 }

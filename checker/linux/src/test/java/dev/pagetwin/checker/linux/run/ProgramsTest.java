@@ -130,4 +130,28 @@ class ProgramsTest {
         Path binary = Files.writeString(directory.resolve("a b"), "\177ELF" + " ".repeat(14) + ">");
         assertThatThrownBy(() -> UserProgram.parse(binary.toString(), null)).hasMessageContaining("another machine");
     }
+
+    private static List<String> describeBase(String patched, String base) {
+        return new ProgramReport(
+                        new CompiledProgram("a.c", new byte[0], false), ProgramJudge.of(kernel(patched), kernel(base)))
+                .describeBase();
+    }
+
+    @Test
+    void showsTheOutputOfASoundBaseIfItDiffers() {
+        assertThat(describeBase("0,1 fault", "0,16 faults")).contains("  | 16 faults");
+        assertThat(describeBase("0,1 fault", "0,1 fault")).containsExactly("  base: exited with code 0");
+        assertThat(describeBase("0,1 fault", "0,warn"))
+                .singleElement()
+                .asString()
+                .endsWith("its output differs");
+    }
+
+    @Test
+    void namesTheOptionForMoreAddressSpace() {
+        assertThat(ProgramReport.addressSpaceLimit("CONFIG_ARM64_VA_BITS_39=y\nCONFIG_ARM64_VA_BITS=39\n")
+                        .orElseThrow())
+                .contains("512 GiB", "CONFIG_ARM64_VA_BITS_48=y");
+        assertThat(ProgramReport.addressSpaceLimit("CONFIG_ARM64_VA_BITS=48\n")).isEmpty();
+    }
 }

@@ -163,4 +163,26 @@ class FetchTest {
                 .hasSameBinaryContentAs(first);
         assertThat(files.initramfs(Files.writeString(init, "two"), NOWHERE)).isNotEqualTo(first);
     }
+
+    private static KernelVersion.Offer offer(String version, String errorOfSid, List<String> log) {
+        return KernelVersion.of(version)
+                .offer(
+                        suite -> {
+                            if (suite == Suite.SID) {
+                                throw new SetupException(errorOfSid);
+                            }
+                            return List.of(new Apt.PackageVersion("linux-image", "7.2.1-1"));
+                        },
+                        log::add);
+    }
+
+    @Test
+    void anExpiredSuiteIsLeftOutIfAnotherHasTheKernel() {
+        String expired = "E: Release file for http://m/dists/sid/InRelease is expired (invalid since 1d)";
+        List<String> log = new ArrayList<>();
+        assertThat(offer("newest", expired, log).suite()).isEqualTo(Suite.TRIXIE_BACKPORTS);
+        assertThat(log).singleElement().asString().contains("sid", "--allow-expired");
+        assertThatThrownBy(() -> offer("7.3", expired, log)).hasMessage(expired);
+        assertThatThrownBy(() -> offer("newest", "is not signed", log)).hasMessage("is not signed");
+    }
 }

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.linux.vm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.linux.calls.Feature;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.FeatureProbe;
 import dev.pagetwin.checker.linux.oracle.Runner;
@@ -40,5 +41,13 @@ class FakeVmTest {
     void hasEveryFeature() {
         assertThat(FeatureProbe.features(new Runner(FakeKernel.CORRECT)).missing())
                 .isEmpty();
+    }
+
+    @Test
+    void aKernelWithoutFailNthIsToldItsOption() {
+        Runner runner = new Runner(FakeKernel.parse("returns-error 2 on munmap fail-nth=1"));
+        assertThat(FeatureProbe.features(runner).missing().get(Feature.FAIL_NTH).text())
+                .contains("CONFIG_FAULT_INJECTION")
+                .doesNotContain("munmap");
     }
 }

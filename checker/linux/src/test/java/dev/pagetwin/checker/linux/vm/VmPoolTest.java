@@ -3,6 +3,9 @@ package dev.pagetwin.checker.linux.vm;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.pagetwin.checker.linux.calls.Capabilities;
+import dev.pagetwin.checker.linux.oracle.FeatureProbe;
+import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
@@ -45,5 +48,16 @@ class VmPoolTest {
             broken.bootAhead(Runnable::run);
             assertThatThrownBy(() -> broken.boot(PLAIN)).isInstanceOf(GuestException.class);
         }
+    }
+
+    @Test
+    void rememberedProbesCountAsIfTheyHadRun() {
+        Runner fresh = new Runner(FakeKernel.CORRECT);
+        Capabilities expected = FeatureProbe.features(fresh);
+        Capabilities first = FeatureProbe.features(new Runner(pool));
+        Runner second = new Runner(pool);
+        assertThat(FeatureProbe.features(second)).isSameAs(first).isEqualTo(expected);
+        assertThat(second.cost()).isPositive().isEqualTo(fresh.cost());
+        assertThat(second.coverage()).isEqualTo(fresh.coverage());
     }
 }
