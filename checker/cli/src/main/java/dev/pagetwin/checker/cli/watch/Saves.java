@@ -132,7 +132,7 @@ final class Saves implements AutoCloseable {
         for (Path file : UserProgram.filesIn(test.toString())) {
             files.add(file);
             if (file.toString().endsWith(".c")) {
-                files.addAll(UserProgram.headersBeside(file));
+                files.addAll(UserProgram.headersOf(file));
             } else if (file.toAbsolutePath().toString().contains(UserProgram.SELFTESTS)) {
                 files.add(Path.of(file + ".c"));
             }

@@ -115,7 +115,7 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
         return Files.readAllBytes(step(work, headers, selftestTree == null ? "file" : "selftest", files));
     }
 
-    /** Copies a user's C files and the headers beside them, as they lie to each other. Returns the C files, relative to {@code to}. */
+    /** Copies a user's C files and their headers, as they lie to each other. Returns the C files, relative to {@code to}. */
     private static List<String> copySources(UserProgram program, Path to) throws IOException {
         List<Path> sources = Stream.concat(Stream.of(program.file()), program.moreSources().stream())
                 .map(source -> source.toAbsolutePath().normalize())
@@ -123,9 +123,9 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
                 .toList();
         Path top = Directories.parent(sources.get(0));
         Set<Path> files = new HashSet<>(sources);
-        for (Path source : sources) {
-            files.addAll(UserProgram.headersBeside(source));
-            while (!source.startsWith(top)) {
+        sources.forEach(source -> files.addAll(UserProgram.headersOf(source)));
+        for (Path file : files) {
+            while (!file.startsWith(top)) {
                 top = Directories.parent(top);
             }
         }

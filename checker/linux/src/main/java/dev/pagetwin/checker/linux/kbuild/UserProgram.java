@@ -9,9 +9,13 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.StringJoiner;
+import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -30,6 +34,7 @@ public record UserProgram(
         @Nullable Path tree) {
     public static final String SELFTESTS = "tools/testing/selftests/";
 
+    private static final Pattern INCLUDE = Pattern.compile("#\\s*include\\s*\"([\\w.][\\w./+-]*\\.h)\"");
     private static final String ELF = "\177ELF";
     private static final int HEADER_BYTES = 4096;
     private static final int MACHINE_OFFSET = 18;
@@ -107,8 +112,36 @@ public record UserProgram(
         return leadingFiles(commandWords(text));
     }
 
-    /** The headers that a user's C file can include: those in its directory. */
-    public static List<Path> headersBeside(Path source) {
+    /** The headers of a user's C file, as absolute paths: those beside it, and all that they or it include by a relative path. */
+    public static Set<Path> headersOf(Path source) {
+        Path file = source.toAbsolutePath().normalize();
+        Set<Path> headers = new TreeSet<>(headersBeside(file));
+        Deque<Path> unread = new ArrayDeque<>(headers);
+        unread.add(file);
+        while (!unread.isEmpty()) {
+            for (Path header : includedBy(unread.remove())) {
+                if (headers.add(header)) {
+                    unread.add(header);
+                }
+            }
+        }
+        return headers;
+    }
+
+    private static List<Path> includedBy(Path file) {
+        try {
+            return INCLUDE.matcher(Files.readString(file, StandardCharsets.ISO_8859_1))
+                    .results()
+                    .map(include -> file.resolveSibling(String.valueOf(include.group(1)))
+                            .normalize())
+                    .filter(Files::isRegularFile)
+                    .toList();
+        } catch (IOException reportedByTheBuild) {
+            return List.of();
+        }
+    }
+
+    private static List<Path> headersBeside(Path source) {
         String[] names = Directories.parent(source).toFile().list((directory, name) -> name.endsWith(".h"));
         return names == null
                 ? List.of()
