@@ -141,8 +141,8 @@ public final class KernelOptions {
             return Map.of(String.join(" ", kernel), this);
         }
         if (modules != null) {
-            throw new BadInput("--modules: found " + kernel.size()
-                    + " kernels, expected one; put the modules next to their image");
+            throw new BadInput(
+                    "--modules: found " + kernel.size() + " kernels, expected one; a build tree has its own modules");
         }
         Map<String, KernelOptions> byName = new LinkedHashMap<>();
         for (String name : kernel) {

@@ -26,7 +26,7 @@ final class CaseRuns {
     private boolean incomplete;
 
     void add(Variant variant, JobResult.Answered runs) {
-        behaviours.add(Measure.removeFrom(runs.answer()));
+        behaviours.add(CallMeasure.removeFrom(runs.answer()));
         tallies.merge(
                 runs.answer(),
                 new Tally(variant, runs.program(), runs.count()),
@@ -62,7 +62,7 @@ final class CaseRuns {
 
     /** Whether a run had this outcome, apart from its measures. */
     boolean has(Answer outcome) {
-        return behaviours.contains(Measure.removeFrom(outcome));
+        return behaviours.contains(CallMeasure.removeFrom(outcome));
     }
 
     long count(Answer outcome) {

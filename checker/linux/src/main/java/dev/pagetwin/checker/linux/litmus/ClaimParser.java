@@ -116,7 +116,7 @@ record ClaimParser(Map<String, List<String>> variables, List<String> labels, Lis
         Call call = program.calls().get(fact.call());
         List<String> shown = Answer.names(call);
         word.expect(!shown.isEmpty(), "a call that is not killed");
-        Measure measure = Measure.named(fact.name());
+        CallMeasure measure = CallMeasure.named(fact.name());
         if (measure != null) {
             measure.check(word, program, fact.call());
             return;
@@ -124,7 +124,7 @@ record ClaimParser(Map<String, List<String>> variables, List<String> labels, Lis
         word.expect(
                 shown.contains(fact.name()),
                 "a fact of " + call.type().text() + ": " + String.join(", ", shown) + "; or a measure: "
-                        + Measure.NAMES);
+                        + CallMeasure.NAMES);
         if (fact.type() == Fact.Type.RESULT && Variant.repeats(program, call)) {
             throw word.unexpected("setup unchecked=yes: otherwise a call that fail-nth has failed is repeated");
         }

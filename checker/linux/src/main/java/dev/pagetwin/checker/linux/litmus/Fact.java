@@ -87,7 +87,7 @@ public record Fact(int call, String name) {
             case "node" -> Type.NODE;
             case "mapcount" -> Type.MAPCOUNT;
             case Answer.ORDER -> Type.ORDER;
-            default -> Measure.named(name) == null ? Type.FLAG : Type.MEASURE;
+            default -> CallMeasure.named(name) == null ? Type.FLAG : Type.MEASURE;
         };
     }
 

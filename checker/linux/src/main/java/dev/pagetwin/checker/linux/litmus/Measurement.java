@@ -17,7 +17,7 @@ import java.util.function.ToLongFunction;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Takes the {@link Measure}s of one run. To read counters takes time and drains the LRU batches, which would change the
+ * Takes the {@link CallMeasure}s of one run. To read counters takes time and drains the LRU batches, which would change the
  * later calls. Runs repeat exactly, so each reading gets a run of its own, which ends there.
  */
 final class Measurement {
@@ -33,7 +33,7 @@ final class Measurement {
     }
 
     /** Returns the value of a fact of a call, which is counted from 1, or {@link Answer#UNKNOWN}. */
-    String value(Measure measure, String name, int call) {
+    String value(CallMeasure measure, String name, int call) {
         return switch (measure) {
             case FAULTS -> cost(call, Trace.Cost::faults);
             case TLBI -> cost(call, Trace.Cost::invalidations);

@@ -48,7 +48,7 @@ public record NamedFacts(List<Fact> named, List<Integer> narrowed) {
             }
             for (Fact fact : named) {
                 if (fact.call() == call) {
-                    Measure measure = Measure.named(fact.name());
+                    CallMeasure measure = CallMeasure.named(fact.name());
                     facts.put(
                             fact.name(),
                             measure == null

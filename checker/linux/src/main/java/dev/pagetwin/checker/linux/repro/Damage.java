@@ -30,6 +30,10 @@ final class Damage {
         if (failure.mismatch() != null || ParentCheck.sees(failure)) {
             return cex;
         }
+        // A race has no short form, whatever follows it.
+        for (Call call : cex.finding().program().calls()) {
+            CTemplates.of(call);
+        }
         for (Program longer : continuations(cex.finding().program())) {
             Failure wrong = runner.run(longer).observed(cex.pageSize());
             if (wrong != null && wrong.mismatch() != null) {
@@ -42,12 +46,14 @@ final class Damage {
     /** The shortest comes first. Writes show a page that is wrongly shared or writable, and a swap-out one that is wrongly clean. */
     private static List<Program> continuations(Program program) {
         List<Call> reads = byEachProcess(program, CallType.READ);
-        Program written = program.then(byEachProcess(program, CallType.STORE));
+        Program written = program;
+        for (Call write : byEachProcess(program, CallType.STORE)) {
+            written = written.then(List.of(write)).then(reads);
+        }
         // MADV_PAGEOUT passes over a page that two processes map, and leaves one in the swap cache during its I/O.
-        Program pagedOut = program.then(byEachProcess(program, CallType.PAGEOUT));
-        List<Call> sleepAndReclaim = new ArrayList<>(byEachProcess(program, CallType.SLEEP));
-        sleepAndReclaim.addAll(byEachProcess(program, CallType.RECLAIM));
-        Program reclaimed = pagedOut.then(sleepAndReclaim);
+        Program pagedOut = withWaitsForIo(program.then(byEachProcess(program, CallType.PAGEOUT)));
+
+        Program reclaimed = pagedOut.then(byEachProcess(program, CallType.RECLAIM));
         return Stream.of(program, withDistinctData(written), withDistinctData(pagedOut), withDistinctData(reclaimed))
                 .map(start -> start.then(reads).defined())
                 .toList();
@@ -55,8 +61,20 @@ final class Damage {
 
     private static List<Call> byEachProcess(Program program, CallType type) {
         Call call = Call.of(type).with(Arg.LEN, program.setup().get(Arg.PAGES)).with(Arg.DATA, 1);
-        Call waiting = type == CallType.SLEEP ? call.with(Arg.WAIT, IO_TIME) : call;
-        return Arg.MM.words().stream().map(mm -> waiting.with(Arg.MM, mm)).toList();
+
+        return Arg.MM.words().stream().map(mm -> call.with(Arg.MM, mm)).toList();
+    }
+
+    /** I/O that is still under way would take a later write along to the swap device. */
+    private static Program withWaitsForIo(Program program) {
+        List<Call> calls = new ArrayList<>();
+        for (Call call : program.calls()) {
+            calls.add(call);
+            if (call.type() == CallType.PAGEOUT) {
+                calls.add(Call.of(CallType.SLEEP).with(Arg.MM, call.mm()).with(Arg.WAIT, IO_TIME));
+            }
+        }
+        return new Program(program.setup(), calls);
     }
 
     /** Shrinking makes all writes store the same byte, and then a lost one does not show. */

@@ -129,6 +129,7 @@ class ShortReproducerTest {
             leaked committed memory | now += counter("/proc/meminfo", "Committed_AS:");
             leaked uncharges of committed memory | now -= counter("/proc/meminfo", "Committed_AS:");
             WARNING: possible recursive locking detected at &a | logged("WARNING: possible recursive locking detected")
+            leaked kmalloc-128 objects | now += counter("/sys/kernel/slab/kmalloc-128/
             stack dump in f | logged("f")
             stall in munmap | never ending
             """)

@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The costs and counters of a call. They would split the rows of a table, so only a test that names one has it as a fact. */
-enum Measure {
+enum CallMeasure {
     FAULTS("faults"),
     TLBI("tlbi"),
     INSTRUCTIONS("instructions"),
@@ -31,13 +31,13 @@ enum Measure {
 
     private final Pattern names;
 
-    Measure(String names) {
+    CallMeasure(String names) {
         this.names = Pattern.compile(names);
     }
 
     /** The measure that a fact's name stands for, or null. */
-    static @Nullable Measure named(String name) {
-        for (Measure measure : values()) {
+    static @Nullable CallMeasure named(String name) {
+        for (CallMeasure measure : values()) {
             if (measure.names.matcher(name).matches()) {
                 return measure;
             }
