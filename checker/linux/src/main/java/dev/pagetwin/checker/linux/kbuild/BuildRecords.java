@@ -20,7 +20,8 @@ import java.util.stream.Collectors;
 /** Reads what a build has recorded about a workspace's active objects. Targets are relative to the object directory. */
 record BuildRecords(Workspace workspace) {
     /** The objects that reach the kernel through a link step of their own. */
-    private static final Pattern LINKED_APART = Pattern.compile("/(vdso\\w*|pi|nvhe|libstub)/|version-timestamp");
+    private static final Pattern LINKED_APART =
+            Pattern.compile("/(vdso\\w*|pi|nvhe|libstub)/|\\.nvhe\\.o|version-timestamp");
 
     private static final Pattern COMPILER_COMMAND_FILE = Pattern.compile("\\..+\\.(o|s|lds)\\.cmd");
 

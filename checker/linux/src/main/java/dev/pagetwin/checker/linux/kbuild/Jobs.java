@@ -5,6 +5,7 @@ import dev.pagetwin.checker.linux.patch.Overlay;
 import dev.pagetwin.checker.linux.patch.Series;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -54,14 +55,20 @@ record Jobs(Path tree, Snapshot disk, String release, Series series, ConfigReque
     String lineage(Job base) throws IOException {
         Set<String> parts = new TreeSet<>(Set.of(base.key()));
         for (Series.Patch patch : series.patches()) {
-            for (String path : changed(patch.after())) {
-                if (!isOnlyCompiled(path)) {
-                    parts.add(Digest.of(
-                            path, Snapshot.read(tree, patch.after(), path).toString()));
-                }
-            }
+            parts.addAll(executed(patch.after()));
         }
         return Digest.of(parts.toString());
+    }
+
+    /** Returns a digest for each file that a version changes, and that is not merely compiled. */
+    List<String> executed(Overlay version) throws IOException {
+        List<String> digests = new ArrayList<>();
+        for (String path : changed(version)) {
+            if (!isOnlyCompiled(path)) {
+                digests.add(Digest.of(path, Snapshot.read(tree, version, path).toString()));
+            }
+        }
+        return digests;
     }
 
     /** The files in which a version differs from the base. */

@@ -44,7 +44,7 @@ record KbuildTarget(Path file) {
     }
 
     /** A header with the object's own macros, which cached-headers writes and the object depends on. */
-    private Path namesFile() {
+    Path namesFile() {
         return file.resolveSibling(Directories.name(file) + NAMES_SUFFIX);
     }
 

@@ -126,16 +126,51 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
         List<String> left = output.endedWith(MakeOutput.SKIPPED);
         int compiled = output.started().size() - left.size();
         if (output.status() != 0) {
-            Consumer<List<String>> estimate = progress.compiling(workspace.source(), left);
-            output = requireNoError(run(List.of(), make("Image"), soFar -> estimate.accept(soFar.started())));
+            output = makeImage(left);
             compiled += output.started().size();
         }
+        requireKernel(output);
+        return compiled;
+    }
+
+    /**
+     * Builds the Image as {@link #image} does, but saves the first pass.
+     *
+     * @param outdated the objects for the time estimate, without the suffix
+     */
+    int imageInOnePass(List<String> outdated) throws IOException {
+        workspace.cache().discard(workspace.recordedSteps());
+        MakeOutput output = makeImage(outdated);
+        requireKernel(output);
+        return output.started().size();
+    }
+
+    private MakeOutput makeImage(List<String> outdated) throws IOException {
+        Consumer<List<String>> estimate = progress.compiling(workspace.source(), outdated);
+        return requireNoError(run(List.of(), make("Image"), soFar -> estimate.accept(soFar.started())));
+    }
+
+    private void requireKernel(MakeOutput output) throws IOException {
         for (String product : List.of(IMAGE, "vmlinux")) {
             if (output.status() != 0 || !Files.isRegularFile(workspace.objects().resolve(product))) {
                 throw new CompileError("; make left no " + product, saveLog(output), List.of(), Set.of());
             }
         }
-        return compiled;
+    }
+
+    /** Runs shell commands of one line each among the objects, in parallel. The status is 0 if all succeed. */
+    MakeOutput runAll(List<String> commands, String phase) throws IOException {
+        if (commands.isEmpty()) {
+            return new MakeOutput("", 0);
+        }
+        Path list = Files.write(workspace.objects().resolve(".commands"), commands);
+        List<String> program =
+                new ArrayList<>(List.of("env", "-C", workspace.objects().toString()));
+        program.addAll(
+                List.of("xargs", "-a", list.toString(), "-d", "\\n", "-n1", "-P" + BuildProgress.JOBS, "sh", "-c"));
+        MakeOutput output = run(List.of(), program, phase);
+        Files.delete(list);
+        return output;
     }
 
     /** Compiles some C files of a kernel that was just built again, with types and variables, and links it. */

@@ -25,7 +25,13 @@ record ObjectSet(Path directory) {
         /** For a series: its {@link Jobs#lineage}. */
         LINEAGE,
         /** For a series: the files in which it differs from the base, one on each line. */
-        CHANGED
+        CHANGED,
+        /** From {@link HeaderObjects}: a digest of the base and the changed headers. */
+        HEADERS,
+        /** From {@link HeaderObjects}: the objects that read a changed header and need no compiling, one on each line. */
+        REUSED,
+        /** From {@link HeaderObjects}: a line {@code OBJECT: REASON} for each object that must be compiled. */
+        REASONS
     }
 
     Path objects() {

@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -292,6 +293,15 @@ final class SeriesBuilds {
         progress.phase("copying objects");
         if (version.equals(series.base())) {
             workspace.useBase(builder, baseRequest());
+            return;
+        }
+        Optional<ObjectSet> withHeaders = hasBaseObjects()
+                ? new HeaderObjects(this, jobs, workspace).prepare(baseObjects(), version)
+                : Optional.empty();
+        if (withHeaders.isPresent()) {
+            // Each version of the series has reused objects of its own.
+            workspace.useSeries(
+                    withHeaders.get(), Digest.of(lineage, jobs.executed(version).toString()), jobs.changed(version));
         } else {
             workspace.useSeries(baseObjects(), lineage, jobs.changed(version));
         }
@@ -336,8 +346,7 @@ final class SeriesBuilds {
                     && version.sameRules()
                     && edited.size() <= FEW_FILES
                     && edited.stream().allMatch(path -> Jobs.isOnlyCompiled(path) && hasObject(path));
-            int compiled =
-                    relink ? version.make().relink(edited) : version.make().image(suspects(job));
+            int compiled = relink ? version.make().relink(edited) : image(job, version.make());
             workspace.active().set(State.BUILT, job.key());
             // Another run may be booting it.
             if (!isIntact(kernel(job))) {
@@ -351,6 +360,17 @@ final class SeriesBuilds {
             }
             throw e;
         }
+    }
+
+    /** Runs a whole make. If few objects use the changed headers, a pass for early errors would not pay. */
+    private int image(Job job, Make make) throws IOException {
+        List<String> users = workspace
+                .active()
+                .get(State.REASONS)
+                .lines()
+                .map(line -> line.split("\\.o: ")[0])
+                .toList();
+        return users.isEmpty() || users.size() > FEW_FILES ? make.image(suspects(job)) : make.imageInOnePass(users);
     }
 
     private boolean hasObject(String path) {

@@ -50,6 +50,11 @@ record Workspace(BuildCache cache, Path directory) {
         return directory.resolve("precompiled");
     }
 
+    /** The base's sources after the preprocessor, as far as a change to a header has needed them. */
+    Path preprocessed() {
+        return directory.resolve("preprocessed");
+    }
+
     /** The options that are requested from Kconfig. */
     Path fragment() {
         return directory.resolve("fragment");
@@ -67,6 +72,11 @@ record Workspace(BuildCache cache, Path directory) {
     /** The set of a base. {@code builder} is a digest of the tools, and {@code request} the input of Kconfig. */
     ObjectSet base(String builder, String request) {
         return set("base-" + builder + "-" + Digest.of(request));
+    }
+
+    /** The set that {@link HeaderObjects} makes. */
+    ObjectSet headerSet() {
+        return set("headers");
     }
 
     /** The set that is in {@link #objects}. */
@@ -126,8 +136,12 @@ record Workspace(BuildCache cache, Path directory) {
     void useSeries(ObjectSet base, String lineage, Set<String> changed) throws IOException {
         park();
         ObjectSet series = set("series");
+        List<String> changedBefore = series.get(State.CHANGED).lines().toList();
+        // A file that is changed back would be compiled, where a new copy may reuse its object.
+        boolean dependsOnHistory = !base.get(State.REUSED).isEmpty() && !changed.containsAll(changedBefore);
         if (!series.get(State.LINEAGE).equals(lineage)
-                || series.get(State.CHANGED).lines().noneMatch(changed::contains)) {
+                || changedBefore.stream().noneMatch(changed::contains)
+                || dependsOnHistory) {
             copy(base, series);
             series.set(State.LINEAGE, lineage);
         }
@@ -137,9 +151,14 @@ record Workspace(BuildCache cache, Path directory) {
 
     /** Switches to a new copy of the base's objects, from which no kernel will be taken. */
     void useScratch(ObjectSet base) throws IOException {
+        useCopy(base, set("scratch"));
+    }
+
+    /** Replaces a set by a copy of another, and switches to it. */
+    void useCopy(ObjectSet original, ObjectSet set) throws IOException {
         park();
-        copy(base, set("scratch"));
-        activate(set("scratch"));
+        copy(original, set);
+        activate(set);
     }
 
     /** Moves the active objects back into their set's directory. */

@@ -49,12 +49,13 @@ class RebuildTest {
     private static final String BUILD = """
             .RECIPEPREFIX = >
             include $(S)/mm/Makefile
+            COMMAND = $(CC) -Wp,-MMD,$@.d -I$(S)/include -I. -O2 -Wall $(KCFLAGS) -DKBUILD_BASENAME=$* -c -o $@ $<
             all: $(addprefix mm/,$(obj-y))
             >@rm -f vmlinux.a; ar crT vmlinux.a $^
             mm/%.o: $(S)/mm/%.c
             >@echo '  CC      $@'
-            >@$(CC) -Wp,-MMD,$@.d -I$(S)/include -I. -O2 -Wall $(KCFLAGS) -DKBUILD_BASENAME=$* -c -o $@ $<
-            >@(echo; sed '1s,^[^:]*,$@,' $@.d) >mm/.$*.o.cmd
+            >@$(COMMAND)
+            >@(echo 'savedcmd_$@ := $(COMMAND)'; sed '1s,^[^:]*,$@,' $@.d) >mm/.$*.o.cmd
             -include $(wildcard mm/.*.cmd)
             """;
     private static final String OBJECTS = "obj-y = a.o b.o main.o";
@@ -303,5 +304,94 @@ class RebuildTest {
         }
         assertThat(earlier.directory()).doesNotExist();
         assertThat(workspace()).exists();
+    }
+
+    private static final String HEADER = """
+        #ifndef MM_H
+        #define MM_H
+        #define LEVEL_1 1
+        #define LEVEL(n) LEVEL_##n
+        static inline int unused(void) { return 5; }
+        static inline int inner(void)
+        {
+            asm volatile(".pushsection .rodata.str,\\"aMS\\",@progbits,1; 2: .string \\"" __FILE__ "\\"; .popsection");
+            asm volatile(TEXT(.pushsection __bug_table,"aw"; .long 2b - .; .short __LINE__; .popsection));
+            return 0;
+        }
+        static inline int outer(void) { return inner(); }
+        #endif
+        """;
+
+    /** All three files read the header through the precompiled one. a.c uses a macro of it, and main.c a function. */
+    private void buildWithCommonHeader() throws IOException {
+        write("include/linux/mm.h", "#define QUOTE(x...) #x\n#define TEXT(x...) QUOTE(x)\n");
+        write("include/linux/fs.h", HEADER);
+        write(
+                "mm/main.c",
+                "#include <linux/mm.h>\n#include <linux/fs.h>\nextern int a, b;\n"
+                        + "int main(void) { return 10 * a + b + outer(); }\n");
+        write("mm/a.c", "#include <linux/mm.h>\n#include <linux/fs.h>\nint a = LEVEL(1);\n");
+        assertBuilds(series(), 3, 10);
+    }
+
+    private static Map<String, String> headerWith(String old, String replacement) {
+        return Map.of("include/linux/fs.h", HEADER.replace(old, replacement));
+    }
+
+    @Test
+    void aChangedHeaderCompilesOnlyItsUsers() throws IOException {
+        buildWithCommonHeader();
+        assertBuilds(series(headerWith("return 0", "return 3")), 1, 13);
+        assertBuilds(series(headerWith("LEVEL_1 1", "LEVEL_1 2")), 1, 20);
+    }
+
+    @Test
+    @Tag("slow")
+    void unusedCodeInAHeaderStillWarnsAndFails() throws IOException {
+        buildWithCommonHeader();
+        assertThat(warnings(series(headerWith("return 5", "int x; return 5"))))
+                .containsExactly("include/linux/fs.h:5 [-Wunused-variable]");
+        assertThrows(CompileError.class, () -> build(series(headerWith("return 5", "return missing"))));
+    }
+
+    @Test
+    @Tag("slow")
+    void aSeriesThatMayChangeTheConfigReusesNothing() throws IOException {
+        buildWithCommonHeader();
+        assertBuilds(series(headerWith("return 0", "return 3"), Map.of("mm/Kconfig", "")), 3, 13);
+    }
+
+    @Test
+    void aReusedObjectHasTheLinesOfACompiledOne() throws IOException {
+        buildWithCommonHeader();
+        String old = lineNumbers(build(series()));
+        String moved = "\n".repeat(20) + HEADER.replace("static inline int outer", "\nstatic inline int outer");
+        Build reused = build(series(Map.of("include/linux/fs.h", moved)));
+        assertEquals(0, reused.compiled());
+        write("include/linux/fs.h", moved);
+        assertThat(lineNumbers(reused)).isEqualTo(lineNumbers(build(series()))).isNotEqualTo(old);
+    }
+
+    private String lineNumbers(Build build) {
+        return new Subprocess(List.of(
+                        "readelf",
+                        "-x",
+                        "__bug_table",
+                        "--debug-dump=info,decodedline",
+                        build.vmlinux().toString()))
+                .run(directory, Duration.ofMinutes(1))
+                .orThrow("readelf: ")
+                .replaceAll(".*DW_AT_stmt_list.*", "");
+    }
+
+    @Test
+    @Tag("slow")
+    void reuseDoesNotDependOnEarlierSeries() throws IOException {
+        buildWithCommonHeader();
+        Map<String, String> moved = headerWith("#ifndef", "\n#ifndef");
+        assertBuilds(series(moved, Map.of("mm/main.c", "int main(void) { return 7; }\n")), 1, 7);
+        byte[] afterAnotherSeries = build(series(moved)).imageBytes();
+        new BuildCache(directory).clean();
+        assertThat(build(series(moved)).imageBytes()).isEqualTo(afterAnotherSeries);
     }
 }

@@ -1,0 +1,135 @@
+package dev.pagetwin.checker.linux.kbuild;
+
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.linux.kbuild.CompileCommand.CommonHeaders;
+import dev.pagetwin.checker.linux.kbuild.Preprocessor.Printed;
+import dev.pagetwin.checker.linux.reuse.ChangedHeaders;
+import dev.pagetwin.checker.linux.reuse.ChangedMacros;
+import dev.pagetwin.checker.linux.reuse.MustCompile;
+import dev.pagetwin.checker.linux.reuse.Preprocessed;
+import dev.pagetwin.checker.linux.reuse.TranslationUnit;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Compares the preprocessed sources of the base with those after a change to headers, to find whom it affects. */
+final class HeaderUsers {
+    /** A variant of the common headers whose always live code is unchanged. */
+    private record Prefix(TranslationUnit before, TranslationUnit after, ChangedMacros macros, Set<Long> unchecked) {}
+
+    private final Preprocessor base;
+    private final Preprocessor patched;
+    private final ChangedHeaders headers;
+    private final Preprocessed.Parser parser;
+
+    private final Map<String, byte[]> reusable = new TreeMap<>();
+    private final Map<String, String> reasons = new TreeMap<>();
+    private final Set<Long> checked = new HashSet<>();
+    private final List<String> syntaxChecks = new ArrayList<>();
+
+    /** The base must be preprocessed, and the changed headers must be in the workspace. */
+    HeaderUsers(Preprocessor base, Preprocessor patched, ChangedHeaders headers) {
+        this.base = base;
+        this.patched = patched;
+        this.headers = headers;
+        parser = new Preprocessed.Parser(headers::treePath);
+    }
+
+    /** Returns the contents of the objects that need no compiling, with their new line numbers. */
+    Map<String, byte[]> findReusable(List<CompileCommand> commands) throws IOException {
+        patched.runOnCommonHeaders(commands);
+        for (CommonHeaders common : Preprocessor.variants(commands)) {
+            List<CompileCommand> users = commands.stream()
+                    .filter(command -> common.equals(command.common()))
+                    .toList();
+            try {
+                compareAll(users, comparePrefix(common));
+            } catch (MustCompile e) {
+                users.forEach(command -> reject(command, e));
+            }
+        }
+        compareAll(commands.stream().filter(command -> command.common() == null).toList(), null);
+        MakeOutput output = patched.make().runAll(syntaxChecks, "checking the changed headers");
+        if (output.status() != 0 || output.text().contains(" [-W")) {
+            reusable.keySet().forEach(object -> reasons.put(object, "the headers give an error or a warning"));
+            reusable.clear();
+        }
+        return reusable;
+    }
+
+    /** Says for each of the other objects why it must be compiled. */
+    List<String> reasons() {
+        return reasons.entrySet().stream()
+                .map(reason -> reason.getKey() + ": " + reason.getValue())
+                .toList();
+    }
+
+    private void reject(CompileCommand command, MustCompile cause) {
+        reasons.put(command.object(), String.valueOf(cause.getMessage()));
+    }
+
+    private Prefix comparePrefix(CommonHeaders common) throws MustCompile {
+        Printed old = base.read(common);
+        TranslationUnit before = TranslationUnit.of(null, parse(old));
+        TranslationUnit after = TranslationUnit.of(null, parseChanged(old, patched.read(common)));
+        after.movedSince(before, headers);
+        ChangedMacros macros = new ChangedMacros(base.macros(common), patched.macros(common));
+        return new Prefix(before, after, macros, after.uncheckedSince(before));
+    }
+
+    private void compareAll(List<CompileCommand> commands, @Nullable Prefix prefix) throws IOException {
+        List<CompileCommand> outdated =
+                commands.stream().filter(command -> mayDiffer(command, prefix)).toList();
+        patched.runOnSources(outdated);
+        for (CompileCommand command : commands) {
+            patched.make().progress().phase("finding the users of the changed headers");
+            try {
+                compare(command, prefix, outdated.contains(command));
+            } catch (MustCompile e) {
+                reject(command, e);
+            }
+        }
+    }
+
+    private boolean mayDiffer(CompileCommand command, @Nullable Prefix prefix) {
+        try {
+            return prefix == null || prefix.macros.mayAffect(base.read(command).code(), headers);
+        } catch (MustCompile reportedByCompare) {
+            return true;
+        }
+    }
+
+    private void compare(CompileCommand command, @Nullable Prefix prefix, boolean outdated) throws MustCompile {
+        Printed old = base.read(command);
+        Preprocessed oldCode = parse(old);
+        Preprocessed newCode = outdated ? parseChanged(old, patched.read(command)) : oldCode;
+        TranslationUnit before = TranslationUnit.of(prefix == null ? null : prefix.before, oldCode);
+        TranslationUnit after = TranslationUnit.of(prefix == null ? null : prefix.after, newCode);
+        byte[] object = Directories.bytes(patched.make().workspace().objects().resolve(command.object()));
+        reusable.put(command.object(), after.movedSince(before, headers).applyTo(object));
+
+        Set<Long> unchecked = after.uncheckedSince(before);
+        if (prefix != null) {
+            unchecked.addAll(prefix.unchecked);
+        }
+        if (checked.addAll(unchecked)) {
+            syntaxChecks.add(command.syntaxCheck());
+        }
+    }
+
+    private Preprocessed parseChanged(Printed old, Printed changed) throws MustCompile {
+        if (!changed.warnings().equals(old.warnings())) {
+            throw new MustCompile("the preprocessor warns");
+        }
+        return parse(changed);
+    }
+
+    private Preprocessed parse(Printed output) throws MustCompile {
+        return parser.parse(output.code());
+    }
+}
