@@ -68,8 +68,8 @@ record CompileCommand(String object, @Nullable CommonHeaders common, String argu
                 object, common, DEPENDENCY_OPTION.matcher(arguments).replaceAll(""), key));
     }
 
-    /** The command that gives the errors and warnings of the compiler's front end. */
-    String syntaxCheck() {
-        return (common == null ? "" : common.compiler + " " + common.includes + " ") + arguments + " -fsyntax-only";
+    /** The command that gives the compiler's errors and warnings. -fsyntax-only would miss those about unused code. */
+    String diagnosticsCommand() {
+        return (common == null ? "" : common.compiler + " " + common.includes + " ") + arguments + " -S -o /dev/null";
     }
 }

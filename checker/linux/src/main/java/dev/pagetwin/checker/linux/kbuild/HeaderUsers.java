@@ -15,12 +15,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Compares the preprocessed sources of the base with those after a change to headers, to find whom it affects. */
 final class HeaderUsers {
     /** A variant of the common headers whose always live code is unchanged. */
     private record Prefix(TranslationUnit before, TranslationUnit after, ChangedMacros macros, Set<Long> unchecked) {}
+
+    /** Not every warning has a -W option. After the common headers, a file's own pr_fmt is a harmless redefinition. */
+    private static final Pattern WARNING = Pattern.compile("(?m)warning: (?!.* redefined$)");
 
     private final Preprocessor base;
     private final Preprocessor patched;
@@ -30,7 +34,8 @@ final class HeaderUsers {
     private final Map<String, byte[]> reusable = new TreeMap<>();
     private final Map<String, String> reasons = new TreeMap<>();
     private final Set<Long> checked = new HashSet<>();
-    private final List<String> syntaxChecks = new ArrayList<>();
+    private final Set<String> checkedHeaders = new HashSet<>();
+    private final List<String> checks = new ArrayList<>();
 
     /** The base must be preprocessed, and the changed headers must be in the workspace. */
     HeaderUsers(Preprocessor base, Preprocessor patched, ChangedHeaders headers) {
@@ -54,8 +59,8 @@ final class HeaderUsers {
             }
         }
         compareAll(commands.stream().filter(command -> command.common() == null).toList(), null);
-        MakeOutput output = patched.make().runAll(syntaxChecks, "checking the changed headers");
-        if (output.status() != 0 || output.text().contains(" [-W")) {
+        MakeOutput output = patched.make().runAll(checks, "checking the changed headers");
+        if (output.status() != 0 || WARNING.matcher(output.text()).find()) {
             reusable.keySet().forEach(object -> reasons.put(object, "the headers give an error or a warning"));
             reusable.clear();
         }
@@ -117,8 +122,10 @@ final class HeaderUsers {
         if (prefix != null) {
             unchecked.addAll(prefix.unchecked);
         }
-        if (checked.addAll(unchecked)) {
-            syntaxChecks.add(command.syntaxCheck());
+        // The same tokens can give a new warning, for example about their indentation.
+        boolean firstReader = checkedHeaders.addAll(after.filesAmong(headers));
+        if (checked.addAll(unchecked) || firstReader) {
+            checks.add(command.diagnosticsCommand());
         }
     }
 

@@ -2,7 +2,9 @@ package dev.pagetwin.checker.linux.reuse;
 
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -14,9 +16,14 @@ public final class ChangedHeaders {
     private static final Pattern GUARDED = Pattern.compile("(?s)\\s*#ifndef (\\w+)\\s(.*)\n#endif\\s*");
     private static final Pattern CONDITIONAL = Pattern.compile("(?m)^[ \t\f]*#\\s*(if|el|endif)");
 
+    /** The pragmas that act on later code, and that {@code gcc -E} prints neither as code nor as a macro. */
+    private static final Pattern HIDDEN_PRAGMA = Pattern.compile("GCC\\s+(poison|system_header)|(push|pop)_macro");
+
+    private final Set<String> withHiddenPragma = new HashSet<>();
     private final Map<String, String> guards = new HashMap<>();
     private final Map<String, String> treePaths = new HashMap<>();
     private final UnaryOperator<String> resolver;
+    private boolean hasNewFile;
 
     /**
      * Starts with no header.
@@ -31,6 +38,19 @@ public final class ChangedHeaders {
     public void add(String path, String before, String after) {
         String guard = findGuard(before);
         guards.put(path, guard.equals(findGuard(after)) ? guard : "");
+        hasNewFile |= before.isEmpty() && !after.isEmpty();
+        if (HIDDEN_PRAGMA.matcher(before + after).find()) {
+            withHiddenPragma.add(path);
+        }
+    }
+
+    /** Whether the series adds a header. Any {@code #include} may now find that one first. */
+    boolean hasNewFile() {
+        return hasNewFile;
+    }
+
+    boolean hasHiddenPragma(String path) {
+        return withHiddenPragma.contains(path);
     }
 
     /** Returns the path in the tree for gcc's name of any file. The name has one character for each byte. */

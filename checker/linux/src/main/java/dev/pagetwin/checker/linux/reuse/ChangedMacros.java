@@ -53,7 +53,7 @@ public final class ChangedMacros {
      *     tested, and an {@code #undef} for each that is tested in vain
      */
     public boolean mayAffect(String baseOutput, ChangedHeaders headers) {
-        if (hasNewMacro) {
+        if (hasNewMacro || headers.hasNewFile()) {
             return true;
         }
         Set<String> undefined = new HashSet<>();

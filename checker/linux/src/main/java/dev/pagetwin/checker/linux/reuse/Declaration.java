@@ -11,6 +11,7 @@ import java.util.List;
  * @param name what it declares, if it has no effect unless other code names it; otherwise empty
  * @param mentions all identifiers in it
  * @param tags the structs, unions and enums that it defines
+ * @param declaredTags those that it names outside all brackets
  * @param isType whether it defines a type and no code or initial value; an object has no line numbers of a type
  * @param usesCounter whether a value of {@code __COUNTER__} may reach its code or data
  */
@@ -21,6 +22,7 @@ record Declaration(
         String name,
         List<String> mentions,
         List<String> tags,
+        List<String> declaredTags,
         boolean isType,
         boolean usesCounter,
         Lines lines) {

@@ -1,12 +1,15 @@
 package dev.pagetwin.checker.linux.reuse;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Collects the tokens of one {@link Declaration}. Only three shapes can be dead code: a static inline function, a
@@ -23,6 +26,14 @@ final class DeclarationBuilder {
     private static final Set<String> EFFECTIVE_ATTRIBUTES = Set.of(
             "used retain alias weak weakref ifunc symver copy constructor destructor externally_visible".split(" "));
 
+    /** The library functions that gcc may call in place of other code, as their declarations allow. */
+    private static final Pattern IMPLICITLY_CALLED =
+            Pattern.compile("mem(cpy|pcpy|move|set|cmp|chr)|st[rp]n?cpy|str(len|chr|cmp)|__stack_chk_\\w+");
+
+    /** The words with which {@code word word (} is no prototype. */
+    private static final Set<String> NOT_IN_PROTOTYPE = Set.of(
+            "return else do case sizeof typeof __typeof __typeof__ __typeof_unqual__ asm __asm __asm__".split(" "));
+
     /** The line that BUG and WARN put into the bug table, after the offset of the file's name. */
     private static final Pattern BUG_LINE = Pattern.compile("(b - \\.; \\.short )(\\d{1,5});");
 
@@ -38,6 +49,9 @@ final class DeclarationBuilder {
 
     /** The tokens outside all brackets and the opening brackets, without attributes: {@code int * f ( ;}. */
     private final List<String> outline = new ArrayList<>();
+
+    /** The words and stars with which a statement in a block begins, without attributes. Null after any other token. */
+    private @Nullable List<String> statement;
 
     private int lastLine;
     private int headLength;
@@ -92,7 +106,7 @@ final class DeclarationBuilder {
             usesCounter |= word.startsWith(Preprocessed.COUNTER);
             mentions.add(word);
         }
-        append(word);
+        append(word.equals("__builtin_LINE") ? word + lastLine : word);
     }
 
     /** Adds a string or character literal, with its quotes. */
@@ -147,6 +161,23 @@ final class DeclarationBuilder {
         if (depth == 0 && attributeDepth == OUTSIDE) {
             outline.add(token);
         }
+        if (attributeDepth == OUTSIDE) {
+            followStatement(token);
+        }
+    }
+
+    /** gcc applies what a block declares about an external name to the whole file, even if the block is dead code. */
+    private void followStatement(String token) {
+        List<String> start = statement;
+        if (start != null
+                && (Character.isJavaIdentifierStart(token.charAt(0)) || token.equals("*") && !start.isEmpty())) {
+            start.add(token);
+            return;
+        }
+        if (start != null && start.size() > 1 && !start.get(start.size() - 1).contains(Preprocessed.COUNTER)) {
+            hasEffect |= start.contains("extern") || token.equals("(") && Collections.disjoint(start, NOT_IN_PROTOTYPE);
+        }
+        statement = "{};".contains(token) ? new ArrayList<>() : null;
     }
 
     private String outlineFromEnd(int distance) {
@@ -171,6 +202,7 @@ final class DeclarationBuilder {
                 nameIfRemovable(),
                 shared,
                 tags,
+                declaredTags(),
                 isType,
                 usesCounter || counterInName,
                 new Declaration.Lines(file, firstLine, lastLine));
@@ -182,6 +214,19 @@ final class DeclarationBuilder {
             return "";
         }
         Matcher shape = (outline.contains("(") ? FUNCTION : EXTERN_VARIABLE).matcher(String.join(" ", outline));
-        return shape.matches() ? String.valueOf(shape.group(1)) : "";
+        String name = shape.matches() ? String.valueOf(shape.group(1)) : "";
+        // "struct s (*p);" has the shape of a prototype.
+        return TAGGED.contains(outlineFromEnd(4)) && outline.contains("(")
+                        || IMPLICITLY_CALLED.matcher(name).matches()
+                ? ""
+                : name;
+    }
+
+    /** The tags outside all brackets. The first mention of a tag there declares it for the rest of the file. */
+    private List<String> declaredTags() {
+        return IntStream.range(1, outline.size())
+                .filter(i -> TAGGED.contains(outline.get(i - 1)))
+                .mapToObj(outline::get)
+                .toList();
     }
 }

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -16,6 +17,7 @@ public final class Preprocessed {
     public static final String COUNTER = "PAGETWIN_COUNTER";
 
     private static final String OPERATORS = "+-<>=&|!/%^.:";
+    private static final Pattern DIGRAPH = Pattern.compile("<[%:]|[%:]>");
     private static final String[] CHARACTERS =
             IntStream.range(0, 128).mapToObj(Character::toString).toArray(String[]::new);
 
@@ -45,7 +47,7 @@ public final class Preprocessed {
         /**
          * Parses one output of the preprocessor.
          *
-         * @throws MustCompile if a literal or the last declaration does not end
+         * @throws MustCompile if a literal or the last declaration does not end, or at a digraph or raw string
          */
         public Preprocessed parse(String output) throws MustCompile {
             Preprocessed whole = new Preprocessed(this);
@@ -144,6 +146,9 @@ public final class Preprocessed {
         int end = start + 1;
         if (isWordPart(first)) {
             end = endOfWord(text, start);
+            if (text.startsWith("R\"", end - 1)) {
+                throw new MustCompile("may have a raw string");
+            }
             current().word(text.substring(start, end));
         } else if (first == '"' || first == '\'') {
             end = endOfLiteral(text, start);
@@ -151,6 +156,9 @@ public final class Preprocessed {
         } else {
             while (end < text.length() && OPERATORS.indexOf(first) >= 0 && OPERATORS.indexOf(text.charAt(end)) >= 0) {
                 end++;
+            }
+            if (end > start + 1 && DIGRAPH.matcher(text).region(start, end).find()) {
+                throw new MustCompile("has a digraph");
             }
             if (current().punctuation(end == start + 1 ? CHARACTERS[first] : text.substring(start, end))) {
                 finishDeclaration();

@@ -93,6 +93,12 @@ public final class TranslationUnit {
             }
         }
         fingerprints.add(fingerprint);
+        for (String tag : declaration.declaredTags()) {
+            if (lookUp("tag " + tag) == 0) {
+                addToScope("tag " + tag, "declared");
+                addToScope(tag, "declared");
+            }
+        }
         declaration.tags().forEach(tag -> addToScope(tag, "complete"));
         if (!declaration.isAlwaysLive()) {
             addToScope(declaration.name(), declaration.text().substring(0, declaration.headLength()));
@@ -121,6 +127,13 @@ public final class TranslationUnit {
         return unchecked;
     }
 
+    /** Returns the changed headers that this unit or its prefix reads. */
+    public Set<String> filesAmong(ChangedHeaders headers) {
+        Set<String> read = prefix == null ? new HashSet<>() : prefix.filesAmong(headers);
+        files.stream().filter(headers::contains).forEach(read::add);
+        return read;
+    }
+
     /**
      * Returns where the live code of the base's unit now is.
      *
@@ -130,6 +143,9 @@ public final class TranslationUnit {
         // kbuild's list of the object's dependencies is reused with it.
         if (!files.equals(base.files)) {
             throw new MustCompile("includes other files");
+        }
+        if (files.stream().anyMatch(headers::hasHiddenPragma)) {
+            throw new MustCompile("a changed header has a pragma for the preprocessor");
         }
         if (live.cardinality() != base.live.cardinality()) {
             throw new MustCompile("uses other declarations");

@@ -28,6 +28,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What is compiled, and reported, in a tiny tree whose Makefiles descend and link in sub-makes as kbuild's do. */
 @Tag("tools")
@@ -393,5 +395,50 @@ class RebuildTest {
         byte[] afterAnotherSeries = build(series(moved)).imageBytes();
         new BuildCache(directory).clean();
         assertThat(build(series(moved)).imageBytes()).isEqualTo(afterAnotherSeries);
+    }
+
+    @ParameterizedTest
+    @Tag("slow")
+    @ValueSource(strings = {"void takes(struct undeclared *p);", "static int undefined(void);"})
+    void anUnusedPrototypeThatWarnsReusesNothing(String prototype) throws IOException {
+        buildWithCommonHeader();
+        assertBuilds(series(headerWith("#endif", prototype + "\n#endif")), 3, 10);
+    }
+
+    @Test
+    @Tag("slow")
+    void aChangeOfIndentationStillWarns() throws IOException {
+        String function = "static inline void f(int *p)\n{\n if (*p)\n  p++;\n *p = 1;\n}\n#define VALUE 1\n";
+        write("mm/own.h", function);
+        write("include/linux/fs.h", "");
+        assertThat(warnings(series(Map.of("mm/own.h", function.replace("*p = 1", " *p = 1")))))
+                .containsExactly("mm/own.h:3 [-Wmisleading-indentation]");
+    }
+
+    @Test
+    @Tag("slow")
+    void aPoisonedNameStillFails() throws IOException {
+        buildWithCommonHeader();
+        assertThrows(CompileError.class, () -> build(series(headerWith("#endif", "#pragma GCC poison main\n#endif"))));
+    }
+
+    @Test
+    @Tag("slow")
+    void aNewHeaderCanHideAnother() throws IOException {
+        write("include/hidden.h", "#define B 0\n");
+        write("mm/b.c", "#include \"hidden.h\"\nint b = B;\n");
+        buildWithCommonHeader();
+        assertBuilds(series(headerWith("return 5", "return 6"), Map.of("mm/hidden.h", "#define B 4\n")), 1, 14);
+    }
+
+    @Test
+    @Tag("slow")
+    void aFunctionThatLosesItsUnusedCallerStillWarns() throws IOException {
+        String functions =
+                "static int f(void) { return 1; }\nstatic inline int g(void) { return f(); }\n#define VALUE 1\n";
+        write("mm/own.h", functions);
+        write("include/linux/fs.h", "");
+        assertThat(warnings(series(Map.of("mm/own.h", functions.replace("f();", "1;")))))
+                .containsExactly("mm/own.h:1 [-Wunused-function]");
     }
 }

@@ -65,7 +65,15 @@ class TranslationUnitTest {
                 "char *a = \"id_PAGETWIN_COUNTER\";",
                 "void id_PAGETWIN_COUNTER(void) {}",
                 "«|# 1 \"new.h\" 1»\n",
-                "«|static inline int f(void) {»"
+                "«|static inline int f(void) {»",
+                "«|\n»int f(void) { return __builtin_LINE(); }",
+                "static inline void f(void) { «|extern void g(void) __attribute__((noreturn));» }",
+                "static inline void f(void) { «|void g(void) asm(\"h\");» }",
+                "static inline void f(void) { «|extern int v asm(\"w\");» }",
+                "static inline void f(void) { «|%> int x = 1; void g(void) <%» }",
+                "static inline void f(void) { «|R\"(\")\"; } int x = 1; void g(void) { R\"(\")\";» }",
+                "«|char *stpcpy(char *, const char *);»",
+                "«|struct s (*defined);»"
             })
     void compilesWhatMayChangeTheObject(String example) {
         assertThrows(MustCompile.class, () -> compare(example));
@@ -75,6 +83,7 @@ class TranslationUnitTest {
     @ValueSource(
             strings = {
                 "static inline __attribute__((cold)) int *f(void) { return «0|'}'»; } static inline void g(void) { f(); }",
+                "static inline int f(void) { «|extern void a_PAGETWIN_COUNTER(void); asm volatile(\"\"); *g() = 1;» return h(); }",
                 "«|extern struct page *added(int order) __attribute__((cold)); extern int knob;»",
                 "int id_PAGETWIN_COUNTER __attribute__((error(\"PAGETWIN_COUNTER\")));"
             })
@@ -94,6 +103,12 @@ class TranslationUnitTest {
                 .isEmpty();
         assertThat(unit("static inline void f(int x) {}" + caller).uncheckedSince(base))
                 .hasSize(1);
+    }
+
+    @Test
+    void checksTheUsersOfAStructThatOnlyAnUnusedPrototypeDeclared() throws MustCompile {
+        String example = "«struct s *f(void);| » § void g(struct s *p);";
+        assertThat(unit(after(example)).uncheckedSince(unit(before(example)))).hasSize(1);
     }
 
     private boolean mayAffect(String macros, String output) {
