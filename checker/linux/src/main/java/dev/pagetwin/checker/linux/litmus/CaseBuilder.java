@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 
 /** Builds one case of a litmus test, and checks that the specification defines it and that the executor can run it. */
 final class CaseBuilder {
-    private static final Pattern VARIABLE = Pattern.compile("\\$\\w*");
+    static final Pattern VARIABLE = Pattern.compile("\\$\\w*");
     private static final List<String> CALL_NAMES =
             Stream.of(CallType.values()).map(CallType::text).toList();
 
@@ -243,7 +243,7 @@ final class CaseBuilder {
                 throw word.part(found.start(), found.group()).unexpected("a variable of a for line");
             }
             usedVariables.add(variable);
-            return value;
+            return Sizes.asOperand(value);
         });
     }
 

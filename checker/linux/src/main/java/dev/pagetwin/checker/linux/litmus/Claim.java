@@ -6,6 +6,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.function.IntPredicate;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -80,23 +81,28 @@ public record Claim(int line, String text, Kind kind, Map<String, List<String>> 
     /**
      * Says that a fact has a relation to one of some values or, if {@code negated}, to none of them.
      *
+     * @param values for each case that the claim covers, by the values of its variables
      * @param other a fact whose value on the same page takes the place of the values, or null
      */
     public record Term(
             Fact fact,
             boolean negated,
             Relation relation,
-            List<String> values,
+            Map<Map<String, String>, List<String>> values,
             @Nullable Fact other) {
         private List<Fact> facts() {
             Fact compared = other;
             return compared == null ? List.of(fact) : List.of(fact, compared);
         }
 
-        private boolean matches(Answer outcome, int page) {
+        List<String> valuesFor(Litmus.Case testCase) {
+            return values.getOrDefault(testCase.values(), List.of());
+        }
+
+        private boolean matches(Litmus.Case testCase, Answer outcome, int page) {
             Fact compared = other;
             String seen = fact.valueIn(outcome, page);
-            List<String> wanted = compared == null ? values : List.of(compared.valueIn(outcome, page));
+            List<String> wanted = compared == null ? valuesFor(testCase) : List.of(compared.valueIn(outcome, page));
             return wanted.stream().anyMatch(value -> relation.holds(seen, value)) != negated;
         }
     }
@@ -116,28 +122,29 @@ public record Claim(int line, String text, Kind kind, Map<String, List<String>> 
     }
 
     /** Whether the claim holds for a case that has these outcomes. */
-    boolean holds(Collection<Answer> outcomes) {
+    boolean holds(Litmus.Case testCase, Collection<Answer> outcomes) {
+        Predicate<Answer> matches = outcome -> matches(testCase, outcome);
         return switch (kind) {
-            case FORBID -> outcomes.stream().noneMatch(this::matches);
-            case REQUIRE, ASSUME -> outcomes.stream().allMatch(this::matches);
-            case EXISTS -> outcomes.stream().anyMatch(this::matches);
+            case FORBID -> outcomes.stream().noneMatch(matches);
+            case REQUIRE, ASSUME -> outcomes.stream().allMatch(matches);
+            case EXISTS -> outcomes.stream().anyMatch(matches);
         };
     }
 
-    private boolean matches(Answer outcome) {
+    private boolean matches(Litmus.Case testCase, Answer outcome) {
         Map<Integer, List<Term>> byCall = terms.stream().collect(Collectors.groupingBy(term -> term.fact.call()));
-        return byCall.values().stream().allMatch(callTerms -> matchTogether(callTerms, outcome));
+        return byCall.values().stream().allMatch(callTerms -> matchTogether(callTerms, testCase, outcome));
     }
 
     /** The terms about one call have to match on the same page. */
-    private boolean matchTogether(List<Term> callTerms, Answer outcome) {
+    private boolean matchTogether(List<Term> callTerms, Litmus.Case testCase, Answer outcome) {
         int pages = 0;
         for (Term term : callTerms) {
             for (Fact fact : term.facts()) {
                 pages = Math.max(pages, fact.valuesIn(outcome).size());
             }
         }
-        IntPredicate pageMatches = page -> callTerms.stream().allMatch(term -> term.matches(outcome, page));
+        IntPredicate pageMatches = page -> callTerms.stream().allMatch(term -> term.matches(testCase, outcome, page));
         if (kind == Kind.REQUIRE || kind == Kind.ASSUME) {
             return IntStream.range(0, pages).allMatch(pageMatches);
         }

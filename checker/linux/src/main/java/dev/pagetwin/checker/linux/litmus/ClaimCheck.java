@@ -70,7 +70,7 @@ record ClaimCheck(Litmus test, Claim claim) {
 
     private boolean breaks(Litmus.Case testCase, Sweep sweep) {
         List<Answer> outcomes = sweep.runsOf(testCase).outcomes();
-        if (!claim.isKnownIn(outcomes) || claim.holds(outcomes)) {
+        if (!claim.isKnownIn(outcomes) || claim.holds(testCase, outcomes)) {
             return false;
         }
         return switch (claim.kind()) {
@@ -83,13 +83,13 @@ record ClaimCheck(Litmus test, Claim claim) {
     private boolean meetsAssumptions(Litmus.Case testCase, List<Answer> outcomes) {
         return test.claims().stream()
                 .filter(other -> other.kind() == Claim.Kind.ASSUME && other.covers(testCase))
-                .allMatch(assumption -> assumption.isKnownIn(outcomes) && assumption.holds(outcomes));
+                .allMatch(assumption -> assumption.isKnownIn(outcomes) && assumption.holds(testCase, outcomes));
     }
 
     /** Whether a run without an outcome could have changed the verdict on a case. */
     private boolean isUndecided(Litmus.Case testCase, Sweep sweep) {
         boolean witnessed = claim.kind() == Claim.Kind.EXISTS
-                && claim.holds(sweep.runsOf(testCase).outcomes());
+                && claim.holds(testCase, sweep.runsOf(testCase).outcomes());
         return !witnessed && !sweep.isComplete(testCase);
     }
 }

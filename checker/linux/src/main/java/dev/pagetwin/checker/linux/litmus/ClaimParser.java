@@ -76,8 +76,30 @@ record ClaimParser(Map<String, List<String>> variables, List<String> labels, Lis
                 "=, since " + fact.name() + " is no number");
         String operand = Objects.requireNonNullElse(parts.group("values"), Answer.YES);
         if (operand.contains(":")) {
-            return new Claim.Term(fact, negated, relation, List.of(), comparedFact(word, fact, operand, covered));
+            return new Claim.Term(fact, negated, relation, Map.of(), comparedFact(word, fact, operand, covered));
         }
+        Map<String, List<String>> parsed = new HashMap<>();
+        Map<Map<String, String>, List<String>> byCase = new HashMap<>();
+        for (Litmus.Case testCase : covered) {
+            byCase.put(
+                    testCase.values(),
+                    parsed.computeIfAbsent(
+                            substituted(word, operand, testCase), text -> values(word, fact, relation, text)));
+        }
+        return new Claim.Term(fact, negated, relation, byCase, null);
+    }
+
+    private static String substituted(LitmusWord word, String operand, Litmus.Case testCase) {
+        return CaseBuilder.VARIABLE.matcher(operand).replaceAll(found -> {
+            String value = testCase.values().get(found.group().substring(1));
+            if (value == null) {
+                throw word.unexpected("a variable of a for line");
+            }
+            return Sizes.asOperand(value);
+        });
+    }
+
+    private List<String> values(LitmusWord word, Fact fact, Claim.Relation relation, String operand) {
         List<String> values = word.parse(
                 () -> Ranges.expand(Sizes.each(operand, fact.type() == Fact.Type.ORDER ? sizes::order : sizes::pages)));
         if (relation == Claim.Relation.EQUAL) {
@@ -86,7 +108,7 @@ record ClaimParser(Map<String, List<String>> variables, List<String> labels, Lis
         } else {
             word.expect(values.size() == 1 && Fact.isNumber(values.get(0)), "one number or CALL:FACT to compare with");
         }
-        return new Claim.Term(fact, negated, relation, values, null);
+        return values;
     }
 
     private Fact comparedFact(LitmusWord word, Fact left, String text, List<Litmus.Case> covered) {

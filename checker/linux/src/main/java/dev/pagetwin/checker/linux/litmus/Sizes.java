@@ -17,7 +17,8 @@ record Sizes(int pageSize) {
     /** The page sizes of arm64. */
     static final List<Sizes> ALL = List.of(new Sizes(4 << 10), new Sizes(16 << 10), new Sizes(64 << 10));
 
-    private static final String OPERAND = "(\\d{1,9}|cont|pmd)";
+    private static final String OPERAND = "-?(\\d{1,9}|cont|pmd)";
+    private static final Pattern BRACKETS = Pattern.compile("(?<![\\w)])\\(([\\w+*/-]+)\\)(?![\\w(])");
     private static final Pattern EXPRESSION = Pattern.compile(OPERAND + "([-+*/]" + OPERAND + "){0,20}");
 
     /**
@@ -26,12 +27,16 @@ record Sizes(int pageSize) {
      * @throws IllegalArgumentException if it divides by 0, or overflows
      */
     String pages(String text) {
-        if (!EXPRESSION.matcher(text).matches()) {
+        String flat = text;
+        for (Matcher inner = BRACKETS.matcher(flat); inner.find(); inner.reset(flat)) {
+            flat = inner.replaceAll(found -> pages(String.valueOf(found.group(1))));
+        }
+        if (!EXPRESSION.matcher(flat).matches()) {
             return text;
         }
         try {
             int sum = 0;
-            for (String term : ("+" + text).split("(?=[-+])")) {
+            for (String term : ("+" + flat).split("(?<=\\w)(?=[-+])")) {
                 int product = product(term.substring(1));
                 sum = Math.addExact(sum, term.startsWith("-") ? -product : product);
             }
@@ -56,6 +61,11 @@ record Sizes(int pageSize) {
             throw new IllegalArgumentException("found " + text + ", expected the size of a folio, such as 2*cont");
         }
         return Integer.toString(Integer.numberOfTrailingZeros(pages));
+    }
+
+    /** Returns a variable's value as it can stand in an expression: twice {@code cont-1} is {@code 2*(cont-1)}. */
+    static String asOperand(String value) {
+        return EXPRESSION.matcher(value).matches() && !value.matches(OPERAND) ? "(" + value + ")" : value;
     }
 
     /** Returns a list such as {@code 1,cont..2*cont} with numbers at the ends of its ranges. */
@@ -94,7 +104,7 @@ record Sizes(int pageSize) {
         return switch (text) {
             case "cont" -> Capabilities.blockPages(pageSize);
             case "pmd" -> pageSize / Long.BYTES;
-            default -> Integer.parseInt(text);
+            default -> text.startsWith("-") ? -operand(text.substring(1)) : Integer.parseInt(text);
         };
     }
 }

@@ -140,9 +140,18 @@ class LitmusTest {
         assertThat(program.setup().get(Arg.ORDER)).isEqualTo(order);
         assertThat(program.calls().get(0).va()).isEqualTo(va);
         assertThat(program.calls().get(0).len()).isEqualTo(len);
-        assertThat(test.claims().get(0).terms().get(0).values()).containsExactly("" + order);
+        assertThat(test.claims().get(0).terms().get(0).valuesFor(test.cases().get(0)))
+                .containsExactly("" + order);
         assertThat(new Sizes(pageSize).counter("hugepages-cont.swpin"))
                 .isEqualTo("hugepages-" + kilobytes + "kB.swpin");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"$n, 15", "2*$n, 30", "cont-$n, 1", "-$n+pmd, 497", "2*(1+$n), 32", "1-(1-cont), 16"})
+    void aVariableIsOneOperandOfASize(String size, int pages) {
+        Program program =
+                parse("for n in cont-1; mmap va=$n len=" + size).cases().get(0).program();
+        assertThat(program.calls().get(0).len()).isEqualTo(pages);
     }
 
     @Test

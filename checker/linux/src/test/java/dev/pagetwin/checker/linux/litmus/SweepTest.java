@@ -178,6 +178,9 @@ class SweepTest {
             require r:data<=2         | n=2
             require r:data>1          | n=1
             require r:data>=2         | n=1
+            require r:data=$n..$n+1   |
+            require r:data<=2*$n-1    | n=1
+            require r:faults>-cont    |
             require r:faults=2:faults |
             require r:faults<2:faults | n=1,2
             require r:vmstat.pgfault=1 1:vmstat.pgfault=0 |
