@@ -1,7 +1,6 @@
 package dev.pagetwin.checker.cli;
 
 import dev.pagetwin.checker.cli.options.Interrupt;
-import dev.pagetwin.checker.cli.options.LinuxOptions;
 import dev.pagetwin.checker.cli.options.Pagetwin;
 import dev.pagetwin.checker.cli.options.Terminal;
 import dev.pagetwin.checker.common.result.BadInput;
@@ -17,6 +16,7 @@ import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
+import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Help;
 import picocli.CommandLine.ParameterException;
@@ -53,13 +53,10 @@ public final class Main {
         CommandLine line =
                 configured(Commands.parser(root, args), root).setOut(out).setErr(err);
         try {
-            for (String argument : args) {
-                // Some commands would take it for a file.
-                if (argument.startsWith("LLVM=")) {
-                    return failed(root, line, new BadInput("arguments: " + LinuxOptions.noLlvm(argument)));
-                }
-            }
-            int code = line.execute(args);
+            // Kernel developers write LLVM=1, as they do for make.
+            int code = line.execute(Stream.of(args)
+                    .map(argument -> argument.replaceFirst("^LLVM=", "--llvm="))
+                    .toArray(String[]::new));
             root.unwritten().stream().distinct().forEach(text -> err.println("pagetwin: " + Output.oneLine(text)));
             return root.unwritten().isEmpty() || code == ExitCode.BISECT_SKIP ? code : ExitCode.BAD_INPUT;
         } catch (Throwable e) {

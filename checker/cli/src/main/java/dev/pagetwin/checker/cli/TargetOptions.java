@@ -104,7 +104,7 @@ final class TargetOptions {
         if (tree != null) {
             return new LinuxTarget(
                     linux.request(tree, design.patch(), kernel, settings.verbose()),
-                    kernel.setup(cache.cache(), command, context.progress()),
+                    kernel.setup(cache.cache(), command, context.progress()).buildingWith(linux.llvm()),
                     search,
                     regressions);
         }

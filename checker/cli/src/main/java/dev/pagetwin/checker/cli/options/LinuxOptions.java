@@ -5,6 +5,7 @@ import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.linux.kbuild.DebugOptions;
 import dev.pagetwin.checker.linux.run.LinuxTarget;
+import dev.pagetwin.checker.linux.setup.Llvm;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -13,11 +14,21 @@ import picocli.CommandLine.Option;
 /** The options that only apply to a kernel built from {@code --linux}. */
 public final class LinuxOptions {
     public static final String[] OPTIONS = {
-        "--config", "--debug", "--lockdep", "--no-lockdep", "--fail-under", "--lcov", "--no-functional-change"
+        "--config", "--llvm", "--debug", "--lockdep", "--no-lockdep", "--fail-under", "--lcov", "--no-functional-change"
     };
 
-    @Option(names = "--config", paramLabel = "FILE", description = "A config fragment or a full config for --linux.")
+    @Option(
+            names = "--config",
+            paramLabel = "FILE",
+            description = "A config fragment or a full config for --linux, or android for Android's memory options.")
     private @Nullable Path config;
+
+    @Option(
+            names = "--llvm",
+            paramLabel = "VALUE",
+            description =
+                    "Build --linux with clang: 1, a suffix such as -19, or DIRECTORY/. As with make, LLVM=VALUE works as an argument or in the environment.")
+    private @Nullable String llvm;
 
     @Option(names = "--debug", description = "Build --linux with KASAN and lockdep.")
     private boolean debug;
@@ -53,19 +64,27 @@ public final class LinuxOptions {
         failUnder = 0;
     }
 
-    /** The message for kbuild's way to ask for clang, such as {@code LLVM=1}. */
-    public static String noLlvm(String found) {
-        return "found " + found + ", expected no LLVM: pagetwin builds kernels only with gcc and GNU binutils";
+    /**
+     * Returns the clang and lld that the user asks for, or null for gcc.
+     *
+     * @throws BadInput if they are not installed
+     */
+    public @Nullable Llvm llvm() {
+        String value = llvmValue(llvm);
+        return value == null ? null : Llvm.find(value);
+    }
+
+    /** The value of {@code --llvm}, or else of the environment's LLVM. As in kbuild, an empty one means gcc. */
+    static @Nullable String llvmValue(@Nullable String option) {
+        String value = option == null ? Subprocess.getenv("LLVM") : option;
+        return value == null || value.isEmpty() ? null : value;
     }
 
     public LinuxTarget.Request request(Path tree, @Nullable Path patch, KernelOptions kernel, boolean verbose) {
         if (!Files.isDirectory(tree)) {
             throw new BadInput("--linux " + tree + ": found no directory, expected a Linux source tree");
         }
-        String llvm = Subprocess.getenv("LLVM");
-        if (llvm != null && !llvm.isEmpty()) {
-            throw new BadInput("environment: " + noLlvm("LLVM=" + llvm));
-        }
+
         if (failUnder < 0 || failUnder > 100) {
             throw new BadInput("--fail-under: found " + failUnder + ", expected 0 to 100");
         }
@@ -74,6 +93,7 @@ public final class LinuxOptions {
         String words = KernelOptions.word("--linux", tree)
                 + KernelOptions.word("--patch", patch)
                 + KernelOptions.word("--config", config)
+                + KernelOptions.word("--llvm", llvmValue(llvm))
                 + (debugOptions == DebugOptions.NONE ? " " : " --" + debugOptions.label() + " ")
                 + kernel.words();
         return new LinuxTarget.Request(

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.cli.options;
 
 import java.util.List;
 import java.util.stream.Collectors;
+import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.OptionSpec;
 
@@ -43,6 +44,10 @@ public final class Rerun {
             if (given.hasMatchedOption(name)) {
                 line.append(words(name, given.matchedOption(name)));
             }
+        }
+        if (given.hasMatchedOption("--linux")) {
+            line.append(KernelOptions.word(
+                    "--llvm", LinuxOptions.llvmValue(given.<@Nullable String>matchedOptionValue("--llvm", null))));
         }
         return List.of(line.toString(), "with " + Pagetwin.Version.name());
     }

@@ -27,6 +27,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param needed further options that the changed code needs
  */
 record ConfigRequest(String origin, Map<String, String> user, boolean full, DebugOptions debug, List<String> needed) {
+    /** The name of the shipped fragment. A file of that name is {@code ./android}. */
+    private static final Path ANDROID = Path.of("android");
+
     private static final Pattern SET = Pattern.compile("CONFIG_\\w+=([\\w-]*|\".*\")");
     private static final Pattern UNSET = Pattern.compile("# CONFIG_\\w+ is not set");
 
@@ -48,7 +51,7 @@ record ConfigRequest(String origin, Map<String, String> user, boolean full, Debu
             return new ConfigRequest("default config", Map.of(), false, debug, List.of());
         }
         try {
-            String text = new String(Files.readAllBytes(file), UTF_8);
+            String text = file.equals(ANDROID) ? KernelConfig.android() : new String(Files.readAllBytes(file), UTF_8);
             Map<String, String> user = parse(file.toString(), text);
             boolean full = user.containsKey("CONFIG_CC_VERSION_TEXT");
             if (user.isEmpty() || full && !user.containsKey("CONFIG_ARM64")) {

@@ -41,7 +41,7 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
     private static final List<String> RESOURCES = List.of("cached-headers", "common-headers.h", "sub-make");
     private static final List<String> VARIABLES = List.of(
             "ARCH=arm64",
-            "KCFLAGS=" + Toolchain.FLAGS + " $(PREFIX_MAP) -DPAGETWIN_FLAGS_END",
+            "KCFLAGS=$(COMPILER_FLAGS) $(PREFIX_MAP) -DPAGETWIN_FLAGS_END",
             "KAFLAGS=-g $(PREFIX_MAP)",
             "HOSTCFLAGS=-O1 -pipe",
             "KBUILD_BUILD_TIMESTAMP=2026-01-01",
@@ -335,7 +335,8 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
     private List<String> make(String... arguments) {
         List<String> make = new ArrayList<>(List.of("make", "-j" + BuildProgress.JOBS, "--no-print-directory"));
         make.addAll(List.of("O=" + workspace.objects(), "MAKE=" + subMake()));
-        make.addAll(List.of("CROSS_COMPILE=" + tools.prefix(), "CC=" + wrapper() + " " + tools.prefix() + "gcc"));
+        make.addAll(tools.kbuildVariables());
+        make.addAll(List.of("CC=" + wrapper() + " " + tools.compiler(), "COMPILER_FLAGS=" + tools.flags()));
         make.add("PREFIX_MAP=-fdebug-prefix-map=" + workspace.directory() + "=" + DEBUG_PREFIX);
         make.addAll(VARIABLES);
         make.addAll(List.of(arguments));

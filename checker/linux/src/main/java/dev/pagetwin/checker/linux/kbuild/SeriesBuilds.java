@@ -66,7 +66,7 @@ final class SeriesBuilds {
         this.series = series;
         String release = release(tree, series.base());
         workspace = new Workspace(cache, cache.use(BuildCache.Kind.WORKSPACES, release));
-        if (!cache.root().toString().matches("[\\p{L}\\w/.+@~-]+")) {
+        if (!cache.root().toString().matches(Toolchain.KBUILD_PATH)) {
             throw new BadInput(cache.root()
                     + ": found a space or special character, expected a path that kbuild accepts; use --cache");
         }
@@ -74,8 +74,8 @@ final class SeriesBuilds {
         Path empty = Files.createDirectories(cache.root().resolve("empty"));
         builder = Digest.of(
                 Make.recipe(),
-                tools.prefix(),
-                tools.run(empty, "gcc", "--version").orThrow("the toolchain does not run: "),
+                tools.compiler() + tools.flags() + tools.kbuildVariables(),
+                tools.version(),
                 tools.run(empty, "ld", "--version").orThrow("the toolchain does not run: "));
         Snapshot disk = new Snapshot(tree, cache.use(BuildCache.Kind.INDEXES, Digest.of(tree.toString())), progress);
         // Two requests can give one config, and differ in their notes or errors.
@@ -311,7 +311,7 @@ final class SeriesBuilds {
     private Toolchain hostTools() {
         Toolchain checked = hostTools;
         if (checked == null) {
-            checked = new Toolchain(tools.prefix(), HostTools.addTo(tools.sandbox(), workspace.directory()));
+            checked = tools.withSandbox(HostTools.addTo(tools.sandbox(), workspace.directory()));
             hostTools = checked;
         }
         return checked;

@@ -40,6 +40,7 @@ public final class HostPackages {
     private static String packages(List<String> programs, Map<String, String> distribution) {
         return programs.stream()
                 .map(name -> distribution.getOrDefault(name, EVERYWHERE.getOrDefault(name, name)))
+                .map(name -> name.replace("ld.lld", "lld"))
                 .distinct()
                 .collect(Collectors.joining(" "));
     }

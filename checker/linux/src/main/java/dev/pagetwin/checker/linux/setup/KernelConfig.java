@@ -36,6 +36,11 @@ public final class KernelConfig {
         return Resource.text(KernelConfig.class, FILE);
     }
 
+    /** The fragment with the memory options of Android's kernels. */
+    public static String android() {
+        return Resource.text(KernelConfig.class, "android.config");
+    }
+
     /** The options without which nothing can be tested. */
     public static List<String> required() {
         return enough().lines()

@@ -55,6 +55,7 @@ public final class Setup {
     private @Nullable Sandbox sandbox;
     private @Nullable VmHost host;
     private @Nullable Toolchain toolchain;
+    private @Nullable Llvm llvm;
     private GuestProgram.@Nullable Binary executor;
 
     /**
@@ -77,6 +78,13 @@ public final class Setup {
     /** From now on, builds and guests are not confined. */
     public Setup withoutSandbox() {
         sandbox = Sandbox.NONE;
+        return this;
+    }
+
+    /** From now on, kernels are built with clang and lld, or with gcc if {@code llvm} is null. */
+    public Setup buildingWith(@Nullable Llvm llvm) {
+        this.llvm = llvm;
+        toolchain = null;
         return this;
     }
 
@@ -455,12 +463,13 @@ public final class Setup {
         if (toolchain == null) {
             sandbox();
             Path directory = cache.compilerDirectory();
-            toolchain = choose(
+            Toolchain gnu = choose(
                     "compiler",
                     Compiler.in(directory),
                     Compiler.onPath(),
                     gcc -> Compiler.trial(gcc, sandboxFor(gcc, directory), cache.scratch()),
                     () -> Compiler.fetch(hostApt(), directory));
+            toolchain = llvm == null ? gnu : llvm.addTo(gnu, cache.scratch());
         }
         return toolchain;
     }
