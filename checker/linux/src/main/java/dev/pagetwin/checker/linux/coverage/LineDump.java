@@ -18,6 +18,8 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
 
 /** Parses the line table that readelf prints. */
 final class LineDump {
@@ -32,6 +34,9 @@ final class LineDump {
     private static final String STATEMENT_MARK = "x";
 
     private final Build build;
+    /** gcc has a row for the line of an inlined call. clang has rows only for the callee. */
+    private final boolean needsCalls;
+
     private final Map<String, List<Long>> files = new HashMap<>();
     private final Map<String, String> paths = new HashMap<>();
     private final Set<String> headings = new HashSet<>();
@@ -39,13 +44,16 @@ final class LineDump {
     /** Each sequence starts in the unit's first file, of which readelf prints only the base name. */
     private final List<Long> firstRows = new ArrayList<>();
 
+    private final SortedSet<Long> statements = new TreeSet<>();
+
     private String firstName = "";
     private String unit = "";
 
     /** The list that takes the next row. */
     private List<Long> rows = firstRows;
 
-    private LineDump(Build build) {
+    private LineDump(Build build, boolean needsCalls) {
+        this.needsCalls = needsCalls;
         this.build = build;
     }
 
@@ -55,7 +63,7 @@ final class LineDump {
      * @throws SetupException if readelf fails, or the kernel has no line table
      */
     static Map<String, List<Long>> read(Build build, Toolchain tools) throws IOException {
-        LineDump dump = new LineDump(build);
+        LineDump dump = new LineDump(build, tools.llvm() != null);
         Path text = Files.createTempFile(build.directory(), "dump", null);
         try {
             List<String> command = new ArrayList<>(List.of("sh", "-c", "exec \"$@\" >\"$0\"", text.toString()));
@@ -73,6 +81,7 @@ final class LineDump {
             Files.delete(text);
         }
         dump.endUnit();
+        new Stacks(build, tools).inlinedCalls(dump.statements).forEach(dump::addRows);
         dump.files
                 .entrySet()
                 .removeIf(
@@ -81,6 +90,10 @@ final class LineDump {
             throw new SetupException(build.vmlinux() + ": found no line table for the files in " + build.sourceRoot());
         }
         return dump.files;
+    }
+
+    private void addRows(SourceLine line, List<Long> addresses) {
+        addresses.forEach(address -> file(line.path()).add(LineTable.row(line.number(), address)));
     }
 
     private void accept(String line) {
@@ -106,6 +119,9 @@ final class LineDump {
             int number = Integer.parseInt(place.substring(place.lastIndexOf(' ') + 1));
             long start = Long.parseUnsignedLong(line, address + " 0x".length(), line.indexOf(' ', address + 1), 16);
             rows.add(LineTable.row(number, start));
+            if (needsCalls) {
+                statements.add(start);
+            }
             if (rows == firstRows) {
                 firstName = "/" + line.substring(0, line.indexOf(' '));
             }

@@ -1,11 +1,14 @@
 package dev.pagetwin.checker.linux.coverage;
 
+import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.host.SetupException;
 import dev.pagetwin.checker.linux.kbuild.Build;
 import dev.pagetwin.checker.linux.setup.Toolchain;
 import dev.pagetwin.checker.linux.vm.Trace;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collection;
@@ -13,6 +16,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -31,9 +35,6 @@ public final class Stacks {
     private static final Pattern ADDR2LINE_ROW = Pattern.compile(
             "(?m)^(?:0x(?<address>\\p{XDigit}+):| \\(inlined by\\)) (?<function>\\S+) at (?<file>\\S+):(?<line>\\d+|\\?)");
     private static final Pattern MM_FILE = Pattern.compile("(mm/|fs/|kernel/fork|arch/arm64/(mm/|kernel/mte)).*\\.c");
-
-    /** The addresses of one run of addr2line must fit on a command line. */
-    private static final int ADDRESSES_PER_RUN = 20_000;
 
     /** A function. Its {@code size} reaches to the next symbol, as in kallsyms. */
     private record Symbol(long address, long size) {
@@ -181,6 +182,30 @@ public final class Stacks {
         return files;
     }
 
+    /**
+     * Finds where the code of inlined calls starts or resumes.
+     *
+     * @param statements the addresses at which statements start
+     * @return some of those addresses, by the line of the call
+     * @throws SetupException if addr2line fails
+     */
+    Map<SourceLine, List<Long>> inlinedCalls(SortedSet<Long> statements) {
+        Map<Long, List<Source>> sources = sources(statements);
+        Map<SourceLine, List<Long>> starts = new HashMap<>();
+        List<Source> previousCalls = List.of();
+        for (long address : statements) {
+            List<Source> calls =
+                    sources.getOrDefault(address, List.of()).stream().skip(1).toList();
+            for (Source call : calls) {
+                if (!previousCalls.contains(call)) {
+                    starts.computeIfAbsent(call.line, line -> new ArrayList<>()).add(address);
+                }
+            }
+            previousCalls = calls;
+        }
+        return starts;
+    }
+
     private static SourceLine outermost(List<Source> inlined) {
         return inlined.get(inlined.size() - 1).line;
     }
@@ -222,10 +247,12 @@ public final class Stacks {
         List<String> words =
                 addresses.stream().distinct().map(Long::toHexString).toList();
         Map<Long, List<Source>> sources = new HashMap<>();
-        for (int i = 0; i < words.size(); i += ADDRESSES_PER_RUN) {
-            List<String> arguments = new ArrayList<>(words.subList(i, Math.min(words.size(), i + ADDRESSES_PER_RUN)));
-            arguments.addAll(List.of("-a", "-f", "-i", "-p", "-e"));
-            parseSources(run("addr2line", arguments), sources);
+        if (!words.isEmpty()) {
+            // The sandbox takes at most 9,000 arguments.
+            Directories.beside(build.directory(), scratch -> {
+                Path list = Files.write(scratch.resolve("addresses"), words);
+                parseSources(run("addr2line", List.of("@" + list, "-a", "-f", "-i", "-p", "-e")), sources);
+            });
         }
         return sources;
     }

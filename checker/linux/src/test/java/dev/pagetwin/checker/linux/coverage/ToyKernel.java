@@ -8,10 +8,12 @@ import dev.pagetwin.checker.common.host.Subprocess;
 import dev.pagetwin.checker.linux.kbuild.Build;
 import dev.pagetwin.checker.linux.patch.Overlay;
 import dev.pagetwin.checker.linux.patch.Series;
+import dev.pagetwin.checker.linux.setup.Llvm;
 import dev.pagetwin.checker.linux.setup.Toolchain;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
@@ -21,11 +23,23 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 
 /** A few files, linked by a real compiler at a kernel's addresses. */
-record ToyKernel(Map<String, String> files, Build build) {
+record ToyKernel(Map<String, String> files, Build build, Toolchain tools) {
     static final Toolchain TOOLS = new Toolchain("aarch64-linux-gnu-", Sandbox.NONE);
 
     /** Files that are not among the {@code inputs} are in the tree, but not built. */
     static ToyKernel compile(Path tree, Map<String, String> files, String... inputs) throws IOException {
+        return compile(TOOLS, tree, files, inputs);
+    }
+
+    static Toolchain clang() {
+        assumeTrue(
+                Subprocess.onPath("clang-19") != null && Subprocess.onPath("ld.lld-19") != null,
+                "needs clang-19 and lld-19");
+        return new Toolchain(TOOLS.prefix(), Sandbox.NONE, Llvm.find("-19"));
+    }
+
+    static ToyKernel compile(Toolchain tools, Path tree, Map<String, String> files, String... inputs)
+            throws IOException {
         assumeTrue(Subprocess.onPath(TOOLS.prefix() + "gcc") != null, "needs the arm64 cross compiler");
         for (var file : files.entrySet()) {
             Files.createDirectories(tree.resolve(file.getKey()).getParent());
@@ -36,13 +50,18 @@ record ToyKernel(Map<String, String> files, Build build) {
         Files.writeString(
                 tree.resolve("Kconfig"),
                 "config OFF\n\tbool \"off\"\nconfig MEMORY_HOTPLUG\n\tbool \"hotplug\"\nconfig HAVE_PUD\n\tbool\n");
-        List<String> arguments = new ArrayList<>(List.of(Toolchain.FLAGS.split(" ")));
+        List<String> arguments = new ArrayList<>(List.of(tools.compiler()));
+        arguments.addAll(List.of(tools.flags().split(" ")));
+        if (tools.llvm() != null) {
+            arguments.addAll(List.of(
+                    "--target=aarch64-linux-gnu", "--ld-path=" + tools.llvm().lld()));
+        }
         arguments.addAll(List.of("-O2", "-DCONFIG_A", "-nostdlib", "-static", "-Wl,-Ttext=0xffffffc080010000"));
         arguments.addAll(List.of("-o", build.vmlinux().toString()));
         List.of(inputs).stream().filter(path -> !path.endsWith(".h")).forEach(path -> arguments.add(tree + "/" + path));
-        Subprocess.Result result = TOOLS.run(tree, "gcc", arguments.toArray(String[]::new));
+        Subprocess.Result result = new Subprocess(arguments).in(tree).run(tree, Duration.ofMinutes(1));
         assertThat(result.code()).as(result.err()).isZero();
-        return new ToyKernel(files, build);
+        return new ToyKernel(files, build, tools);
     }
 
     /** Only with an Image does coverage know what refers to a function. */
@@ -55,7 +74,7 @@ record ToyKernel(Map<String, String> files, Build build) {
     /** The instructions of the lines whose comment has one of these words. */
     BitSet ran(String... marks) {
         BitSet ran = new BitSet();
-        LineTable table = LineTable.of(build, TOOLS);
+        LineTable table = LineTable.of(build, tools);
         files.forEach((path, text) -> {
             List<String> lines = text.lines().toList();
             IntStream.rangeClosed(1, lines.size())
@@ -67,7 +86,7 @@ record ToyKernel(Map<String, String> files, Build build) {
 
     PatchCoverage coverage(List<Series.FileChange> changes, String... settings) {
         Series series = new Series("test", Overlay.NONE, List.of(), changes);
-        return PatchCoverage.of(build.directory(), series, build, TOOLS, List.of(settings));
+        return PatchCoverage.of(build.directory(), series, build, tools, List.of(settings));
     }
 
     /** The series that adds the lines from each "// {+" to the next "+}", and those with "// +". */
