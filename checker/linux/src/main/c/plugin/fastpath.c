@@ -111,9 +111,15 @@ struct tlb_entry {
 
 INTERNALS(DECLARE_INTERNAL)
 
+/* Where struct cpu lies in QEMU's object. The types of the host's libc before it differ in size. */
+#ifdef __aarch64__
+#define CPU_OFFSET 0x2c40
+#else
+#define CPU_OFFSET 0x2bc0
+#endif
+
 enum {
-	/* Where struct cpu lies in QEMU's object, and two fields that precede it. */
-	CPU_OFFSET = 0x2bc0,
+	/* Two fields that precede struct cpu. */
 	EXIT_REQUEST_OFFSET = -6,
 	MAY_DO_IO_OFFSET = -4,
 	/* In aarch64_translator_ops. */

@@ -69,7 +69,7 @@ INTERNALS(DECLARE_INTERNAL)
 
 enum {
 	/* Each writable chunk may be a VMA, and a process gets 65530 of those. */
-	CHUNK_SIZE = 16384,
+	MIN_PROTECTED_SIZE = 16384,
 	/* Where writes are announced, a chunk is one of QEMU's pages or its tags. */
 	ANNOUNCED_SIZE = 4096,
 	BYTES_PER_TAG_BYTE = 32,
@@ -121,6 +121,12 @@ static u32 copied_count;
 static bool has_point, announcing;
 static u64 clock_size;
 static u64 random_state;
+
+/* The size of a write-protected chunk. An arm64 host may have pages of 64 KB. */
+static u64 protected_size(void)
+{
+	return getpagesize() > MIN_PROTECTED_SIZE ? getpagesize() : MIN_PROTECTED_SIZE;
+}
 
 /* RNDR reads GLib's generator, which QEMU does not save. */
 static u32 next_random(void *unused)
@@ -227,7 +233,7 @@ void *snapshot_allocate(u64 size)
 {
 	struct region *region = &regions[PLUGIN_REGION];
 
-	region->size = (size + CHUNK_SIZE - 1) & -CHUNK_SIZE;
+	region->size = (size + protected_size() - 1) & -protected_size();
 	region->start = mmap(NULL, region->size, PROT_READ | PROT_WRITE,
 	                     MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
 	if (region->start == MAP_FAILED)
@@ -250,7 +256,7 @@ static void copy_chunk(const struct chunk *chunk, int snapshot)
 
 static bool set_writable(struct chunk *chunk, bool writable)
 {
-	if (mprotect(chunk->region->start + chunk->offset, CHUNK_SIZE,
+	if (mprotect(chunk->region->start + chunk->offset, protected_size(),
 	             writable ? PROT_READ | PROT_WRITE : PROT_READ))
 		return false;
 	chunk->writable = writable;
@@ -286,7 +292,7 @@ static void on_first_write(int number, siginfo_t *info, void *unused)
 		u64 offset = (u8 *)info->si_addr - region->start;
 
 		if (offset < region->size &&
-		    set_writable(copied_chunk(region, offset / CHUNK_SIZE), true))
+		    set_writable(copied_chunk(region, offset / protected_size()), true))
 			return;
 	}
 	signal(number, SIG_DFL);
@@ -342,11 +348,11 @@ static void protect_memory(void)
 
 		for (int snapshot = 0; snapshot < SNAPSHOTS; snapshot++)
 			region->copies[snapshot] = allocate(region->size);
-		region->chunk_size = !is_announced(region) ? CHUNK_SIZE
+		region->chunk_size = !is_announced(region) ? protected_size()
 		                     : i == TAG_REGION     ? ANNOUNCED_SIZE / BYTES_PER_TAG_BYTE
 		                                           : ANNOUNCED_SIZE;
 		region->chunks = allocate(region->size / region->chunk_size * sizeof(struct chunk));
-		if (region->size % CHUNK_SIZE ||
+		if (region->size % protected_size() ||
 		    (!is_announced(region) && mprotect(region->start, region->size, PROT_READ)))
 			fail("cannot write-protect the guest's memory");
 		total += region->size / region->chunk_size;

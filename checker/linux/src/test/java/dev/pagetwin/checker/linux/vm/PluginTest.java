@@ -3,11 +3,13 @@ package dev.pagetwin.checker.linux.vm;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.host.Subprocess;
+import dev.pagetwin.checker.linux.setup.Setup;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -47,6 +49,18 @@ class PluginTest {
         for (String layer : LAYERS) {
             run(LINK_SCRIPT, layer);
         }
+    }
+
+    /** On arm64 hosts char is unsigned, and x86's intrinsics are missing. This needs the fetched tools. */
+    @Test
+    @Tag("qemu")
+    void compilesForArm64Hosts() throws IOException {
+        Setup setup = SnapshotTest.setup();
+        String script = """
+        '%sgcc' -O2 -Wall -Wtype-limits -Werror -shared -fPIC -I"$0" -o "$0/plugin.so" src/main/c/plugin/*.c \
+        --sysroot="$1" -B"$1/usr/lib/aarch64-linux-gnu" -idirafter "$1/usr/include/aarch64-linux-gnu" \
+        -idirafter "$1"/usr/include""";
+        run(script.formatted(setup.toolchain().prefix()), setup.libc().toString());
     }
 
     private void run(String script, String argument) throws IOException {
