@@ -139,7 +139,8 @@ static long write_file(const char *path, const char *text, int length)
 /* The first number after a key in a short file, or a negative errno. */
 static long read_number_at(int directory, const char *path, const char *key)
 {
-	char text[1024];
+	/* Enough for the longest kernel command line. */
+	char text[2048];
 	int fd = sys(openat, directory, path, O_RDONLY);
 	long size = fd < 0 ? fd : sys(read, fd, text, sizeof(text));
 	const char *wanted = key;

@@ -11,6 +11,7 @@
 #define DEBUGFS "/sys/kernel/debug/"
 #define ZSWAP "/sys/module/zswap/parameters/"
 #define THP "/sys/kernel/mm/transparent_hugepage/"
+#define MGLRU "/sys/kernel/mm/lru_gen/enabled"
 #define KSM "/sys/kernel/mm/ksm/"
 #define NUMA DEBUGFS "sched/numa_balancing/"
 /* These directories exist only if the disk is mounted. */
@@ -40,6 +41,8 @@ static const char *const swap_devices[] = {
 };
 
 static int has_gigantic_pages;
+/* Whether the kernel was built to use MGLRU, so that no program turns it off. */
+static int keeps_mglru;
 
 /* The size of the largest range under test: two PMDs, or two of 2 MB where those are too large. */
 static u64 largest_range(void)
@@ -248,6 +251,11 @@ static long set_zswap(int on)
 	return change(&shared->settings.zswap, on, ZSWAP "enabled", on ? "1" : "0");
 }
 
+static long set_mglru(int on)
+{
+	return keeps_mglru ? 0 : change(&shared->settings.mglru, on, MGLRU, on ? "y" : "n");
+}
+
 static const struct knob {
 	const char *path, *usual, *other;
 } knobs[] = {
@@ -432,9 +440,7 @@ static long apply_setup(const struct call *setup)
 	result = result ?: set_limit(setup->limit);
 	result = result ?: set_readahead(setup->readahead);
 	result = result ?: set_io_errors(setup->io_errors);
-	return result
-	               ?: change(&shared->settings.mglru, setup->mglru,
-	                         "/sys/kernel/mm/lru_gen/enabled", setup->mglru ? "y" : "n");
+	return result ?: set_mglru(setup->mglru);
 }
 
 /* The write waits for a kworker, and init preempts that one before it is idle again. Without the
@@ -637,7 +643,6 @@ static void prepare_system(void)
 		{ THP "shmem_enabled", "advise" },
 		{ KSM "sleep_millisecs", "1" },
 		{ KSM "pages_to_scan", "1000" },
-		{ "/sys/kernel/mm/lru_gen/enabled", "n" },
 		{ ZSWAP "shrinker_enabled", "1" },
 		{ DEBUGFS "failslab/ignore-gfp-wait", "0" },
 		{ DEBUGFS "failslab/verbose", "0" },
@@ -658,6 +663,9 @@ static void prepare_system(void)
 	load_modules();
 	for (int i = 0; i < ARRAY_SIZE(settings); i++)
 		echo(settings[i][0], settings[i][1]);
+	keeps_mglru = read_number("/proc/cmdline", "keep_mglru=") > 0;
+	if (!keeps_mglru)
+		echo(MGLRU, "n");
 	/* Selftests expect the kernel's defaults. */
 	if (has_command()) {
 		echo(VM "mmap_min_addr", "32768");

@@ -11,6 +11,7 @@ import dev.pagetwin.checker.linux.triage.Finding;
 import dev.pagetwin.checker.linux.vm.FakeVm;
 import dev.pagetwin.spec.syscall.Program;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -18,6 +19,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** What a command on {@code --linux} says about the build. */
 @Tag("slow")
@@ -75,13 +78,34 @@ class LinuxBuildTest {
         assertThat(repaired.words()).contains("mm/broken.c:1:2: error: as requested");
     }
 
-    @Test
-    void llvmIsRefusedInOneLine() {
-        Ran argument = linux.run(directory, "replay", "LLVM=1");
-        System.setProperty("pagetwin.env.LLVM", "1");
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+        yes | expected 1, a suffix such as -19, or a directory
+        -0 | found no working clang-0, ld.lld-0 on PATH
+        /nowhere/ | found no clang, expected a directory with clang and ld.lld
+        /a b/ | expected a path that kbuild accepts
+        """)
+    void aWrongLlvmIsRefusedInOneLine(String value, String message) {
+        Ran argument = linux.run(directory, "check", "LLVM=" + value);
+        System.setProperty("pagetwin.env.LLVM", value);
         for (Ran ran : List.of(argument, linux.run(directory, "check"))) {
             assertThat(ran.code()).isEqualTo(ExitCode.BAD_INPUT);
-            assertThat(ran.err()).hasLineCount(1).contains("found LLVM=1", "only with gcc");
+            assertThat(ran.err()).hasLineCount(1).contains(message);
         }
+    }
+
+    @Test
+    void eachFormOfLlvmSelectsClang() throws IOException {
+        for (String tool : List.of("clang", "ld.lld", "clang-99", "ld.lld-99")) {
+            Files.createSymbolicLink(directory.resolve("bin/" + tool), directory.resolve("bin/fake-tool"));
+        }
+        for (String value : List.of("1", "-99", directory + "/bin/")) {
+            System.setProperty("pagetwin.env.LLVM", value);
+            assertThat(replay(patch("mm: count", "mmap", "count(mm);")).words()).contains("built with clang", "PASS");
+        }
+        System.setProperty("pagetwin.env.LLVM", "");
+        assertThat(replay(patch("mm: count", "mmap", "count(mm);")).words())
+                .contains("PASS")
+                .doesNotContain("built with clang");
     }
 }

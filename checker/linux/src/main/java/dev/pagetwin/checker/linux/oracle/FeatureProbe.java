@@ -6,6 +6,7 @@ import dev.pagetwin.checker.linux.calls.Capabilities.Reason;
 import dev.pagetwin.checker.linux.calls.Feature;
 import dev.pagetwin.checker.linux.observe.LeakCounter;
 import dev.pagetwin.checker.linux.vm.GuestException;
+import dev.pagetwin.checker.linux.vm.MemoryOptions;
 import dev.pagetwin.checker.linux.vm.Trace;
 import dev.pagetwin.checker.linux.vm.Vm;
 import dev.pagetwin.spec.syscall.Arg;
@@ -153,6 +154,9 @@ public final class FeatureProbe {
         runner.reset(PLAIN);
         if (!runner.vm().read("/sys/power/disk").text().contains("test_resume")) {
             return Reason.unavailable("/sys/power/disk does not offer test_resume");
+        }
+        if (MemoryOptions.checksKernelTags(runner.vm())) {
+            return Reason.unavailable("pagetwin would clear KASAN's tags too");
         }
         if (!found.has(Feature.BRD)) {
             return Reason.unavailable("no brd for its image");

@@ -17,6 +17,7 @@ import dev.pagetwin.checker.linux.kbuild.MiddlePatch;
 import dev.pagetwin.checker.linux.kbuild.Warning;
 import dev.pagetwin.checker.linux.patch.Series;
 import dev.pagetwin.checker.linux.setup.KernelImage;
+import dev.pagetwin.checker.linux.vm.MemoryOptions;
 import dev.pagetwin.checker.linux.vm.VmConfig;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -110,7 +111,8 @@ record BuiltSeries(
         String config = Objects.toString(request.config(), "default")
                 + (request.debug() == DebugOptions.NONE
                         ? ""
-                        : ", " + request.debug().label());
+                        : ", " + request.debug().label())
+                + (target.setup().toolchain().llvm() == null ? "" : ", built with clang");
         summary.line(Topic.CONFIG, patched.notes().stream().reduce(config, (text, note) -> text + "; " + note));
 
         return new BuiltSeries(target, series, builder, base, patched);
@@ -153,20 +155,28 @@ record BuiltSeries(
         String config = Directories.text(build.config());
         Path modules = build.directory().resolve("no-modules");
         KernelImage image = new KernelImage(build.release(), build.release(), build.image(), modules);
+        int megabytes = megabytes(config, build.image().toFile().length());
+        MemoryOptions memory = MemoryOptions.of(config).beside(megabytes);
         // KASAN's quarantine keeps freed objects, which would count as leaked.
-        String slabs = config.contains("CONFIG_KASAN=y") ? "slub_debug=- " : "";
-        return target.setup()
-                .vm(image, megabytes(config, build.image().toFile().length()))
-                .withParameters(slabs + target.request().append())
+        String slabs = hasSoftwareKasan(config) ? "slub_debug=- " : "";
+        VmConfig vm = target.setup().vm(image, megabytes + memory.cmaMegabytes());
+        return vm.withParameters(slabs
+                        + memory.parameters(vm.megabytes())
+                        + target.request().append())
                 .withLayout(build.layout())
                 .withSettings(target.request().settings());
+    }
+
+    /** With hardware tags, KASAN has neither a quarantine nor shadow memory. */
+    private static boolean hasSoftwareKasan(String config) {
+        return config.contains("CONFIG_KASAN=y") && !MemoryOptions.of(config).hardwareKasan();
     }
 
     /** The memory of each node. Larger pages, debugging and a large image each need more. */
     private static int megabytes(String config, long imageBytes) {
         int pages =
                 config.contains("CONFIG_ARM64_64K_PAGES=y") ? 4 : config.contains("CONFIG_ARM64_16K_PAGES=y") ? 2 : 1;
-        boolean debug = config.contains("CONFIG_KASAN=y") || config.contains("CONFIG_LOCKDEP=y");
+        boolean debug = hasSoftwareKasan(config) || config.contains("CONFIG_LOCKDEP=y");
         return NODE_MEGABYTES * (pages + (debug ? 2 : 0) + (int) (imageBytes / LARGE_IMAGE));
     }
 

@@ -15,7 +15,10 @@ import dev.pagetwin.checker.linux.triage.Judge;
 import dev.pagetwin.checker.linux.triage.Judgement;
 import dev.pagetwin.checker.linux.triage.Signature;
 import dev.pagetwin.checker.linux.vm.GuestException;
+import dev.pagetwin.checker.linux.vm.MemoryOptions;
 import dev.pagetwin.checker.linux.vm.VmConfig;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -82,6 +85,7 @@ record KernelRun(
                     new ArrayList<>(),
                     new BitSet());
             if (summary.testable(kernel)) {
+                reportMemoryOptions(target.vm(), runner, summary);
                 summary.unmonitored(target.vm());
                 command.accept(run);
                 summary.known(run.reported);
@@ -107,6 +111,13 @@ record KernelRun(
         String slow = runner.vm().slowBecause();
         if (slow != null) {
             summary.line(Topic.NOTE, "each return to the initial state costs a boot: " + slow);
+        }
+    }
+
+    private static void reportMemoryOptions(VmConfig vm, Runner runner, KernelSummary summary) {
+        if (MemoryOptions.anyIn(vm)) {
+            runner.reset(Call.of(CallType.SETUP));
+            summary.line(Topic.GUEST, String.join(", ", MemoryOptions.inForce(runner.vm())));
         }
     }
 

@@ -29,6 +29,8 @@ enum Topic {
     CONFIG,
     KNOBS,
     KERNEL,
+    /** The memory options that the guest says are on. */
+    GUEST,
     BASELINE,
     RESUMED,
     COVERAGE,

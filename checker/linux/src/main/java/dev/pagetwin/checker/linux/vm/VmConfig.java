@@ -78,7 +78,7 @@ public record VmConfig(
     /** The end of RAM is hidden from the kernel, and stands in for the memory of a device. */
     private static final int DEVICE_MEGABYTES = 4;
 
-    private static final int RAM_BASE_MEGABYTES = Protocol.RAM_BASE >> 20;
+    static final int RAM_BASE_MEGABYTES = Protocol.RAM_BASE >> 20;
 
     /** The largest node whose free pages are poisoned. A larger guest has larger pages, and would take too long. */
     private static final int MAX_POISONED_MEGABYTES = 288;
