@@ -260,7 +260,8 @@ static long node_memory(int node, const char *key)
 }
 
 enum {
-	PER_MILLION = 1000000
+	PER_MILLION = 1000000,
+	HIGHEST_NICE = -20
 };
 
 /* How much of a node's memory is free, in millionths, after so many more pages were taken. */
@@ -352,7 +353,7 @@ static long do_direct_reclaim(struct thread *self)
 {
 	char path[TEXT_SIZE];
 	int swap_file = open(swap_path(path, ARG_SWAP_FILE), O_RDONLY);
-	int priority = self->priority;
+	int priority = self->priority, mglru = keeps_mglru || shared->settings.mglru;
 	long usual = read_number(VM "min_free_kbytes", ""), result;
 
 	/* Reclaim would take this page cache in place of the pages under test. */
@@ -364,7 +365,12 @@ static long do_direct_reclaim(struct thread *self)
 	set_priority(self, 0);
 	drain_lru_batches();
 	refresh_lru_sizes();
+	/* With MGLRU, memory.low only delays kswapd, which must not get to the pages first. */
+	if (mglru)
+		sys(setpriority, 0, 0, HIGHEST_NICE);
 	result = status(usual) ?: starve_first_node() ?: allocate_on_first_node();
+	if (mglru)
+		sys(setpriority, 0, 0, 0);
 	echo(VM "min_free_kbytes", "%d", (int)usual);
 	set_priority(self, priority);
 	echo(CGROUP "memory.low", "0");
@@ -372,7 +378,6 @@ static long do_direct_reclaim(struct thread *self)
 }
 
 enum {
-	HIGHEST_NICE = -20,
 	HOG_TIME = 60 * MILLISECOND,
 	HOG_ROUNDS = 3,
 	HOG_PAGES = 128,
