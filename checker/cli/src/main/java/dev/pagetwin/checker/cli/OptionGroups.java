@@ -15,7 +15,7 @@ final class OptionGroups {
     private static final List<Group> GROUPS = List.of(
             new Group(
                     "Linux tree and patch series",
-                    "--linux --patch --config --debug --lockdep --no-lockdep --no-functional-change --fail-under --lcov"),
+                    "--linux --patch --config --llvm --debug --lockdep --no-lockdep --no-functional-change --fail-under --lcov"),
             new Group("Kernel image", "--kernel --modules"),
             new Group("Guest, with --linux or --kernel", "--append --set --run --state --strategy --fail-fast"),
             new Group("Host, with --linux or --kernel", "--cache --mirror --allow-expired --no-sandbox"),
