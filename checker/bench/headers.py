@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Checks that the objects which pagetwin reuses after a change to a header equal those of a full build.
 
-For each case, this builds the patched kernel and prints the CPU time. It then compiles every reused object with kbuild's
-own command, and compares code, data, relocations, symbols and line numbers. So a case costs about one full build.
+For each case, this builds the patched kernel and prints the CPU time. It then compiles every reused object with
+kbuild's own command, and compares code, data, relocations, symbols and line numbers. That costs about one full build.
 Nothing else may use the cache meanwhile. With CLASSPATH set, Maven is not run.
 """
 import argparse
@@ -79,7 +79,8 @@ def differences(objects, copy, name):
     """Compiles an object in a copy of the object directory, and returns the topics in which the two differ."""
     reference = copy / name
     command = reference.with_name(f".{reference.name}.cmd").read_text().partition("\n")[0].partition(" := ")[2]
-    command = command.replace(" -DPAGETWIN_FLAGS_END", f" -fdebug-prefix-map={copy}=/pagetwin/objects -DPAGETWIN_FLAGS_END")
+    last_flag = " -DPAGETWIN_FLAGS_END"
+    command = command.replace(last_flag, f" -fdebug-prefix-map={copy}=/pagetwin/objects{last_flag}")
     reference.unlink()
     output("sh", "-c", command, cwd=copy, env={**os.environ, "PAGETWIN_PCH": str(copy.parent)})
     if reference.read_bytes() == (objects / name).read_bytes():

@@ -86,7 +86,8 @@ def main(old, new, original, saves, *options):
         test = Path(work, "test.litmus")
         test.write_text(Path(original).read_text())
         run = ["run", test, "--out", work, "--progress=none", *options]
-        with subprocess.Popen([new, *run, "--watch"], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as watch:
+        command = [new, *run, "--watch"]
+        with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as watch:
             try:
                 measure(watch, [old, *run], test, int(saves))
             finally:

@@ -6,7 +6,7 @@ Each version gets a new cache, with only the downloaded tools of the default one
   rebase        the same, after the base has changed in mm/memory.c and in a network driver
   PATCH         the build of each patch on that base, until the first guest starts
 
-WORK keeps a copy of TREE, the caches, the logs and results.tsv. A later run measures only the patches that have no row yet.
+WORK keeps a copy of TREE, the caches, the logs and results.tsv. A later run measures only the patches without a row.
 """
 import argparse
 import concurrent.futures

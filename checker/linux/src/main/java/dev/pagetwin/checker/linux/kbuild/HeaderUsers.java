@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
@@ -50,7 +51,7 @@ final class HeaderUsers {
         patched.runOnCommonHeaders(commands);
         for (CommonHeaders common : Preprocessor.variants(commands)) {
             List<CompileCommand> users = commands.stream()
-                    .filter(command -> common.equals(command.common()))
+                    .filter(command -> Objects.equals(common, command.common()))
                     .toList();
             try {
                 compareAll(users, comparePrefix(common));

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.litmus;
 
+import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.linux.observe.Answer;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.CallType;

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.linux.setup;
 
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.host.Sandbox;
+import dev.pagetwin.checker.common.host.SetupException;
 import dev.pagetwin.checker.common.host.Subprocess;
 import dev.pagetwin.checker.common.result.BadInput;
 import java.nio.file.Files;
