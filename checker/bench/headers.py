@@ -92,7 +92,8 @@ def differences(objects, copy, name):
 def check(options, case, work):
     (work / "patch").write_text(patch(options.tree, case))
     compiled, seconds = build(options.cache, options.tree, work / "patch")
-    workspace = options.cache / "builds/workspaces/6.12"
+    release = re.findall(r"(?m)^(?:VERSION|PATCHLEVEL) = (\d+)", (options.tree / "Makefile").read_text())
+    workspace = options.cache / "builds/workspaces" / ".".join(release)
     reused = (workspace / "sets/headers/reused").read_text().split()
     print(f"{case}: {seconds:.1f} CPU s, {compiled} files compiled, {len(reused)} objects reused", flush=True)
     names = [name for name in reused if re.match(options.only, name)]
