@@ -189,7 +189,7 @@ final class SeriesBuilds {
         }
         Path kernel = kernel(job(series.patched()));
         lockedUnless(() -> isIntact(kernel), locked -> {
-            if (!compilesInBase(Set.of())) {
+            if (isSmallRebase() || !compilesInBase(Set.of())) {
                 return;
             }
             try {
@@ -200,6 +200,15 @@ final class SeriesBuilds {
                 }
             }
         });
+    }
+
+    /** Whether the base has few files to compile. A pass for early errors would then cost as much as it could save. */
+    private boolean isSmallRebase() throws IOException {
+        if (baseObjects().get(State.BUILT).isEmpty()) {
+            return false;
+        }
+        Set<String> rebased = SourceCopy.differences(baseObjects(), base.sources());
+        return rebased.size() <= FEW_FILES && rebased.stream().allMatch(Jobs::isSource);
     }
 
     private boolean compilesInBase(Set<String> sources) throws IOException {

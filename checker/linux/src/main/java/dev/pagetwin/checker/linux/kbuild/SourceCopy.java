@@ -63,6 +63,20 @@ record SourceCopy(Workspace workspace, BuildProgress progress) {
         return edited;
     }
 
+    /** Returns the paths in which a version differs from what a set last saw. */
+    static Set<String> differences(ObjectSet set, Snapshot snapshot) throws IOException {
+        Map<String, String> stamps = StateFiles.readMap(set.file(State.MANIFEST));
+        Set<String> paths = new HashSet<>();
+        snapshot.files().forEach((path, digest) -> {
+            String stamp = stamps.remove(path);
+            if (stamp == null || !stamp.startsWith(digest)) {
+                paths.add(path);
+            }
+        });
+        paths.addAll(stamps.keySet());
+        return paths;
+    }
+
     private void rewrite(Snapshot snapshot, Map<String, String> stamps) throws IOException {
         TreeSet<String> outdated = outdatedPaths(snapshot, stamps);
         // After an interruption the next run must not trust these files. Of two entries for a path, the later counts.

@@ -441,4 +441,21 @@ class RebuildTest {
         assertThat(warnings(series(Map.of("mm/own.h", functions.replace("f();", "1;")))))
                 .containsExactly("mm/own.h:1 [-Wunused-function]");
     }
+
+    @Test
+    void onlyALongRebuildOfTheBaseIsPrecededByTheChangedFiles() throws IOException {
+        build(series());
+        Series broken = series(Map.of("mm/b.c", BROKEN));
+        Function<KernelBuilder, Series> compileChanged = builder -> {
+            builder.compileChanged(broken);
+            return broken;
+        };
+
+        write("mm/a.c", "int a = 2;\n");
+        with(compileChanged);
+        assertThrows(CompileError.class, () -> build(broken));
+
+        write("mm/own.h", "#define VALUE 3\n");
+        assertThrows(CompileError.class, () -> with(compileChanged));
+    }
 }
