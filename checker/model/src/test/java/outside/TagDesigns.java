@@ -351,7 +351,7 @@ public final class TagDesigns {
         private final byte[] last = CONSTANTS[0];
 
         private final class Inner {
-            transient int one = 1;
+            transient int initialised = 1;
 
             Object outer() {
                 return OddFields.this;
@@ -373,7 +373,7 @@ public final class TagDesigns {
         @Always
         boolean isCopiedExactly() {
             return last == CONSTANTS[0]
-                    && inner.one == 1
+                    && inner.initialised == 1
                     && inner.outer() == this
                     && size.getAsInt() == saved.size()
                     && recent.keySet().iterator().next().equals("b");

@@ -44,18 +44,18 @@ class KernelTest {
     }
 
     static Stream<Setup> setups() {
-        List<Setup> all = new ArrayList<>();
+        List<Setup> setups = new ArrayList<>();
         for (boolean cache : new boolean[] {false, true}) {
             for (boolean sync : new boolean[] {false, true}) {
                 Tuning tuning = new Tuning(cache, sync);
-                all.add(new Setup("save at writeback", SMALL, tuning, MteSwapTags::new));
-                all.add(new Setup("save at unmap", SMALL, tuning, MteSaveAtUnmap::new));
+                setups.add(new Setup("save at writeback", SMALL, tuning, MteSwapTags::new));
+                setups.add(new Setup("save at unmap", SMALL, tuning, MteSaveAtUnmap::new));
             }
         }
         for (Tuning.Claim claim : Tuning.Claim.values()) {
-            all.add(new Setup("tag storage", STORAGE, new Tuning(true, true, claim), MteSwapTags::new));
+            setups.add(new Setup("tag storage", STORAGE, new Tuning(true, true, claim), MteSwapTags::new));
         }
-        return all.stream();
+        return setups.stream();
     }
 
     @ParameterizedTest
@@ -113,13 +113,13 @@ class KernelTest {
     @ParameterizedTest
     @MethodSource("setups")
     void aSnapshotCanBeContinuedInAnotherKernel(Setup setup) {
-        Kernel one = setup.boot();
-        new RandomSteps(setup.geometry(), 4).run(one, STEPS);
+        Kernel first = setup.boot();
+        new RandomSteps(setup.geometry(), 4).run(first, STEPS);
         Kernel other = setup.boot();
-        other.restore(one.snapshot());
+        other.restore(first.snapshot());
         assertThat(new RandomSteps(setup.geometry(), 5).run(other, STEPS))
-                .isEqualTo(new RandomSteps(setup.geometry(), 5).run(one, STEPS));
-        assertThat(other.snapshot()).isEqualTo(one.snapshot());
+                .isEqualTo(new RandomSteps(setup.geometry(), 5).run(first, STEPS));
+        assertThat(other.snapshot()).isEqualTo(first.snapshot());
     }
 
     @Test

@@ -24,7 +24,8 @@ class SparseIntArrayTest {
                     map.clear(from, count);
                 }
                 case 1 -> {
-                    int to = random.nextBoolean() ? from : (from + count <= N - count ? from + count : from);
+                    boolean inPlace = random.nextBoolean() || from + count > N - count;
+                    int to = inPlace ? from : from + count;
                     array.copy(from, to, to == from ? 0 : count);
                     map.copy(from, to, to == from ? 0 : count);
                 }

@@ -78,10 +78,10 @@ class EndToEndScenarioTest {
     @ParameterizedTest(name = "{0}")
     @CsvSource({"sync", "direct", "async", "at-unmap"})
     void tagsSurviveForkThenSwapInOnBothSides(String profile) {
-        Scenario both = owner(profile(profile)).swapOut(A, V0, S0).fork(A, B);
+        Scenario forked = owner(profile(profile)).swapOut(A, V0, S0).fork(A, B);
 
-        both.swapIn(A, V0, P1).mapCached(B, V0).readsTag(A, V0, OLD).readsTag(B, V0, OLD);
-        both.swapIn(B, V0, P1)
+        forked.swapIn(A, V0, P1).mapCached(B, V0).readsTag(A, V0, OLD).readsTag(B, V0, OLD);
+        forked.swapIn(B, V0, P1)
                 .then(new Reclaim.Isolate(P1))
                 .unmap(B, V0)
                 .drop(P1)
@@ -150,7 +150,7 @@ class EndToEndScenarioTest {
     @ParameterizedTest(name = "{0}")
     @CsvSource({"sync", "direct", "async", "at-unmap"})
     void aPageTakenBackAndRetaggedBringsTheNewTags(String profile) {
-        Scenario back = owner(profile(profile))
+        Scenario remapped = owner(profile(profile))
                 .addToSwap(P0, S0)
                 .unmap(A, V0)
                 .write(P0)
@@ -160,7 +160,7 @@ class EndToEndScenarioTest {
                 .store(A, V0, 6)
                 .stg(A, V0, NEW);
 
-        back.then(new Reclaim.Isolate(P0))
+        remapped.then(new Reclaim.Isolate(P0))
                 .unmap(A, V0)
                 .write(P0)
                 .drop(P0)
@@ -420,13 +420,14 @@ class EndToEndScenarioTest {
 
     @Test
     void exitFreesSwappedAndResidentPages() {
-        Scenario two = owner(DIRECT)
+        Scenario twoProcesses = owner(DIRECT)
                 .swapOut(A, V0, S1)
                 .fork(A, B)
                 .tagged(B, V1, P1)
                 .tagged(B, V2, P2)
                 .swapOut(B, V1, S0);
-        two.then(new Exit(B))
+        twoProcesses
+                .then(new Exit(B))
                 .zapAll(B)
                 .shows(m -> m.alive(B), false)
                 .shows(m -> m.slot(S0).state(), SlotState.FREE)
@@ -508,14 +509,14 @@ class EndToEndScenarioTest {
 
     @Test
     void swapInMapNoticesThatItsSlotChangedHandsTwice() {
-        Scenario looked = owner(DIRECT)
+        Scenario lookedUp = owner(DIRECT)
                 .fork(A, B)
                 .then(new Cow.Copy(B, V0, P1, false))
                 .then(new Cow.Map(B))
                 .stg(B, V0, NEW)
                 .swapOut(A, V0, S0)
                 .then(new SwapIn.Lookup(A, V0));
-        Scenario readsWhatIsB = looked.then(new Swapoff())
+        Scenario readsWhatIsB = lookedUp.then(new Swapoff())
                 .then(new Readahead(S0, P0))
                 .then(new Unuse(A, V0))
                 .then(new FreeSwap(P0))

@@ -135,10 +135,10 @@ class MachinePropertyTest {
     void aRejectedStepGivesTheGuardsReasonAndTheVerySameMachine(@ForAll("walks") Walk walk) {
         for (int i = 0; i < STEPS * 5; i++) {
             Op op = i % 5 == 0 ? walk.step() : walk.any();
-            Rejection no = op.guard(walk.machine());
-            if (no != null) {
+            Rejection rejection = op.guard(walk.machine());
+            if (rejection != null) {
                 Outcome outcome = op.apply(walk.machine());
-                assertThat(outcome.result()).isEqualTo(new Result.Rejected(no));
+                assertThat(outcome.result()).isEqualTo(new Result.Rejected(rejection));
                 assertThat(outcome.machine()).isSameAs(walk.machine());
             }
         }
@@ -156,23 +156,23 @@ class MachinePropertyTest {
     }
 
     private static void assertCommutes(Renaming other, Machine m, Op op) {
-        Outcome here = op.apply(m);
-        Outcome there = other.op(op).apply(other.machine(m));
-        assertThat(there.result()).as("%s of %s in %s", other, op, m).isEqualTo(other.result(op, here.result()));
-        assertThat(there.machine()).as("%s of %s in %s", other, op, m).isEqualTo(other.machine(here.machine()));
+        Outcome original = op.apply(m);
+        Outcome renamed = other.op(op).apply(other.machine(m));
+        assertThat(renamed.result()).as("%s of %s in %s", other, op, m).isEqualTo(other.result(op, original.result()));
+        assertThat(renamed.machine()).as("%s of %s in %s", other, op, m).isEqualTo(other.machine(original.machine()));
     }
 
     @Test
     void aRenamingMovesWhatItNames() {
         Renaming other = new Renaming(List.of(0, 2, 1), List.of(3, 0, 1, 2), List.of(1, 0), tagsButThreeAndFour());
-        Machine here = Scenario.boot()
+        Machine original = Scenario.boot()
                 .fork(A, B)
                 .tagged(B, V0, P0)
                 .stg(B, V0, 3)
                 .swapOut(B, V0, S0)
                 .swapIn(B, V0, P1)
                 .machine();
-        Machine there = Scenario.boot()
+        Machine renamed = Scenario.boot()
                 .fork(A, C)
                 .tagged(C, V0, P3)
                 .stg(C, V0, 4)
@@ -180,7 +180,7 @@ class MachinePropertyTest {
                 .swapIn(C, V0, P0)
                 .machine();
 
-        assertThat(other.machine(here)).isEqualTo(there);
+        assertThat(other.machine(original)).isEqualTo(renamed);
         assertThat(other.op(new SwapIn.Read(B, P1, false))).isEqualTo(new SwapIn.Read(C, P0, false));
         assertThat(other.op(new Stg(B, V0, 1, 3))).isEqualTo(new Stg(C, V0, 1, 4));
         assertThat(other.result(new Ldg(B, V0, 0), new Result.Value(3))).isEqualTo(new Result.Value(4));
@@ -300,16 +300,16 @@ class MachinePropertyTest {
 
     @Test
     void everyWayInTheTablesIsGone() {
-        Set<String> gone = new TreeSet<>();
+        Set<String> seen = new TreeSet<>();
         for (Preset preset : Presets.DEFAULT) {
             Walk walk = new Walk(preset, 1);
             for (int i = 0; i < 200; i++) {
                 Machine before = walk.machine();
                 walk.step();
-                gone.addAll(ways(before, walk.machine()));
+                seen.addAll(ways(before, walk.machine()));
             }
         }
-        assertThat(gone).containsExactlyInAnyOrderElementsOf(FORMULAS);
+        assertThat(seen).containsExactlyInAnyOrderElementsOf(FORMULAS);
     }
 
     private static final Set<String> FORMULAS = Set.of(

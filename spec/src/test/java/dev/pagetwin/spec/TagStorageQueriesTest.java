@@ -131,11 +131,11 @@ class TagStorageQueriesTest {
     void dataMustLeaveTagStorageForTheFirstTaggedVma() {
         Scenario waits = boot(Claim.WHEN_TAGGED, 10, PLAIN).untagged(B, V0, P8).tagged(A, V0, P0);
         assertThat(waits.machine().mm(A).presentAt(V0).waits()).isTrue();
-        Scenario gone = waits.then(new Storage.Reserve(A, V0))
+        Scenario reserving = waits.then(new Storage.Reserve(A, V0))
                 .rejects(new Storage.Claim(A), Rejection.BLOCK_IN_USE)
                 .then(new Munmap(B, V0, 1))
                 .then(new Zap(B));
-        gone.then(new Storage.Claim(A)).then(new Storage.Map(A, V0)).stg(A, V0, 6);
+        reserving.then(new Storage.Claim(A)).then(new Storage.Map(A, V0)).stg(A, V0, 6);
     }
 
     @Test

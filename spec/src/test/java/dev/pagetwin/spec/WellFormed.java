@@ -39,9 +39,9 @@ final class WellFormed {
         return judge.faults;
     }
 
-    private void expect(boolean holds, String what, Object where) {
+    private void expect(boolean holds, String problem, Object where) {
         if (!holds) {
-            faults.add(what + " at " + where);
+            faults.add(problem + " at " + where);
         }
     }
 
@@ -76,8 +76,11 @@ final class WellFormed {
         expect(row, "slots that are not aligned", page);
         expect(!folio.moved() || !folio.cached(), "moved, but still in the swap cache", page);
         boolean clean = folio.cached() && !folio.dirty();
-        for (Pfn one : m.pagesOf(page)) {
-            expect(!clean || writtenThrough(one) || recordIsCurrent(one), "clean, but its record is older", one);
+        for (Pfn subpage : m.pagesOf(page)) {
+            expect(
+                    !clean || writtenThrough(subpage) || recordIsCurrent(subpage),
+                    "clean, but its record is older",
+                    subpage);
         }
     }
 
@@ -124,8 +127,8 @@ final class WellFormed {
 
     private void ghost(MmId mm) {
         for (Va va : m.bounds().vaIds()) {
-            boolean any = m.mm(mm).vmas().has(va) || m.mm(mm).ptes().has(va);
-            boolean wanted = any && m.offset(mm, va) == null;
+            boolean mapped = m.mm(mm).vmas().has(va) || m.mm(mm).ptes().has(va);
+            boolean wanted = mapped && m.offset(mm, va) == null;
             expect(m.mm(mm).ghost().has(va) == wanted, "a ghost elsewhere than a private VMA or entry", mm + " " + va);
         }
     }

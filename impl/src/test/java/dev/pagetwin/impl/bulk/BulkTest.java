@@ -116,10 +116,11 @@ class BulkTest {
                 before.run(whole, fresh ? 0 : random.nextInt(random.nextBoolean() ? 8 : 120));
                 int most = random.nextInt(4) == 0 ? 4 : g.vas();
                 steps.restore(whole.snapshot());
-                Call any = Call.values()[random.nextInt(Call.values().length)];
-                Call call = fresh ? (j == 0 ? Call.POPULATE : Call.SET_TAGS) : any;
-                Numbers of = Numbers.of(g, random, most, fresh);
-                Numbers numbers = fresh && j == 1 ? last : of;
+                Call randomCall = Call.values()[random.nextInt(Call.values().length)];
+                Call setUp = j == 0 ? Call.POPULATE : Call.SET_TAGS;
+                Call call = fresh ? setUp : randomCall;
+                Numbers drawn = Numbers.of(g, random, most, fresh);
+                Numbers numbers = fresh && j == 1 ? last : drawn;
                 last = numbers;
                 long answer = bulk(call, whole.bulk(), numbers);
                 assertThat(stepByStep(call, new StepByStep(steps), numbers))

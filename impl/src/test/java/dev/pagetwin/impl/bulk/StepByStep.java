@@ -23,8 +23,8 @@ final class StepByStep {
         g = view.geometry();
     }
 
-    private long whole(int mm, CallKind kind, long begun, LongSupplier step) {
-        long answer = begun;
+    private long whole(int mm, CallKind kind, long firstResult, LongSupplier step) {
+        long answer = firstResult;
         while (answer == ResultCode.OK && view.calls().kind(mm) == kind) {
             answer = step.getAsLong();
         }
@@ -52,11 +52,11 @@ final class StepByStep {
     }
 
     long mremap(int mm, int va, int len, int size, int to) {
-        long begun = k.mremap.mremap(mm, va, len, size, to);
+        long firstResult = k.mremap.mremap(mm, va, len, size, to);
         long moved = whole(
                 mm,
                 CallKind.MOVING,
-                begun,
+                firstResult,
                 () -> view.calls().next(mm) == Ids.NO_VPN ? k.mremap.clear(mm) : k.mremap.movePte(mm, false));
         return whole(mm, CallKind.ZAPPING, moved, () -> k.zap.zap(mm));
     }

@@ -81,19 +81,26 @@ class FrameWordsTest {
         frame[SLOT] = Ids.NO_SLOT;
     }
 
-    private void set(Random random, int at, int[] frame, int part, int which) {
+    private void set(Random random, int at, int[] frame, int part, int counter) {
         frame[part] = random.nextInt(600) - 100;
-        words.setCount(at, which, frame[part]);
+        words.setCount(at, counter, frame[part]);
     }
 
-    private void add(Random random, int at, int[] frame, int part, int which) {
-        int more = random.nextInt(4) == 0 ? random.nextInt(300) - 150 : random.nextBoolean() ? 1 : -1;
+    private void add(Random random, int at, int[] frame, int part, int counter) {
+        int more;
+        if (random.nextInt(4) == 0) {
+            more = random.nextInt(300) - 150;
+        } else if (random.nextBoolean()) {
+            more = 1;
+        } else {
+            more = -1;
+        }
         boolean near = FrameWords.countsFitInline(words.words[at]);
         boolean fits =
                 Math.min(frame[REFERENCES], frame[MAPPINGS]) >= 0 && Math.max(frame[REFERENCES], frame[MAPPINGS]) < 254;
         assertThat(near).isEqualTo(fits);
         frame[part] += more;
-        assertThat(words.add(at, which, more)).isEqualTo(frame[part]);
+        assertThat(words.add(at, counter, more)).isEqualTo(frame[part]);
     }
 
     private int[] actual(int at) {

@@ -139,8 +139,8 @@ class OverriddenPathTest {
                 Paths.REFERENCE.with(Pageout.class, core -> new Pageout(core) {
                     @Override
                     protected @Nullable Rejection canAllocSlot(int slot) {
-                        Rejection no = super.canAllocSlot(slot);
-                        return no == Rejection.SLOT_IN_USE ? null : no;
+                        Rejection rejection = super.canAllocSlot(slot);
+                        return rejection == Rejection.SLOT_IN_USE ? null : rejection;
                     }
                 }));
     }

@@ -145,7 +145,7 @@ class WitnessTest {
     /**
      * A good state that reaches the property, and what makes it bad.
      *
-     * @param also the other properties that break with it
+     * @param alsoBroken the other properties that break with it
      */
     private record Witness(
             String property,
@@ -153,11 +153,11 @@ class WitnessTest {
             Scenario good,
             UnaryOperator<Machine> bad,
             UnaryOperator<Accounting> books,
-            Set<String> also) {}
+            Set<String> alsoBroken) {}
 
     private static Witness state(
-            String property, String bug, Scenario good, UnaryOperator<Machine> bad, String... also) {
-        return new Witness(property, bug, good, bad, UnaryOperator.identity(), Set.of(also));
+            String property, String bug, Scenario good, UnaryOperator<Machine> bad, String... alsoBroken) {
+        return new Witness(property, bug, good, bad, UnaryOperator.identity(), Set.of(alsoBroken));
     }
 
     private static Witness books(String property, String bug, Scenario good, UnaryOperator<Accounting> books) {
@@ -731,7 +731,7 @@ class WitnessTest {
         return witnesses().stream()
                 .map(w -> DynamicTest.dynamicTest(w.property() + ": " + w.bug(), () -> {
                     Machine bad = w.bad().apply(w.good().machine());
-                    Set<String> expected = new TreeSet<>(w.also());
+                    Set<String> expected = new TreeSet<>(w.alsoBroken());
                     expected.add(w.property());
                     assertThat(Scenario.broken(bad, w.books().apply(Accounting.of(bad))))
                             .containsExactlyInAnyOrderElementsOf(expected);
@@ -829,7 +829,8 @@ class WitnessTest {
     // ---- monitors
 
     /** A sequence of events, and how often the flag was set too early. */
-    private record Sequence(String monitor, String what, Machine before, List<HardwareEvent> events, int broken) {}
+    private record Sequence(
+            String monitor, String description, Machine before, List<HardwareEvent> events, int broken) {}
 
     private static final Translation SMALL = new Translation(P0, false, true, true, true);
     private static final Translation BLOCK = new Translation(P0, true, true, true, true);
@@ -842,17 +843,17 @@ class WitnessTest {
         return new Translation(page, true, writable, writable, tagged);
     }
 
-    private static Sequence left(String monitor, String what, int broken, @Nullable Translation... entries) {
+    private static Sequence left(String monitor, String description, int broken, @Nullable Translation... entries) {
         return new Sequence(
                 monitor,
-                what,
+                description,
                 BOOT.machine(),
                 List.of(new BlockAfterStep(A, V0, Arrays.asList(entries), Set.of(P0))),
                 broken);
     }
 
-    private static Sequence stored(String monitor, String what, int broken, HardwareEvent... events) {
-        return new Sequence(monitor, what, MANAGED.machine(), List.of(events), broken);
+    private static Sequence stored(String monitor, String description, int broken, HardwareEvent... events) {
+        return new Sequence(monitor, description, MANAGED.machine(), List.of(events), broken);
     }
 
     private static HardwareEvent entry(@Nullable Translation was, @Nullable Translation now) {
@@ -991,7 +992,7 @@ class WitnessTest {
     @TestFactory
     Stream<DynamicTest> monitorsJudgeTheOrder() {
         return sequences().stream()
-                .map(s -> DynamicTest.dynamicTest(s.monitor() + ": " + s.what(), () -> {
+                .map(s -> DynamicTest.dynamicTest(s.monitor() + ": " + s.description(), () -> {
                     Checks checks = new Checks();
                     Monitor monitor = Monitors.ALL.stream()
                             .filter(m -> m.name().equals(s.monitor()))

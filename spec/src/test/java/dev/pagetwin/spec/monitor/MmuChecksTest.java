@@ -107,10 +107,10 @@ class MmuChecksTest {
     @Test
     void aLocalFlushIsEnoughOnlyIfNoOtherCpuHasRunTheProcess() {
         Invalidated local = new Invalidated(7, 512, 513, ANY, false, true, 0);
-        Barrier here = new Barrier(true, true, 0);
+        Barrier localBarrier = new Barrier(true, true, 0);
         assertThat(shortfalls(CLEAR, STORES, local, FULL, BACK)).containsExactly(Shortfall.LOCAL_ONLY);
-        assertThat(shortfalls(CLEAR, STORES, FLUSH, here, BACK)).containsExactly(Shortfall.NO_DSB_AFTER);
-        assertThat(broken(new Stored(PTE, DIRTY, null, true, 1, THREAD), here, local, here, BACK))
+        assertThat(shortfalls(CLEAR, STORES, FLUSH, localBarrier, BACK)).containsExactly(Shortfall.NO_DSB_AFTER);
+        assertThat(broken(new Stored(PTE, DIRTY, null, true, 1, THREAD), localBarrier, local, localBarrier, BACK))
                 .isEmpty();
     }
 
@@ -185,9 +185,9 @@ class MmuChecksTest {
 
     @Test
     void lessAccessNeedsAFlushBeforeTheThreadReturns() {
-        Descriptor all = page(1024, "dirty exec");
+        Descriptor permissive = page(1024, "dirty exec");
         for (String less : List.of("clean exec", "dirty", "dirty exec no-access", "dirty exec tagged")) {
-            Stored change = store(PTE, all, page(1024, less));
+            Stored change = store(PTE, permissive, page(1024, less));
             assertThat(broken(change, BACK)).as(less).containsExactly(MmuRule.NO_STALE_TRANSLATION);
             assertThat(broken(change, new Returned(7, OTHER))).isEmpty();
         }

@@ -73,9 +73,9 @@ class AgeTest extends PathTest {
 
     @Test
     void anAccessDoesNotAffectAnotherFolio() {
-        Scenario two = owner().then(new Mmap(A, V2, 2, Prot.RW, true)).then(new Large.Fault(A, V2, 1, P2));
-        Scenario both = two.then(REFERENCE).then(new Age.Reference(A, V3));
-        assertThat(ages(both.then(TOUCH), V0, V1, V2, V3)).containsExactly(YOUNG, UNKNOWN, OLD, OLD);
+        Scenario twoPages = owner().then(new Mmap(A, V2, 2, Prot.RW, true)).then(new Large.Fault(A, V2, 1, P2));
+        Scenario bothReferenced = twoPages.then(REFERENCE).then(new Age.Reference(A, V3));
+        assertThat(ages(bothReferenced.then(TOUCH), V0, V1, V2, V3)).containsExactly(YOUNG, UNKNOWN, OLD, OLD);
     }
 
     @Test
@@ -169,10 +169,10 @@ class AgeTest extends PathTest {
 
     @Test
     void aPteIsYoungAfterMigration() {
-        Scenario back = old().then(new Migrate.Isolate(P0))
+        Scenario remapped = old().then(new Migrate.Isolate(P0))
                 .then(new Migrate.Unmap(A, V0))
                 .then(new Migrate.Remap(A, V0));
-        assertThat(ages(back, V0, V1)).containsExactly(YOUNG, UNKNOWN);
+        assertThat(ages(remapped, V0, V1)).containsExactly(YOUNG, UNKNOWN);
     }
 
     @Override

@@ -52,9 +52,9 @@ class BatchTest extends PathTest {
     @Test
     void aBatchOfForkIsItsEntriesOneAfterTheOther() {
         Scenario forking = owner().then(new Fork(A, B));
-        Op one = new Fork.CopyPte(A, Alloc.OK);
+        Op singleStep = new Fork.CopyPte(A, Alloc.OK);
         assertThat(forking.then(new Batch.Fork(A)).machine())
-                .isEqualTo(forking.then(one).then(one).machine());
+                .isEqualTo(forking.then(singleStep).then(singleStep).machine());
     }
 
     @Test
@@ -67,17 +67,19 @@ class BatchTest extends PathTest {
     @Test
     void aBatchOfMoveIsItsEntriesOneAfterTheOther() {
         Scenario moving = owner().then(new Mremap(A, V0, 2, 2, V2));
-        Op one = new Mremap.MovePte(A, Alloc.OK);
+        Op singleStep = new Mremap.MovePte(A, Alloc.OK);
         Scenario moved = moving.then(new Batch.Move(A)).reads(A, V2, 3).readsTag(A, V3, 6);
-        assertThat(moved.machine()).isEqualTo(moving.then(one).then(one).machine());
+        assertThat(moved.machine())
+                .isEqualTo(moving.then(singleStep).then(singleStep).machine());
     }
 
     @Test
     void aBatchOfMprotectIsItsEntriesOneAfterTheOther() {
         Scenario protecting = owner().then(new Mprotect(A, V0, 2, Prot.RO, true));
-        Op one = new Mprotect.ChangePte(A);
+        Op singleStep = new Mprotect.ChangePte(A);
         Scenario done = protecting.then(new Batch.Protect(A)).reads(A, V1, 4).readsTag(A, V0, 5);
-        assertThat(done.machine()).isEqualTo(protecting.then(one).then(one).machine());
+        assertThat(done.machine())
+                .isEqualTo(protecting.then(singleStep).then(singleStep).machine());
     }
 
     @Test
@@ -119,9 +121,9 @@ class BatchTest extends PathTest {
 
     @Test
     void aLazyFreeFolioIsDiscardedWholeOrNotAtAll() {
-        Scenario gone = freed().then(DISCARD);
-        assertThat(gone.machine().free(P0)).isTrue();
-        assertThat(gone.machine().mm(A).ptes().isEmpty()).isTrue();
+        Scenario discarded = freed().then(DISCARD);
+        assertThat(discarded.machine().free(P0)).isTrue();
+        assertThat(discarded.machine().mm(A).ptes().isEmpty()).isTrue();
         Machine kept = freed().store(A, V1, 2)
                 .fails(DISCARD, Errno.EBUSY)
                 .reads(A, V1, 2)

@@ -79,12 +79,13 @@ class CollapseTest extends PathTest {
 
     @Test
     void theRangeIsInaccessibleDuringCollapse() {
-        Scenario begun = two().then(BEGIN);
-        begun.rejects(new Store(A, V0, 1), Rejection.PTE_LOCKED)
+        Scenario collapsing = two().then(BEGIN);
+        collapsing
+                .rejects(new Store(A, V0, 1), Rejection.PTE_LOCKED)
                 .rejects(new Ldg(A, V1, 0), Rejection.PTE_LOCKED)
                 .rejects(new Migrate.Unmap(A, V0), Rejection.PTE_LOCKED)
                 .rejects(new Reclaim.AddToSwap(P0, S0), Rejection.FOLIO_LOCKED);
-        assertThat(begun.machine().folio(P0).lock()).isEqualTo(FolioLock.COLLAPSE);
+        assertThat(collapsing.machine().folio(P0).lock()).isEqualTo(FolioLock.COLLAPSE);
     }
 
     @Test
@@ -124,10 +125,10 @@ class CollapseTest extends PathTest {
     @Override
     List<Row> refusals() {
         Scenario vma = LargeTest.boot().then(new Mmap(A, V0, 2, Prot.RW, true));
-        Scenario begun = one().then(BEGIN);
+        Scenario collapsing = one().then(BEGIN);
         List<Row> rows = new ArrayList<>(List.of(
                 row(new Collapse(B, V0, 1, P2, false), "no process B", one(), Rejection.NO_SUCH_MM),
-                row(BEGIN, "A collapses already", begun, Rejection.MMAP_LOCKED),
+                row(BEGIN, "A collapses already", collapsing, Rejection.MMAP_LOCKED),
                 row(new Collapse(A, V2, 1, P2, false), "the range leaves A", one(), Rejection.OUT_OF_RANGE),
                 row(new Collapse(A, V1, 1, P2, false), "not aligned, and no VMA", one(), Rejection.NOT_MAPPED),
                 row(
@@ -161,13 +162,13 @@ class CollapseTest extends PathTest {
                 row(new Collapse(A, V0, 1, P1, false), "p1 is not aligned", one(), Rejection.NOT_ALIGNED),
                 row(BEGIN, "p3 in use", one().tagged(A, V2, P3), Rejection.PAGE_IN_USE)));
         rows.addAll(List.of(
-                row(new Collapse.Copy(B), "no process B", begun, Rejection.NO_SUCH_MM),
+                row(new Collapse.Copy(B), "no process B", collapsing, Rejection.NO_SUCH_MM),
                 row(COPY, "A does not collapse", one(), Rejection.NO_SUCH_CALL),
-                row(COPY, "copied", begun.then(COPY), Rejection.COPIED),
-                row(new Collapse.Install(B), "no process B", begun, Rejection.NO_SUCH_MM),
+                row(COPY, "copied", collapsing.then(COPY), Rejection.COPIED),
+                row(new Collapse.Install(B), "no process B", collapsing, Rejection.NO_SUCH_MM),
                 row(INSTALL, "A does not collapse", one(), Rejection.NO_SUCH_CALL),
-                row(INSTALL, "not copied", begun, Rejection.NOT_COPIED),
-                row(new Collapse.Abort(B), "no process B", begun, Rejection.NO_SUCH_MM),
+                row(INSTALL, "not copied", collapsing, Rejection.NOT_COPIED),
+                row(new Collapse.Abort(B), "no process B", collapsing, Rejection.NO_SUCH_MM),
                 row(ABORT, "A does not collapse", one(), Rejection.NO_SUCH_CALL)));
         return rows;
     }

@@ -191,11 +191,11 @@ class CowTest extends PathTest {
 
     private static List<Row> shared() {
         Scenario half = SHARED.addToSwap(P0, S0).unmap(B, V0);
-        Scenario three = SHARED.fork(A, C).then(new Exit(C)).zapAll(C);
+        Scenario afterChildExit = SHARED.fork(A, C).then(new Exit(C)).zapAll(C);
         Scenario full = SHARED.tagged(A, V1, P1);
         return List.of(
                 row(REUSE, "two processes map the page", SHARED, Rejection.SHARED),
-                row(REUSE, "C is gone, B is there", three, Rejection.SHARED),
+                row(REUSE, "C is gone, B is there", afterChildExit, Rejection.SHARED),
                 row(REUSE, "reclaim has isolated the page", LEFT.addToSwap(P0, S0), Rejection.SHARED),
                 row(REUSE, "B has a swap entry", half.putback(P0), Rejection.SHARED),
                 row(

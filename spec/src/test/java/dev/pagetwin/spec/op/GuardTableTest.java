@@ -92,7 +92,7 @@ class GuardTableTest {
 
     private static Set<String> declared() {
         Set<String> pairs = new TreeSet<>();
-        Ops.KINDS.forEach(kind -> kind.rejections().forEach(no -> pairs.add(pair(kind.name(), no))));
+        Ops.KINDS.forEach(kind -> kind.rejections().forEach(rejection -> pairs.add(pair(kind.name(), rejection))));
         return pairs;
     }
 
@@ -115,9 +115,9 @@ class GuardTableTest {
             walk.step();
             for (List<Op> kind : Walk.alphabet(preset)) {
                 Op op = kind.isEmpty() ? null : kind.get(walk.random().nextInt(kind.size()));
-                Rejection no = op == null ? null : op.guard(walk.machine());
-                if (no != null) {
-                    seen.add(pair(Ops.kindOf(op).name(), no));
+                Rejection rejection = op == null ? null : op.guard(walk.machine());
+                if (rejection != null) {
+                    seen.add(pair(Ops.kindOf(op).name(), rejection));
                 }
             }
         }

@@ -71,8 +71,8 @@ class LargeSwapInTest extends PathTest {
 
     @Override
     List<Row> refusals() {
-        Scenario looked = faulting(OUT, V0);
-        Scenario read = looked.then(READ);
+        Scenario lookedUp = faulting(OUT, V0);
+        Scenario read = lookedUp.then(READ);
         Scenario moved = OUT.then(new Mremap(A, V1, 1, 1, V2)).then(new Mremap.MovePte(A, Op.Alloc.OK));
         Scenario parted = OUT.fork(A, B)
                 .then(new Munmap(A, V1, 1))
@@ -92,14 +92,14 @@ class LargeSwapInTest extends PathTest {
                 .then(new Mprotect(B, V0, 1, Prot.RW, true))
                 .then(new Mprotect.ClearTags(B));
         return List.of(
-                row(new SwapIn.Map(A), "the whole folio, past the cache", looked.then(BYPASS), Rejection.LARGE),
+                row(new SwapIn.Map(A), "the whole folio, past the cache", lookedUp.then(BYPASS), Rejection.LARGE),
                 row(
                         new LargeSwapIn.Read(B, P2, 1, false),
                         "A has claimed s0",
                         faulting(parted, V0).then(new SwapIn.Read(A, P0, true)).then(new SwapIn.Lookup(B, V1)),
                         Rejection.SLOT_CLAIMED),
                 row(MAP, "B clears p0", clearing, Rejection.TAGS_LOCKED),
-                row(new LargeSwapIn.Read(B, P2, 1, false), "no process B", looked, Rejection.NO_SUCH_MM),
+                row(new LargeSwapIn.Read(B, P2, 1, false), "no process B", lookedUp, Rejection.NO_SUCH_MM),
                 row(READ, "A has no call", OUT, Rejection.NO_SUCH_CALL),
                 row(READ, "read already", read, Rejection.CACHED),
                 row(READ, "at v2, the slot is the second", faulting(moved, V2), Rejection.NOT_ALIGNED),
@@ -110,7 +110,7 @@ class LargeSwapInTest extends PathTest {
                         faulting(
                                 moved.then(new Munmap(A, V2, 1)).zapAll(A).then(new Mmap(A, V1, 1, Prot.RW, true)), V0),
                         Rejection.SLOT_UNUSED),
-                row(READ, "s1 is cached", looked.then(new Readahead(S1, P0)), Rejection.CACHED),
+                row(READ, "s1 is cached", lookedUp.then(new Readahead(S1, P0)), Rejection.CACHED),
                 row(
                         READ,
                         "B reads both",
@@ -119,12 +119,12 @@ class LargeSwapInTest extends PathTest {
                                 .then(new LargeSwapIn.Read(B, P0, 1, false)),
                         Rejection.CACHED),
                 row(BYPASS, "the slots are shared", faulting(OUT.fork(A, B), V0), Rejection.NO_BYPASS),
-                row(new LargeSwapIn.Read(A, P1, 1, false), "p1 is not aligned", looked, Rejection.NOT_ALIGNED),
+                row(new LargeSwapIn.Read(A, P1, 1, false), "p1 is not aligned", lookedUp, Rejection.NOT_ALIGNED),
                 row(READ, "p3 in use", faulting(OUT.tagged(A, V2, P3), V0), Rejection.PAGE_IN_USE),
                 row(new LargeSwapIn.Map(C), "no process C", read, Rejection.NO_SUCH_MM),
                 row(MAP, "A has no call", OUT, Rejection.NO_SUCH_CALL),
-                row(MAP, "nothing read", looked, Rejection.NOT_CACHED),
-                row(MAP, "one page", looked.then(new SwapIn.Read(A, P0, false)), Rejection.NOT_LARGE),
+                row(MAP, "nothing read", lookedUp, Rejection.NOT_CACHED),
+                row(MAP, "one page", lookedUp.then(new SwapIn.Read(A, P0, false)), Rejection.NOT_LARGE),
                 row(MAP, "reclaim has it", read.then(new Reclaim.Isolate(P2)), Rejection.FOLIO_LOCKED));
     }
 }

@@ -109,9 +109,9 @@ class LargeTest extends PathTest {
         Scenario half = owner().then(new Munmap(A, V0, 1)).zapAll(A);
         assertThat(half.machine().free(P0)).isFalse();
         half.reads(A, V1, 4).readsTag(A, V1, 6);
-        Machine none = half.then(new Munmap(A, V1, 1)).zapAll(A).machine();
-        assertThat(none.free(P0)).isTrue();
-        assertThat(none.pages()).isEqualTo(boot().machine().pages());
+        Machine unmapped = half.then(new Munmap(A, V1, 1)).zapAll(A).machine();
+        assertThat(unmapped.free(P0)).isTrue();
+        assertThat(unmapped.pages()).isEqualTo(boot().machine().pages());
     }
 
     @Test
@@ -152,8 +152,8 @@ class LargeTest extends PathTest {
     void theFolioIsSwappedOutWholeAndInPageByPage() {
         Scenario out = unmapped().write(P0).drop(P1);
         out.shows(m -> m.free(P0) && m.free(P1), true);
-        Scenario back = out.swapIn(A, V1, P3).swapIn(A, V0, P1);
-        back.reads(A, V0, 3).readsTag(A, V0, 5).reads(A, V1, 4).readsTag(A, V1, 6);
+        Scenario swappedIn = out.swapIn(A, V1, P3).swapIn(A, V0, P1);
+        swappedIn.reads(A, V0, 3).readsTag(A, V0, 5).reads(A, V1, 4).readsTag(A, V1, 6);
     }
 
     @Test

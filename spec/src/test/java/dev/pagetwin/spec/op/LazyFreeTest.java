@@ -40,10 +40,10 @@ class LazyFreeTest extends PathTest {
 
     @Test
     void itVanishesDataAndTagsTogether() {
-        Scenario gone = MARKED.then(DISCARD);
-        assertThat(gone.machine().free(P0)).isTrue();
-        assertThat(gone.machine().mm(A).ghost().at(V0)).isEqualTo(Content.zero(2));
-        gone.then(new Fault(A, V0, false, P0)).reads(A, V0, 0).readsTag(A, V0, 0);
+        Scenario discarded = MARKED.then(DISCARD);
+        assertThat(discarded.machine().free(P0)).isTrue();
+        assertThat(discarded.machine().mm(A).ghost().at(V0)).isEqualTo(Content.zero(2));
+        discarded.then(new Fault(A, V0, false, P0)).reads(A, V0, 0).readsTag(A, V0, 0);
     }
 
     @Test

@@ -121,9 +121,9 @@ class MigrateTest extends PathTest {
     void mprotectMakesAMigrationEntryReadOnlyWhateverTheVmaPermits() {
         Scenario opened = UNMAPPED.protect(A, V0, Prot.RW, false);
         assertThat(opened.machine().mm(A).migration(V0)).isEqualTo(new Pte.Migration(P0, Kind.READ_EXCLUSIVE, true));
-        Scenario back = opened.migrateTo(P0, P1).then(REMAP).then(FINISH);
-        assertThat(back.machine().mm(A).presentAt(V0).prot()).isEqualTo(Prot.RO);
-        back.reuse(A, V0).stg(A, V0, 9);
+        Scenario remapped = opened.migrateTo(P0, P1).then(REMAP).then(FINISH);
+        assertThat(remapped.machine().mm(A).presentAt(V0).prot()).isEqualTo(Prot.RO);
+        remapped.reuse(A, V0).stg(A, V0, 9);
     }
 
     @Test
@@ -169,26 +169,30 @@ class MigrateTest extends PathTest {
 
     @Test
     void parentAndChildGetTheSameDestination() {
-        Scenario both = UNMAPPED.fork(A, B)
+        Scenario bothRemapped = UNMAPPED.fork(A, B)
                 .migrateTo(P0, P1)
                 .then(REMAP)
                 .rejects(FINISH, Rejection.STILL_MIGRATING)
                 .then(new Migrate.Remap(B, V0))
                 .then(FINISH);
-        assertThat(both.machine().mappings(P1)).isEqualTo(2);
-        both.readsTag(A, V0, 6).readsTag(B, V0, 6);
+        assertThat(bothRemapped.machine().mappings(P1)).isEqualTo(2);
+        bothRemapped.readsTag(A, V0, 6).readsTag(B, V0, 6);
     }
 
     @Test
     void aWriteFaultCopiesWhatIsRemappedWhileTheOtherEntryMigrates() {
-        Scenario one = UNMAPPED.fork(A, B)
+        Scenario oneRemapped = UNMAPPED.fork(A, B)
                 .migrateTo(P0, P1)
                 .then(REMAP)
                 .rejects(new Cow.Reuse(A, V0), Rejection.SHARED)
                 .then(new Cow.Copy(A, V0, P2, false))
                 .then(new Cow.Map(A))
                 .stg(A, V0, 9);
-        one.then(new Migrate.Remap(B, V0)).then(FINISH).readsTag(B, V0, 6).readsTag(A, V0, 9);
+        oneRemapped
+                .then(new Migrate.Remap(B, V0))
+                .then(FINISH)
+                .readsTag(B, V0, 6)
+                .readsTag(A, V0, 9);
     }
 
     @Test
@@ -203,11 +207,11 @@ class MigrateTest extends PathTest {
 
     @Test
     void anUnreferencedPageIsFreedAtTheEnd() {
-        Scenario gone = UNMAPPED.then(new Munmap(A, V0, 1)).zapAll(A);
-        assertThat(gone.then(FINISH).machine()).isEqualTo(Scenario.boot().machine());
-        assertThat(gone.migrateTo(P0, P1).then(FINISH).machine())
+        Scenario unmapped = UNMAPPED.then(new Munmap(A, V0, 1)).zapAll(A);
+        assertThat(unmapped.then(FINISH).machine()).isEqualTo(Scenario.boot().machine());
+        assertThat(unmapped.migrateTo(P0, P1).then(FINISH).machine())
                 .isEqualTo(Scenario.boot().machine());
-        assertThat(gone.then(COPY).then(UNDO).then(FINISH).machine())
+        assertThat(unmapped.then(COPY).then(UNDO).then(FINISH).machine())
                 .isEqualTo(Scenario.boot().machine());
     }
 
@@ -215,10 +219,10 @@ class MigrateTest extends PathTest {
 
     @Test
     void withoutAFrameTheEntriesArePutBack() {
-        Scenario back = UNMAPPED.fails(new Migrate.Copy(P0, null), Errno.ENOMEM)
+        Scenario remapped = UNMAPPED.fails(new Migrate.Copy(P0, null), Errno.ENOMEM)
                 .then(REMAP)
                 .then(FINISH);
-        assertThat(back.machine()).isEqualTo(OWNER.machine().withFolio(P0, Folio.NEW.withDirty(true)));
+        assertThat(remapped.machine()).isEqualTo(OWNER.machine().withFolio(P0, Folio.NEW.withDirty(true)));
     }
 
     @Test
@@ -352,8 +356,8 @@ class MigrateTest extends PathTest {
 
     @Test
     void aPageOfTheSwapCacheIsNotKeptByAWriteFaultWhileItMigrates() {
-        Scenario back = BACK.fork(A, B).then(ISOLATE).then(new Migrate.Unmap(B, V0));
-        back.rejects(new Cow.Reuse(A, V0), Rejection.SHARED);
+        Scenario childUnmapped = BACK.fork(A, B).then(ISOLATE).then(new Migrate.Unmap(B, V0));
+        childUnmapped.rejects(new Cow.Reuse(A, V0), Rejection.SHARED);
     }
 
     // ---- what is refused

@@ -59,9 +59,10 @@ class MlockTest extends PathTest {
 
     @Test
     void aSwappedPageIsMlockedAfterSwapIn() {
-        Scenario back = OWNER.swapOut(A, V0, S0).then(LOCK).swapIn(A, V0, P1).readsTag(A, V0, 6);
-        assertThat(new Reclaim.Isolate(P1).guard(back.machine())).isNull();
-        Scenario isolated = back.then(new Reclaim.Isolate(P1));
+        Scenario swappedIn =
+                OWNER.swapOut(A, V0, S0).then(LOCK).swapIn(A, V0, P1).readsTag(A, V0, 6);
+        assertThat(new Reclaim.Isolate(P1).guard(swappedIn.machine())).isNull();
+        Scenario isolated = swappedIn.then(new Reclaim.Isolate(P1));
         assertThat(new Reclaim.Unmap(A, V0, Alloc.OK, Alloc.OK).guard(isolated.machine()))
                 .isEqualTo(Rejection.MLOCKED);
     }

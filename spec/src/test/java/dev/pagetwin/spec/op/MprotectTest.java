@@ -55,16 +55,16 @@ class MprotectTest extends PathTest {
     @Test
     void theVmasChangeAtOnceAndTheEntriesOneByOne() {
         Scenario s = PLAIN.untagged(A, V1, P1).then(new Mprotect(A, V0, 2, Prot.RO, false));
-        Scenario one = s.then(ENTRY_A);
-        Scenario two = one.then(ENTRY_A);
+        Scenario afterFirstPte = s.then(ENTRY_A);
+        Scenario afterSecondPte = afterFirstPte.then(ENTRY_A);
 
         assertThat(s.machine().mm(A).vmas().at(V1)).isEqualTo(new Vma(Prot.RO, false));
         assertThat(s.machine().mm(A).presentAt(V0).prot()).isEqualTo(Prot.RW);
-        assertThat(one.machine().mm(A).presentAt(V0).prot()).isEqualTo(Prot.RO);
-        assertThat(one.machine().mm(A).presentAt(V1).prot()).isEqualTo(Prot.RW);
-        assertThat(one.machine().mm(A).call()).isEqualTo(new Protecting(V1, V1, false));
-        assertThat(two.machine().mm(A).presentAt(V1).prot()).isEqualTo(Prot.RO);
-        assertThat(two.machine().mm(A).call()).isNull();
+        assertThat(afterFirstPte.machine().mm(A).presentAt(V0).prot()).isEqualTo(Prot.RO);
+        assertThat(afterFirstPte.machine().mm(A).presentAt(V1).prot()).isEqualTo(Prot.RW);
+        assertThat(afterFirstPte.machine().mm(A).call()).isEqualTo(new Protecting(V1, V1, false));
+        assertThat(afterSecondPte.machine().mm(A).presentAt(V1).prot()).isEqualTo(Prot.RO);
+        assertThat(afterSecondPte.machine().mm(A).call()).isNull();
     }
 
     @Test

@@ -65,13 +65,13 @@ class PinTest extends PathTest {
 
     @Test
     void pinsGoWithTheLastEntryOfAnAddressSpace() {
-        Scenario two = Scenario.boot()
+        Scenario twoPins = Scenario.boot()
                 .fork(A, B)
                 .tagged(B, V0, P0)
                 .then(new Pin(B, V0, true))
                 .then(new Exit(B));
-        assertThat(two.machine().free(P0)).isFalse();
-        assertThat(two.then(new Zap(B)).machine().free(P0)).isTrue();
+        assertThat(twoPins.machine().free(P0)).isFalse();
+        assertThat(twoPins.then(new Zap(B)).machine().free(P0)).isTrue();
     }
 
     @Test

@@ -210,10 +210,10 @@ class PmdTest extends PathTest {
 
     @Test
     void discardsALazyFreeThpWhole() {
-        Scenario gone = LET_GO.then(new Batch.Discard(A, V0, false));
-        assertThat(gone.machine().mm(A).ptes().isEmpty()).isTrue();
-        assertThat(gone.machine().mm(A).leaves().isEmpty()).isTrue();
-        assertThat(gone.machine().free(P0)).isTrue();
+        Scenario discarded = LET_GO.then(new Batch.Discard(A, V0, false));
+        assertThat(discarded.machine().mm(A).ptes().isEmpty()).isTrue();
+        assertThat(discarded.machine().mm(A).leaves().isEmpty()).isTrue();
+        assertThat(discarded.machine().free(P0)).isTrue();
     }
 
     @Test

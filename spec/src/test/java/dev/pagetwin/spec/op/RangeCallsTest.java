@@ -132,7 +132,7 @@ class RangeCallsTest extends PathTest {
         Scenario faulting = TWO.swapOut(A, V0, S0).then(new SwapIn.Lookup(A, V0));
         Scenario copying = TWO.fork(A, B).then(new Cow.Copy(A, V0, P1, false));
         Op first = call.apply(new Range(A, V0, 1));
-        Op all = call.apply(new Range(A, V0, 3));
+        Op wholeRange = call.apply(new Range(A, V0, 3));
         Op beyond = call.apply(new Range(A, V2, 2));
         Op child = call.apply(new Range(B, V0, 1));
         return List.of(
@@ -143,6 +143,6 @@ class RangeCallsTest extends PathTest {
                 row(first, "A copies for a write fault", copying, Rejection.MMAP_LOCKED),
                 row(beyond, "A forks, and out of range", forking, Rejection.MMAP_LOCKED),
                 row(beyond, "three pages in all, and no VMA at v2", TWO, Rejection.OUT_OF_RANGE),
-                row(all, "no VMA at v2", TWO, Rejection.NOT_MAPPED));
+                row(wholeRange, "no VMA at v2", TWO, Rejection.NOT_MAPPED));
     }
 }

@@ -175,7 +175,7 @@ class ReclaimTest extends PathTest {
         Scenario cached = ISOLATED.putback(P0);
         Scenario held = OWNER.fork(A, B).then(new Cow.Copy(A, V0, P1, false));
         Scenario inSwapoff = OWNER.then(new Swapoff());
-        Scenario one = ISOLATED.putback(P0).tagged(A, V1, P1);
+        Scenario withSecondPage = ISOLATED.putback(P0).tagged(A, V1, P1);
         return List.of(
                 row(ADD, "p0 is free", Scenario.boot(), Rejection.PAGE_FREE),
                 row(ADD, "isolated, and cached", ISOLATED, Rejection.FOLIO_LOCKED),
@@ -193,9 +193,9 @@ class ReclaimTest extends PathTest {
                 row(
                         new Reclaim.AddToSwap(P1, S0),
                         "s0 in use, and swapoff runs",
-                        one.then(new Swapoff()),
+                        withSecondPage.then(new Swapoff()),
                         Rejection.SWAP_NOT_ON),
-                row(new Reclaim.AddToSwap(P1, S0), "s0 in use", one, Rejection.SLOT_IN_USE),
+                row(new Reclaim.AddToSwap(P1, S0), "s0 in use", withSecondPage, Rejection.SLOT_IN_USE),
                 row(
                         new Reclaim.AddToSwap(P1, S0),
                         "s0 in the return cache",

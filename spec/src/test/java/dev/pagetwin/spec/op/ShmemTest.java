@@ -177,9 +177,9 @@ class ShmemTest extends PathTest {
 
     @Test
     void theFileOutlivesItsMappers() {
-        Scenario gone = OWNER.then(new Munmap(A, V0, 1)).zapAll(A);
-        assertThat(gone.machine().references(P0)).isEqualTo(1);
-        gone.then(map(true)).then(READ_FAULT).readsTag(A, V0, 6);
+        Scenario unmapped = OWNER.then(new Munmap(A, V0, 1)).zapAll(A);
+        assertThat(unmapped.machine().references(P0)).isEqualTo(1);
+        unmapped.then(map(true)).then(READ_FAULT).readsTag(A, V0, 6);
     }
 
     @Test
@@ -312,11 +312,12 @@ class ShmemTest extends PathTest {
 
     @Test
     void theSecondFaultFindsThePageOfTheFirst() {
-        Scenario two = AHEAD.then(new Fork(A, B)).then(LOOKUP).then(new Shmem.Lookup(B, V0));
-        Scenario one = two.then(new Shmem.SwapIn(B))
+        Scenario bothFaulting = AHEAD.then(new Fork(A, B)).then(LOOKUP).then(new Shmem.Lookup(B, V0));
+        Scenario childWon = bothFaulting
+                .then(new Shmem.SwapIn(B))
                 .then(new Shmem.Fault(B, V0, false))
                 .fails(SWAP_IN, Errno.EAGAIN);
-        one.then(READ_FAULT).readsTag(A, V0, 6).readsTag(B, V0, 6);
+        childWon.then(READ_FAULT).readsTag(A, V0, 6).readsTag(B, V0, 6);
     }
 
     @Test
@@ -340,8 +341,9 @@ class ShmemTest extends PathTest {
 
     @Test
     void swapoffBringsThePageBackToTheFile() {
-        Scenario back = SWAPPED.then(new Swapoff()).then(new Readahead(S0, P1)).then(UNUSE);
-        back.then(new Swapoff.Finish()).then(READ_FAULT).readsTag(A, V0, 6);
+        Scenario afterUnuse =
+                SWAPPED.then(new Swapoff()).then(new Readahead(S0, P1)).then(UNUSE);
+        afterUnuse.then(new Swapoff.Finish()).then(READ_FAULT).readsTag(A, V0, 6);
     }
 
     @Test
@@ -351,13 +353,13 @@ class ShmemTest extends PathTest {
                 .then(new Migrate.Unmap(B, V1))
                 .migrateTo(P0, P1);
         assertThat(moved.machine().file().resident(O0)).isEqualTo(P1);
-        Scenario back = moved.then(new Migrate.Remap(A, V0))
+        Scenario remapped = moved.then(new Migrate.Remap(A, V0))
                 .then(new Migrate.Remap(B, V1))
                 .then(new Migrate.Finish(P0))
                 .readsTag(A, V0, 6)
                 .store(B, V1, 7)
                 .reads(A, V0, 7);
-        assertThat(back.machine().references(P1)).isEqualTo(3);
+        assertThat(remapped.machine().references(P1)).isEqualTo(3);
     }
 
     @Test
@@ -388,15 +390,15 @@ class ShmemTest extends PathTest {
                 .then(FAULT)
                 .then(new Mprotect(A, V0, 1, Prot.RW, true))
                 .then(new Mprotect.ClearTags(A));
-        Op two = new Shmem.Mmap(A, V0, 2, O1, Prot.RW, true);
+        Op mapTwoPages = new Shmem.Mmap(A, V0, 2, O1, Prot.RW, true);
         Scenario large = Scenario.from(Machine.boot(BOOT.machine().bounds().withOrder(1)))
                 .then(new Shmem.Mmap(A, V0, 2, O0, Prot.RW, true));
         return List.of(
                 row(new Shmem.Mmap(B, V0, 1, O0, Prot.RW, true), "no process B", BOOT, Rejection.NO_SUCH_MM),
                 row(map(true), "A unmaps", OWNER.then(new Munmap(A, V0, 1)), Rejection.MMAP_LOCKED),
                 row(new Shmem.Mmap(A, V2, 2, O0, Prot.RW, true), "beyond the end", BOOT, Rejection.OUT_OF_RANGE),
-                row(two, "beyond the end of the file", BOOT, Rejection.OUT_OF_RANGE),
-                row(two, "beyond the end of the file, and mapped", VMA, Rejection.ALREADY_MAPPED),
+                row(mapTwoPages, "beyond the end of the file", BOOT, Rejection.OUT_OF_RANGE),
+                row(mapTwoPages, "beyond the end of the file, and mapped", VMA, Rejection.ALREADY_MAPPED),
                 row(map(true), "mapped", VMA, Rejection.ALREADY_MAPPED),
                 row(new Mremap(A, V0, 1, 3, null), "the file ends", VMA, Rejection.OUT_OF_RANGE),
                 row(

@@ -81,11 +81,11 @@ class SplitTest extends PathTest {
         assertThat(orders(eight().then(new Split(Pfn.of(6), false, 0, true)))).containsExactly(2, 0, 0, 0, 0);
         assertThat(orders(eight().then(new Split(P1, false, 2, true)))).containsExactly(2, 2);
         fours.rejects(new Split(P1, false, 2, false), Rejection.NOT_LARGE);
-        Scenario back = fours;
+        Scenario remapped = fours;
         for (Va va : List.of(Va.of(4), Va.of(5), Va.of(6), Va.of(7))) {
-            back = back.then(new Migrate.Remap(A, va));
+            remapped = remapped.then(new Migrate.Remap(A, va));
         }
-        back.then(new Migrate.Finish(Pfn.of(5))).reads(A, Va.of(7), 1).readsTag(A, Va.of(7), 1);
+        remapped.then(new Migrate.Finish(Pfn.of(5))).reads(A, Va.of(7), 1).readsTag(A, Va.of(7), 1);
     }
 
     @Test
@@ -110,19 +110,19 @@ class SplitTest extends PathTest {
                 .migrateUnmap(A, V0)
                 .then(new Migrate.Unmap(A, V1))
                 .then(SPLIT);
-        Scenario back = untagged.then(new ZeroPage.Remap(A, V0))
+        Scenario remapped = untagged.then(new ZeroPage.Remap(A, V0))
                 .rejects(new ZeroPage.Remap(A, V1), Rejection.DIFFERENT)
                 .then(new Migrate.Remap(A, V1))
                 .then(new Migrate.Finish(P0))
                 .then(new Migrate.Finish(P1));
-        back.reads(A, V0, 0).reads(A, V1, 5).shows(m -> m.free(P0), true).shows(m -> m.free(P1), false);
+        remapped.reads(A, V0, 0).reads(A, V1, 5).shows(m -> m.free(P0), true).shows(m -> m.free(P1), false);
     }
 
     @Test
     void aReferencedFolioStaysWholeAndIsRemapped() {
         Scenario s = isolated().fails(new Split(P0, true), Errno.EAGAIN);
-        Scenario back = remapped(s).then(new Migrate.Finish(P0));
-        back.shows(m -> m.folio(P1), Folio.of(1).withDirty(true)).readsTag(A, V1, 6);
+        Scenario finished = remapped(s).then(new Migrate.Finish(P0));
+        finished.shows(m -> m.folio(P1), Folio.of(1).withDirty(true)).readsTag(A, V1, 6);
         Scenario held = LargeTest.owner()
                 .fork(A, B)
                 .then(new Cow.Copy(B, V0, P2, false))

@@ -149,14 +149,14 @@ class StorageTest extends PathTest {
     @Test
     void aFolioOfTwoBlocksHasBothOrWaits() {
         Scenario vma = LARGE.then(new Mmap(A, V0, 4, Prot.RW, true));
-        Machine both = vma.then(new Large.Fault(A, V0, 2, P4)).machine();
-        assertThat(both.users(P10)).containsExactly(P4, P5);
-        assertThat(both.users(P11)).containsExactly(P6, Pfn.of(7));
-        Machine none =
+        Machine bothReserved = vma.then(new Large.Fault(A, V0, 2, P4)).machine();
+        assertThat(bothReserved.users(P10)).containsExactly(P4, P5);
+        assertThat(bothReserved.users(P11)).containsExactly(P6, Pfn.of(7));
+        Machine noneReserved =
                 vma.untagged(B, V0, P11).then(new Large.Fault(A, V0, 2, P4)).machine();
-        assertThat(none.users(P10)).isEmpty();
-        assertThat(none.mm(A).ptes().keys())
-                .allMatch(va -> none.mm(A).presentAt(va).waits());
+        assertThat(noneReserved.users(P10)).isEmpty();
+        assertThat(noneReserved.mm(A).ptes().keys())
+                .allMatch(va -> noneReserved.mm(A).presentAt(va).waits());
     }
 
     @Test
@@ -385,10 +385,10 @@ class StorageTest extends PathTest {
 
     @Test
     void theBlockIsGivenBackWithItsLastUser() {
-        Scenario one = freed(BOOT.tagged(A, V0, P2).tagged(A, V1, P3), A, V0);
-        assertThat(one.machine().users(P10)).containsExactly(P3);
-        assertThat(one.machine().unavailableForData(P10)).isTrue();
-        freed(one, A, V1).shows(m -> m.unavailableForData(P10), false).untagged(B, V0, P10);
+        Scenario oneFreed = freed(BOOT.tagged(A, V0, P2).tagged(A, V1, P3), A, V0);
+        assertThat(oneFreed.machine().users(P10)).containsExactly(P3);
+        assertThat(oneFreed.machine().unavailableForData(P10)).isTrue();
+        freed(oneFreed, A, V1).shows(m -> m.unavailableForData(P10), false).untagged(B, V0, P10);
     }
 
     @Test
@@ -445,12 +445,12 @@ class StorageTest extends PathTest {
                 .then(new Pmd.Fault(A, V0, P4));
         for (MmId mm : List.of(C, A)) {
             for (Op op : List.of(new Storage.Map(mm, V0), new Storage.Reserve(mm, V0), new Storage.Evacuate(mm, V0))) {
-                boolean none = mm.equals(C);
+                boolean noSuchProcess = mm.equals(C);
                 rows.add(row(
                         op,
-                        none ? "no process C" : "A reserves",
+                        noSuchProcess ? "no process C" : "A reserves",
                         RESERVING,
-                        none ? Rejection.NO_SUCH_MM : Rejection.MMAP_LOCKED));
+                        noSuchProcess ? Rejection.NO_SUCH_MM : Rejection.MMAP_LOCKED));
             }
         }
         for (Op op : List.of(MAP, RESERVE, EVACUATE)) {

@@ -43,12 +43,12 @@ class SwapDevicesTest extends PathTest {
 
     @Test
     void tagsInTheOtherDeviceOutliveSwapoff() {
-        Scenario one = BOTH.then(new Swapoff())
+        Scenario firstDeviceOff = BOTH.then(new Swapoff())
                 .then(new Readahead(S0, P0))
                 .then(new Unuse(A, V0))
                 .then(new FreeSwap(P0))
                 .then(new Swapoff.Finish());
-        one.swapIn(A, V1, P1).readsTag(A, V1, 7).readsTag(A, V0, 6);
+        firstDeviceOff.swapIn(A, V1, P1).readsTag(A, V1, 7).readsTag(A, V0, 6);
     }
 
     @Override

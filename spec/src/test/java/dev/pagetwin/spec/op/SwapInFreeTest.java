@@ -50,10 +50,10 @@ class SwapInFreeTest extends PathTest {
                 .then(SLOT)
                 .then(new FlushSlot(S0))
                 .swapOut(A, V1, S0);
-        Scenario back = others.then(ENTRY);
-        back.readsTag(A, V0, 6);
-        assertThat(back.machine().mm(A).swap(V1)).isEqualTo(new Pte.Swap(S0, true));
-        back.swapIn(A, V1, P1).readsTag(A, V1, 3);
+        Scenario swappedIn = others.then(ENTRY);
+        swappedIn.readsTag(A, V0, 6);
+        assertThat(swappedIn.machine().mm(A).swap(V1)).isEqualTo(new Pte.Swap(S0, true));
+        swappedIn.swapIn(A, V1, P1).readsTag(A, V1, 3);
     }
 
     @Test

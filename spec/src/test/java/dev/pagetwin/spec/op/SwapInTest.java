@@ -115,10 +115,11 @@ class SwapInTest extends PathTest {
     @Test
     void aClaimedSlotIsNotFreedByItsLastUser() {
         Scenario claimed = staleClaim();
-        Scenario gone = claimed.then(new Exit(B)).zapAll(B);
-        assertThat(gone.machine().slot(S0).state()).isEqualTo(SlotState.IN_USE);
-        gone.rejects(new Reclaim.AddToSwap(P0, S0), Rejection.SLOT_IN_USE);
-        assertThat(gone.fails(MAP, Errno.EAGAIN).machine().slot(S0).state()).isEqualTo(SlotState.IN_SLOT_CACHE);
+        Scenario childExited = claimed.then(new Exit(B)).zapAll(B);
+        assertThat(childExited.machine().slot(S0).state()).isEqualTo(SlotState.IN_USE);
+        childExited.rejects(new Reclaim.AddToSwap(P0, S0), Rejection.SLOT_IN_USE);
+        assertThat(childExited.fails(MAP, Errno.EAGAIN).machine().slot(S0).state())
+                .isEqualTo(SlotState.IN_SLOT_CACHE);
     }
 
     /** A's fault has looked at s0; swapoff took that page in; now s0 is B's, and A's fault bypasses the swap cache. */
@@ -183,7 +184,7 @@ class SwapInTest extends PathTest {
                 .swapOut(A, V0, S0)
                 .then(LOOKUP);
         Scenario full = SWAPPED.tagged(A, V1, P1).then(LOOKUP);
-        Scenario gone = LOOKED.then(new Swapoff())
+        Scenario afterUnuse = LOOKED.then(new Swapoff())
                 .then(new Readahead(S0, P1))
                 .then(new Unuse(A, V0))
                 .then(new FreeSwap(P1));
@@ -193,8 +194,8 @@ class SwapInTest extends PathTest {
                 row(read, "A holds a page", READ, Rejection.CACHED),
                 row(bypass, "A holds a page past the cache", BYPASS, Rejection.CACHED),
                 row(read, "readahead was faster", LOOKED.then(new Readahead(S0, P2)), Rejection.CACHED),
-                row(read, "swapoff took the entry", gone, Rejection.SLOT_UNUSED),
-                row(bypass, "swapoff took the entry, and p1 in use", gone, Rejection.SLOT_UNUSED),
+                row(read, "swapoff took the entry", afterUnuse, Rejection.SLOT_UNUSED),
+                row(bypass, "swapoff took the entry, and p1 in use", afterUnuse, Rejection.SLOT_UNUSED),
                 row(
                         new SwapIn.Read(B, P1, false),
                         "A claimed the slot",

@@ -88,11 +88,11 @@ class ZeroPageTest extends PathTest {
 
     @Test
     void zapDropsItAndMremapMovesIt() {
-        Machine gone = zero(true)
+        Machine zapped = zero(true)
                 .then(new Madvise(A, V0, 1, Advice.DONTNEED))
                 .then(new Zap(A))
                 .machine();
-        assertThat(gone.mm(A).ptes().isEmpty()).isTrue();
+        assertThat(zapped.mm(A).ptes().isEmpty()).isTrue();
         Machine moved = zero(true)
                 .then(new Mremap(A, V0, 1, 1, V1))
                 .then(new Mremap.MovePte(A, Alloc.OK))

@@ -167,12 +167,12 @@ class PresetTest {
                 Stream.concat(Preset.MORE.stream(), Stream.of(Preset.STORAGE)).toList();
         for (String a : paths) {
             for (String b : paths) {
-                List<Preset> both = Presets.HAND_WRITTEN.stream()
+                List<Preset> withBoth = Presets.HAND_WRITTEN.stream()
                         .filter(p -> p.isOn(a) && p.isOn(b))
                         .toList();
                 assertThat(paths)
                         .as("with %s and %s", a, b)
-                        .allMatch(c -> both.stream().anyMatch(p -> p.isOn(c)));
+                        .allMatch(c -> withBoth.stream().anyMatch(p -> p.isOn(c)));
             }
         }
     }

@@ -75,14 +75,14 @@ class CompatibilityTest {
                 .toList();
         Program program = new Program(
                 Call.parse("setup " + setup),
-                parts.stream().map(one -> Call.parse(one[0])).toList());
+                parts.stream().map(part -> Call.parse(part[0])).toList());
         Violation found = Compatibility.regression(program, observations(parts, 1), observations(parts, 2));
         assertThat(found == null ? 0 : found.call() + 1).isEqualTo(regression ? parts.size() : 0);
     }
 
     private static List<Observation> observations(List<String[]> parts, int column) {
         return parts.stream()
-                .map(one -> seen(Call.parse(one[0]).type(), one[column].replace("ok", "0")))
+                .map(part -> seen(Call.parse(part[0]).type(), part[column].replace("ok", "0")))
                 .toList();
     }
 
@@ -93,7 +93,7 @@ class CompatibilityTest {
             return new Observation(number ? value : -1 - Errno.common().indexOf(text), List.of());
         }
         Content content =
-                Content.ZERO.with(type == CallType.LDG ? Content.Field.TAG : Content.Field.DATA, 0, 1, any -> value);
+                Content.ZERO.with(type == CallType.LDG ? Content.Field.TAG : Content.Field.DATA, 0, 1, unused -> value);
         return new Observation(0, List.of(new Observation.Access(number ? Fault.NONE : Fault.valueOf(text), content)));
     }
 }

@@ -398,7 +398,7 @@ class OracleTest {
                             Content.Field.valueOf(word.toUpperCase(Locale.ROOT)),
                             call.get(Arg.GRANULE),
                             1,
-                            any -> Integer.parseInt(words.next()));
+                            unused -> Integer.parseInt(words.next()));
                 default -> fault = Fault.valueOf(word);
             }
         }

@@ -53,7 +53,7 @@ record Refinement(Machine machine, Oracle oracle, List<Call> pending) {
         for (Call call : merged(ready)) {
             int value = outcome.result() instanceof Result.Value read ? read.value() : 0;
             Content.Field field = op instanceof Load ? Content.Field.DATA : Content.Field.TAG;
-            next = judge(next, call, Content.ZERO.with(field, call.get(Arg.GRANULE), 1, any -> value));
+            next = judge(next, call, Content.ZERO.with(field, call.get(Arg.GRANULE), 1, unused -> value));
             reached.accept(call.type());
         }
         waiting.sort(Comparator.comparingInt(Call::mm));
@@ -180,7 +180,7 @@ record Refinement(Machine machine, Oracle oracle, List<Call> pending) {
         var page = frame == null ? saved : machine.page(frame);
         Tags tags = (page.tagged() ? page : saved).tags();
         return Content.ZERO
-                .with(Content.Field.DATA, 0, 1, any -> page.data())
+                .with(Content.Field.DATA, 0, 1, unused -> page.data())
                 .with(Content.Field.TAG, 0, vma.has(Flag.MTE) ? tags.granules() : 0, tags::get);
     }
 }

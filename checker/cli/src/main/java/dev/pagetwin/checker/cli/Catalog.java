@@ -53,7 +53,7 @@ record Catalog(List<String> lines, List<? extends Object> json) {
 
         String onKernels() {
             KernelChecks.Check check = KernelChecks.of(name);
-            return (check.targets().isEmpty() ? "not on kernels: " : "on kernels ") + check.how();
+            return (check.targets().isEmpty() ? "not on kernels: " : "on kernels ") + check.method();
         }
     }
 
@@ -88,21 +88,24 @@ record Catalog(List<String> lines, List<? extends Object> json) {
     }
 
     public static Catalog invariants() {
-        Map<String, Property> all = new LinkedHashMap<>();
-        Invariants.ALL.forEach(one -> all.put(one.name(), new Property(one.name(), "invariant", one.sentence(), true)));
-        Monitors.ALL.forEach(one -> all.put(one.name(), new Property(one.name(), "monitor", one.sentence(), true)));
+        Map<String, Property> properties = new LinkedHashMap<>();
+        Invariants.ALL.forEach(invariant -> properties.put(
+                invariant.name(), new Property(invariant.name(), "invariant", invariant.sentence(), true)));
+        Monitors.ALL.forEach(monitor ->
+                properties.put(monitor.name(), new Property(monitor.name(), "monitor", monitor.sentence(), true)));
         for (Liveness progress : Liveness.values()) {
-            all.put(progress.property(), new Property(progress.property(), "progress", progress.sentence(), true));
+            properties.put(
+                    progress.property(), new Property(progress.property(), "progress", progress.sentence(), true));
         }
-        RuleRow.ALL.forEach(
-                one -> all.putIfAbsent(one.name(), new Property(one.name(), "monitor", one.sentence(), false)));
+        RuleRow.ALL.forEach(rule ->
+                properties.putIfAbsent(rule.name(), new Property(rule.name(), "monitor", rule.sentence(), false)));
         return of(
-                List.copyOf(all.values()),
-                one -> List.of(
-                        one.name() + " (" + one.kind() + ")",
-                        one.sentence(),
-                        "checked by " + String.join(", ", one.targets()) + "; " + one.onKernels()
-                                + (one.modelled() ? "" : "; for the model see list promises")),
+                List.copyOf(properties.values()),
+                property -> List.of(
+                        property.name() + " (" + property.kind() + ")",
+                        property.sentence(),
+                        "checked by " + String.join(", ", property.targets()) + "; " + property.onKernels()
+                                + (property.modelled() ? "" : "; for the model see list promises")),
                 PropertyJson::of);
     }
 
@@ -151,7 +154,7 @@ record Catalog(List<String> lines, List<? extends Object> json) {
     public static Catalog promises() {
         Catalog rules = of(
                 RuleRow.ALL,
-                one -> List.of(String.format("%-35s %s", one.name(), one.bug()), one.sentence(), one.inModel()),
+                rule -> List.of(String.format("%-35s %s", rule.name(), rule.bug()), rule.sentence(), rule.inModel()),
                 RuleJson::of);
         Catalog abi = of(Promise.ALL, Catalog::text, PromiseJson::of);
         List<Object> json = new ArrayList<>(abi.json);
@@ -160,11 +163,12 @@ record Catalog(List<String> lines, List<? extends Object> json) {
                 Stream.concat(abi.lines.stream(), rules.lines.stream()).toList(), json);
     }
 
-    private static List<String> text(Promise one) {
-        String check = one.rule().isEmpty() ? "NOT CHECKED" : String.format("%-18s %s", one.rule(), one.bug());
-        List<String> parts =
-                List.of(String.format("%-16s %s", one.name(), check), one.text(), "not checked: " + one.gap());
-        return parts.subList(0, one.gap().isEmpty() ? 2 : 3);
+    private static List<String> text(Promise promise) {
+        String check =
+                promise.rule().isEmpty() ? "NOT CHECKED" : String.format("%-18s %s", promise.rule(), promise.bug());
+        List<String> parts = List.of(
+                String.format("%-16s %s", promise.name(), check), promise.text(), "not checked: " + promise.gap());
+        return parts.subList(0, promise.gap().isEmpty() ? 2 : 3);
     }
 
     public static Catalog kernels(KernelCache cache) {

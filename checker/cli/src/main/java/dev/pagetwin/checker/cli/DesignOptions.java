@@ -87,7 +87,10 @@ final class DesignOptions {
         if (isCompiled()) {
             return sources.isEmpty() ? "--linux" : "--source";
         }
-        return name != null ? "--design" : patch != null ? "--patch" : "--classpath";
+        if (name != null) {
+            return "--design";
+        }
+        return patch != null ? "--patch" : "--classpath";
     }
 
     /** How the design is judged. The reference is always compared strictly. */
@@ -161,13 +164,13 @@ final class DesignOptions {
         }
         try {
             Path series = patch;
-            Design made = compiled != null
+            Design loaded = compiled != null
                     ? compiled
                     : SourceDesign.of(new SourceDesign.Request(
                             sources, linux, series == null ? null : tree -> patched(tree, series)));
 
-            compiled = made;
-            return made;
+            compiled = loaded;
+            return loaded;
         } catch (SourceException e) {
             throw e.isLimit() ? new Unsupported(e.lines()) : new BadInput(e.lines());
         }

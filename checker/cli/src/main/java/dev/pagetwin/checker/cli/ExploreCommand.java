@@ -142,8 +142,8 @@ final class ExploreCommand extends Command {
 
     private int exploreKernel() {
         reject("on a kernel", "--shards");
-        ExploreRequest request =
-                new ExploreRequest(depth == Question.ANY ? states.isEmpty() ? 1 : KERNEL_DEPTH : depth, states);
+        int defaultDepth = states.isEmpty() ? 1 : KERNEL_DEPTH;
+        ExploreRequest request = new ExploreRequest(depth == Question.ANY ? defaultDepth : depth, states);
         RandomCheck.Settings settings =
                 new RandomCheck.Settings(List.of(), null, search.journal(), verbose, false, null);
         return reports.run(this, Budget.DEFAULT, 0, search.threads(), out, context -> {

@@ -58,7 +58,7 @@ final class HuntCommand extends Command {
     private List<String> names = new ArrayList<>();
 
     @Option(names = "--all", description = "All seeded bugs.")
-    private boolean all;
+    private boolean allBugs;
 
     @ArgGroup
     private BudgetOptions budgetOptions = new BudgetOptions();
@@ -104,8 +104,8 @@ final class HuntCommand extends Command {
         List<HuntReport.Row> rows = new ArrayList<>();
         throughput.at("all bugs", 0);
         for (SeededBug bug : bugs) {
-            String which = (rows.size() + 1) + " of " + bugs.size() + ", " + bug.id();
-            HuntReport.Row row = row(bug, which, blessing, reporter);
+            String label = (rows.size() + 1) + " of " + bugs.size() + ", " + bug.id();
+            HuntReport.Row row = row(bug, label, blessing, reporter);
             if (row.caught().counterexample() == null && stop().requested()) {
                 break;
             }
@@ -128,10 +128,10 @@ final class HuntCommand extends Command {
     }
 
     private List<SeededBug> bugs() {
-        if (all == !names.isEmpty()) {
+        if (allBugs == !names.isEmpty()) {
             throw new BadInput("hunt: expected the names of bugs, or --all; see pagetwin list bugs");
         }
-        if (all) {
+        if (allBugs) {
             return SeededBugs.ALL;
         }
         List<SeededBug> bugs = new ArrayList<>();
@@ -141,12 +141,12 @@ final class HuntCommand extends Command {
         return bugs;
     }
 
-    private HuntReport.Row row(SeededBug bug, String which, @Nullable Bless blessing, Progress reporter) {
-        long begun = System.nanoTime();
-        Compare what = compare == null ? bug.compare() : compare;
+    private HuntReport.Row row(SeededBug bug, String label, @Nullable Bless blessing, Progress reporter) {
+        long startNanos = System.nanoTime();
+        Compare comparison = compare == null ? bug.compare() : compare;
         Hunt.Detected caught = new Hunt(seedOptions.seed(), stop())
-                .bug(bug, what, budgetOptions.limit(DEFAULT), progress(which, begun, reporter));
-        long nanos = System.nanoTime() - begun;
+                .bug(bug, comparison, budgetOptions.limit(DEFAULT), progress(label, startNanos, reporter));
+        long nanos = System.nanoTime() - startNanos;
         taken += caught.steps();
         throughput.at("all bugs", taken);
         Counterexample cex = caught.counterexample();
@@ -177,16 +177,16 @@ final class HuntCommand extends Command {
     }
 
     private String blessed(Bless blessing, SeededBug bug, Counterexample cex) {
-        String[] how = {"not written"};
-        root().wrote(() -> how[0] = blessing.bless(bug, cex));
-        return how[0];
+        String[] outcome = {"not written"};
+        root().wrote(() -> outcome[0] = blessing.bless(bug, cex));
+        return outcome[0];
     }
 
-    private Progress progress(String which, long begun, Progress reporter) {
+    private Progress progress(String label, long startNanos, Progress reporter) {
         long nanos = budgetOptions.time(DEFAULT).toNanos();
-        return (what, steps, most) -> reporter.at(
-                String.format(Locale.ROOT, "%s, %,d steps", which, steps),
-                most == Long.MAX_VALUE ? System.nanoTime() - begun : steps,
+        return (activity, steps, most) -> reporter.at(
+                String.format(Locale.ROOT, "%s, %,d steps", label, steps),
+                most == Long.MAX_VALUE ? System.nanoTime() - startNanos : steps,
                 most == Long.MAX_VALUE ? nanos : most);
     }
 }

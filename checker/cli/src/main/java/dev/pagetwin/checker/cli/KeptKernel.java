@@ -20,7 +20,7 @@ final class KeptKernel implements AutoCloseable {
     OpenKernel forRun(RunContext context) {
         progress = context.progress();
         if (kernel == null) {
-            kernel = opener.apply(context.withProgress((what, done, total) -> progress.at(what, done, total)));
+            kernel = opener.apply(context.withProgress((activity, done, total) -> progress.at(activity, done, total)));
         }
         return kernel;
     }

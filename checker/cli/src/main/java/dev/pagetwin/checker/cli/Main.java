@@ -89,9 +89,14 @@ public final class Main {
             boolean command = e.getCommandLine().getParent() == null;
             List<String> similar = u.getSuggestions();
             String guess = similar.isEmpty() ? "" : "; did you mean " + String.join(" or ", similar) + "?";
-            String problem = u.isUnknownOption()
-                    ? "but this command has no such option"
-                    : command ? "expected a command" : "expected an option";
+            String problem;
+            if (u.isUnknownOption()) {
+                problem = "but this command has no such option";
+            } else if (command) {
+                problem = "expected a command";
+            } else {
+                problem = "expected an option";
+            }
             return "found '" + u.getUnmatched().get(0) + "', " + problem + guess;
         }
         return String.valueOf(e.getMessage()).replaceFirst("^Error: ", "");
@@ -132,9 +137,9 @@ public final class Main {
     }
 
     private static int internal(Pagetwin root, PrintWriter err, Throwable e) {
-        String what = e.getClass().getSimpleName() + (e.getMessage() == null ? "" : ": " + e.getMessage());
-        String how = root.stackTrace() ? "the trace follows" : "run it again with --stack-trace to see where";
-        err.println("pagetwin: internal error, " + Output.oneLine(what) + "; " + how);
+        String problem = e.getClass().getSimpleName() + (e.getMessage() == null ? "" : ": " + e.getMessage());
+        String hint = root.stackTrace() ? "the trace follows" : "run it again with --stack-trace to see where";
+        err.println("pagetwin: internal error, " + Output.oneLine(problem) + "; " + hint);
         if (root.stackTrace()) {
             e.printStackTrace(err);
         }

@@ -65,7 +65,9 @@ final class OptionGroups {
         for (Group group : GROUPS) {
             List<OptionSpec> options = new ArrayList<>();
             for (String name : group.options().split(" ")) {
-                rest.stream().filter(one -> one.longestName().equals(name)).forEach(options::add);
+                rest.stream()
+                        .filter(option -> option.longestName().equals(name))
+                        .forEach(options::add);
             }
             rest.removeAll(options);
             text.append(section(help, group.heading(), options));

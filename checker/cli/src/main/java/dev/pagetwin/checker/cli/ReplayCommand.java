@@ -61,16 +61,16 @@ final class ReplayCommand extends Command {
     public Integer call() {
         target.validate(this);
         target.acceptAnyCoverage(this);
-        List<Path> all = CexFiles.files(files);
+        List<Path> cexFiles = CexFiles.files(files);
         if (target.wholeKernel()) {
-            StepFileRunner.rejectOnKernel(all);
-        } else if (all.stream().anyMatch(StepFileRunner::accepts)) {
-            return runSteps(all);
+            StepFileRunner.rejectOnKernel(cexFiles);
+        } else if (cexFiles.stream().anyMatch(StepFileRunner::accepts)) {
+            return runSteps(cexFiles);
         }
-        if (all.size() == 1) {
-            target.checkInput(all.get(0));
+        if (cexFiles.size() == 1) {
+            target.checkInput(cexFiles.get(0));
         }
-        DebugRequest debug = debugRequest(all.size());
+        DebugRequest debug = debugRequest(cexFiles.size());
         return reports.run(
                 this,
                 Budget.DEFAULT,
@@ -79,9 +79,9 @@ final class ReplayCommand extends Command {
                 null,
                 context -> target.wholeKernel()
                         ? target.openKernel(this, context, RandomCheck.Settings.DEFAULT, null)
-                                .replay(all, debug, context)
+                                .replay(cexFiles, debug, context)
                         : target.open(this, context, RandomCheck.Settings.DEFAULT, null)
-                                .replay(all, context));
+                                .replay(cexFiles, context));
     }
 
     private DebugRequest debugRequest(int inputs) {

@@ -79,9 +79,14 @@ final class StateList {
             int seen = observed[value.id()];
             Feature missing = valid.unsupported().get(value);
             boolean invisible = claims > 0 && value.shows().isEmpty();
-            String note = missing != null
-                    ? "the kernel lacks " + missing
-                    : invisible ? "page states cannot show it" : seen == 0 ? "never arose" : "";
+            String note = "";
+            if (missing != null) {
+                note = "the kernel lacks " + missing;
+            } else if (invisible) {
+                note = "page states cannot show it";
+            } else if (seen == 0) {
+                note = "never arose";
+            }
             table.row(value, claims, invisible ? "-" : seen, note);
             json.add(new ObservedJson(value.toString(), claims, seen, note));
         }

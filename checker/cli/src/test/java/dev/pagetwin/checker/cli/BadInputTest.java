@@ -18,10 +18,10 @@ class BadInputTest {
     private Path temp;
 
     private static void bad(String line, Object... args) {
-        Ran ran = Ran.of(args);
-        assertThat(ran.err()).isEqualTo(line + System.lineSeparator());
-        assertThat(ran.out()).isEmpty();
-        assertThat(ran.code()).isEqualTo(ExitCode.BAD_INPUT);
+        CliRun result = CliRun.of(args);
+        assertThat(result.err()).isEqualTo(line + System.lineSeparator());
+        assertThat(result.out()).isEmpty();
+        assertThat(result.code()).isEqualTo(ExitCode.BAD_INPUT);
     }
 
     /** Every message about an option ends with where to read on. */
@@ -109,34 +109,34 @@ class BadInputTest {
     void directoryWithoutCounterexamples() {
         bad("pagetwin: " + temp + ": found no .cex file, expected at least one", "replay", temp);
         bad("pagetwin: " + temp + ": found no .cex file, expected at least one", "check", "--counterexamples", temp);
-        Path none = temp.resolve("none");
+        Path missing = temp.resolve("none");
         bad(
-                "pagetwin: " + none + ": found nothing, expected a directory of counterexamples",
+                "pagetwin: " + missing + ": found nothing, expected a directory of counterexamples",
                 "check",
                 "--counterexamples",
-                none);
+                missing);
     }
 
     @Test
     void fileThatIsNoCounterexample() throws IOException {
         Path file = Files.writeString(temp.resolve("a.cex"), "cex 3\n");
-        Ran ran = Ran.of("replay", temp);
-        assertThat(ran.code()).isEqualTo(ExitCode.BAD_INPUT);
-        assertThat(ran.err())
+        CliRun result = CliRun.of("replay", temp);
+        assertThat(result.code()).isEqualTo(ExitCode.BAD_INPUT);
+        assertThat(result.err())
                 .startsWith("pagetwin: " + file + ":1:5: found ")
                 .contains("expected")
                 .hasLineCount(1);
-        assertThat(Ran.of("check", "--counterexamples", temp)).isEqualTo(ran);
-        assertThat(Ran.of("show", file)).isEqualTo(ran);
+        assertThat(CliRun.of("check", "--counterexamples", temp)).isEqualTo(result);
+        assertThat(CliRun.of("show", file)).isEqualTo(result);
     }
 
     @Test
     void everyBadFileGetsItsLine() throws IOException {
         Files.writeString(temp.resolve("a.cex"), "");
         Files.writeString(temp.resolve("b.cex"), "cex 2\n");
-        Ran ran = Ran.of("replay", temp);
-        assertThat(ran.code()).isEqualTo(ExitCode.BAD_INPUT);
-        assertThat(ran.err().lines())
+        CliRun result = CliRun.of("replay", temp);
+        assertThat(result.code()).isEqualTo(ExitCode.BAD_INPUT);
+        assertThat(result.err().lines())
                 .hasSize(2)
                 .allMatch(line -> line.matches("pagetwin: .*[ab]\\.cex:\\d+:\\d+: found .*"));
     }
@@ -186,24 +186,25 @@ class BadInputTest {
 
     @Test
     void counterexampleOfAnUnknownBug() throws IOException {
-        Ran.committed(temp, BUG);
+        CliRun.committed(temp, BUG);
         Path file = temp.resolve(BUG + ".cex");
         Files.writeString(file, Files.readString(file).replace("bug      " + BUG, "bug      gone"));
         String line = file + ": found bug gone, expected a seeded bug; see pagetwin list bugs";
         bad("pagetwin: " + line, "shrink", file);
-        Ran replay = Ran.of("replay", file);
+        CliRun replay = CliRun.of("replay", file);
         assertThat(replay.code()).isEqualTo(ExitCode.FAIL);
         assertThat(replay.words()).startsWith(line.replace(": found", ": FAIL: found"));
     }
 
     @Test
     void printsAStackTraceOnRequest() {
-        assertThat(Ran.of("help", "nope", "--stack-trace").err()).contains("at dev.pagetwin.checker.cli.HelpCommand");
+        assertThat(CliRun.of("help", "nope", "--stack-trace").err())
+                .contains("at dev.pagetwin.checker.cli.HelpCommand");
     }
 
     @Test
     void linesStayLines() {
-        assertThat(Ran.of("help", "a\nb\u001b[31m\u202ec").err())
+        assertThat(CliRun.of("help", "a\nb\u001b[31m\u202ec").err())
                 .hasLineCount(1)
                 .contains("'a b?[31m?c'");
     }

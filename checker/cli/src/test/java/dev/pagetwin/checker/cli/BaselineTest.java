@@ -29,18 +29,18 @@ class BaselineTest {
         Path known = temp.resolve("known.txt");
         Path ktap = temp.resolve("out.ktap");
         Object[] replay = {"replay", BUG, "--design", BROKEN, "--baseline", known, "--ktap", ktap, "--html", temp};
-        assertThat(Ran.of(replay).code()).as("the first run records").isZero();
+        assertThat(CliRun.of(replay).code()).as("the first run records").isZero();
         assertThat(Files.readAllLines(known)).hasSize(2).last().asString().startsWith(BUG + ": at step 10");
-        assertThat(Ran.of(replay).code()).isZero();
+        assertThat(CliRun.of(replay).code()).isZero();
         assertThat(ktap).content().startsWith("KTAP version 1\n1..1\n").contains("\nok 1 ", "# SKIP known failure");
         assertThat(temp.resolve("index.html")).content().contains("FAIL (known)");
         Files.writeString(known, BUG + ": another failure\n");
-        assertThat(Ran.of(replay).code()).isEqualTo(ExitCode.FAIL);
+        assertThat(CliRun.of(replay).code()).isEqualTo(ExitCode.FAIL);
         assertThat(ktap).content().contains("\nnot ok 1 ");
     }
 
-    private Ran check(String... more) {
-        return Ran.of(Stream.concat(
+    private CliRun check(String... more) {
+        return CliRun.of(Stream.concat(
                         Stream.<Object>of(
                                 "check",
                                 "--design",
@@ -61,7 +61,7 @@ class BaselineTest {
 
     @Test
     void aKnownFailureDoesNotEndTheSearch() throws IOException {
-        Ran.committed(temp, "fork-keeps-write");
+        CliRun.committed(temp, "fork-keeps-write");
         Path known = temp.resolve("known.txt");
         check("--baseline=" + known);
         assertThat(check("--baseline=" + known).words()).contains("20,000 random steps", "PASS: ", " known)");
@@ -74,32 +74,35 @@ class BaselineTest {
     @Test
     void aSearchCutShortByAKnownFailureDoesNotPass() {
 
-        assertThat(Ran.of("explore", "--bug", "fork-keeps-write", "--out", temp, "--baseline", temp.resolve("b"))
+        assertThat(CliRun.of("explore", "--bug", "fork-keeps-write", "--out", temp, "--baseline", temp.resolve("b"))
                         .code())
                 .isEqualTo(ExitCode.INCONCLUSIVE);
     }
 
     @Test
     void bisectNeverRecordsABaseline() {
-        Ran ran = Ran.of("replay", BUG, "--design", BROKEN, "--bisect", "--baseline", temp.resolve("typo"));
-        assertThat(ran.code()).isEqualTo(2);
+        CliRun result = CliRun.of("replay", BUG, "--design", BROKEN, "--bisect", "--baseline", temp.resolve("typo"));
+        assertThat(result.code()).isEqualTo(2);
         assertThat(temp.resolve("typo")).doesNotExist();
     }
 
     @Test
     void bisectDoesNotBlameTheCommitForAnUnreadableFile() {
-        assertThat(Ran.of("replay", BUG, "typo", "--design", "mte", "--bisect").code())
+        assertThat(CliRun.of("replay", BUG, "typo", "--design", "mte", "--bisect")
+                        .code())
                 .isEqualTo(125);
     }
 
     @Test
     void bisectSkipsAnUntestableTarget() {
-        assertThat(Ran.of("replay", BUG, "--design", "mte", "--bisect").code()).isZero();
-        assertThat(Ran.of("replay", BUG, "--design", BROKEN, "--bisect").code()).isEqualTo(1);
-        assertThat(Ran.of("replay", BUG, "--kernel", temp.resolve("no-Image"), "--cache", temp, "--bisect")
+        assertThat(CliRun.of("replay", BUG, "--design", "mte", "--bisect").code())
+                .isZero();
+        assertThat(CliRun.of("replay", BUG, "--design", BROKEN, "--bisect").code())
+                .isEqualTo(1);
+        assertThat(CliRun.of("replay", BUG, "--kernel", temp.resolve("no-Image"), "--cache", temp, "--bisect")
                         .code())
                 .isEqualTo(125);
-        assertThat(Ran.of("explore", "--preset", "tiny-swap", "--depth", 1, "--bisect")
+        assertThat(CliRun.of("explore", "--preset", "tiny-swap", "--depth", 1, "--bisect")
                         .code())
                 .isEqualTo(125);
     }
@@ -114,10 +117,10 @@ class BaselineTest {
     void aDamagedBaselineIsRefusedBeforeAnySetup() throws IOException {
         for (String line : List.of("<<<<<<< HEAD", "=======", "||||||| base", ">>>>>>> topic", "lost tags with frok")) {
             Path known = Files.writeString(temp.resolve("known.txt"), "wrong data\n" + line + "\n");
-            Ran ran = Ran.of(
+            CliRun result = CliRun.of(
                     "check", "--linux", temp, "--cache", temp.resolve("cache"), "--out", temp, "--baseline", known);
-            assertThat(ran.code()).isEqualTo(ExitCode.BAD_INPUT);
-            assertThat(ran.err()).hasLineCount(1).contains("known.txt:2: found ");
+            assertThat(result.code()).isEqualTo(ExitCode.BAD_INPUT);
+            assertThat(result.err()).hasLineCount(1).contains("known.txt:2: found ");
             assertThat(temp.resolve("cache")).doesNotExist();
         }
     }

@@ -39,9 +39,9 @@ class BlessTest {
 
     /** What became of the file. */
     private static String bless(long seed) {
-        Ran ran = Ran.of("hunt", BUG, "--bless", "--seed", seed, "--steps", 50_000);
-        assertThat(ran.code()).as(ran.err()).isEqualTo(ExitCode.PASS);
-        String row = ran.out().lines().filter(line -> line.startsWith(BUG)).reduce("", (a, b) -> b);
+        CliRun result = CliRun.of("hunt", BUG, "--bless", "--seed", seed, "--steps", 50_000);
+        assertThat(result.code()).as(result.err()).isEqualTo(ExitCode.PASS);
+        String row = result.out().lines().filter(line -> line.startsWith(BUG)).reduce("", (a, b) -> b);
         return row.replaceFirst(".*[a-z]  ", "");
     }
 
@@ -74,9 +74,9 @@ class BlessTest {
     @Test
     void badFileIsNotOverwritten() throws IOException {
         Files.writeString(file, "mine\n");
-        Ran ran = Ran.of("hunt", BUG, "--bless");
-        assertThat(ran.code()).isEqualTo(ExitCode.BAD_INPUT);
-        assertThat(ran.err()).startsWith("pagetwin: " + file + ":1:1: ").hasLineCount(1);
+        CliRun result = CliRun.of("hunt", BUG, "--bless");
+        assertThat(result.code()).isEqualTo(ExitCode.BAD_INPUT);
+        assertThat(result.err()).startsWith("pagetwin: " + file + ":1:1: ").hasLineCount(1);
         assertThat(file).hasContent("mine\n");
     }
 }

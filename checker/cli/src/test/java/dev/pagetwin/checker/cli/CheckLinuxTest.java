@@ -66,12 +66,12 @@ class CheckLinuxTest {
         Output.write(directory.resolve("old/a.cex"), new KernelCex("0.0", FakeVm.PAGE_SIZE, "none", fixed).print());
     }
 
-    private Ran check(String... patches) {
+    private CliRun check(String... patches) {
         Output.write(directory.resolve("series.mbox"), String.join("", patches));
         return checkAgain("--seed=1", "--threads=1");
     }
 
-    private Ran checkAgain(Object... options) {
+    private CliRun checkAgain(Object... options) {
         return linux.run(directory, "check", withUsual(options));
     }
 
@@ -84,7 +84,7 @@ class CheckLinuxTest {
     void theReportIsTheSameWithAColdAWarmAndADamagedIndex() throws IOException {
         List<Path> others = linux.indexes();
         Output.write(directory.resolve("series.mbox"), patch("mm: count forks", "fork", seed("count forks on fork")));
-        Ran first = checkAgain("--threads=1", "--no-functional-change", "--append=new");
+        CliRun first = checkAgain("--threads=1", "--no-functional-change", "--append=new");
         assertThat(first.code()).as("%s", first).isEqualTo(ExitCode.FAIL);
         assertThat(first.words()).contains("forks in vmstat is +1, was 0");
         List<Path> added =
@@ -114,7 +114,7 @@ class CheckLinuxTest {
         String wrong = patch("mm: warn", "fork", seed("warning new_bug on fork"));
         List<Path> others = linux.indexes();
         Output.write(series, wrong);
-        Ran first = checkAgain("--append=early", "--verbose");
+        CliRun first = checkAgain("--append=early", "--verbose");
         assertThat(first.code()).as("%s", first).isEqualTo(ExitCode.FAIL);
         assertThat(first.words()).contains("without the base's index").doesNotContain("the rest, after a failure");
         assertThat(linux.indexes()).isEqualTo(others);
@@ -132,7 +132,7 @@ class CheckLinuxTest {
         Output.write(directory.resolve("series.mbox"), patch("mm: warn", "fork", seed("warning new_bug on fork")));
         Path report = directory.resolve("new/pagetwin-report.txt");
         try (FakeLinux moving = new FakeLinux(root, "")) {
-            Ran first = moving.run(directory, "check", withUsual("--fail-fast"));
+            CliRun first = moving.run(directory, "check", withUsual("--fail-fast"));
             assertThat(first.code()).as("%s", first).isEqualTo(ExitCode.FAIL);
             String firstReport = Files.readString(report);
 
@@ -168,14 +168,14 @@ class CheckLinuxTest {
         List<Integer> indexes = new ArrayList<>();
         for (String place : List.of("here", "there")) {
             Files.copy(file, Files.createDirectory(directory.resolve(place)).resolve("a.cex"));
-            Ran ran = linux.run(
+            CliRun result = linux.run(
                     directory,
                     "check",
                     "--patch=series.mbox",
                     "--counterexamples=" + place,
                     "--out=new",
                     "--steps=2000");
-            assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.PASS);
+            assertThat(result.code()).as("%s", result).isEqualTo(ExitCode.PASS);
             indexes.add(linux.indexes().size());
         }
         assertThat(indexes).containsOnly(indexes.get(0));
@@ -184,10 +184,10 @@ class CheckLinuxTest {
     @Test
     void onlyTheChosenStrategyRunsAndItsFailureNamesIt() {
         Output.write(directory.resolve("series.mbox"), patch("mm: warn", "mmap", seed("warning new_bug on mlock")));
-        Ran ran = checkAgain("--strategy=random", "--fail-fast", "--verbose");
+        CliRun result = checkAgain("--strategy=random", "--fail-fast", "--verbose");
 
-        assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.FAIL);
-        assertThat(ran.words())
+        assertThat(result.code()).as("%s", result).isEqualTo(ExitCode.FAIL);
+        assertThat(result.words())
                 .contains("Found by: random", "races, because of --strategy")
                 .contains("It runs as init of a VM. A short one could not be tried: reproducer.c: does not compile")
                 .containsPattern("random [\\d,]+ calls")
@@ -202,9 +202,9 @@ class CheckLinuxTest {
         assertBadInput(explore("--state=folio=small,limit=empty-pool"), "expected values that go together");
     }
 
-    private static void assertBadInput(Ran ran, String... message) {
-        assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.BAD_INPUT);
-        assertThat(ran.err()).hasLineCount(1).contains(message);
+    private static void assertBadInput(CliRun result, String... message) {
+        assertThat(result.code()).as("%s", result).isEqualTo(ExitCode.BAD_INPUT);
+        assertThat(result.err()).hasLineCount(1).contains(message);
     }
 
     private List<Path> written() {
@@ -219,13 +219,13 @@ class CheckLinuxTest {
                 Program.parse("setup pages=4; mmap; mlock; mremap to=2"),
                 Failure.of(Failure.Kind.LOST_TAGS, 3, "none"));
         Output.write(directory.resolve("old/b.cex"), new KernelCex("0.0", FakeVm.PAGE_SIZE, "none", old).print());
-        Ran ran = check(patch("mm: count mappings", "mmap", HARMLESS));
+        CliRun result = check(patch("mm: count mappings", "mmap", HARMLESS));
 
-        assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.PASS);
-        assertThat(ran.words())
+        assertThat(result.code()).as("%s", result).isEqualTo(ExitCode.PASS);
+        assertThat(result.words())
                 .contains("WARNING in old_bug (same-on-base: the base fails in the same way)")
                 .containsPattern("raced in [1-9]\\d* states");
-        assertThat(ran.out()).endsWith("\nPASS: no new failure; 1 of 1 changed line ran; no behaviour change\n");
+        assertThat(result.out()).endsWith("\nPASS: no new failure; 1 of 1 changed line ran; no behaviour change\n");
         assertThat(directory.resolve("new/pagetwin-report.txt"))
                 .content()
                 .contains("directed", "fault-injection", "races", "random", "start states", "left out")
@@ -239,19 +239,19 @@ class CheckLinuxTest {
     void aCampaignResumesWithItsOwnSeed() {
         Output.write(directory.resolve("series.mbox"), patch("mm: count mappings", "mmap", HARMLESS));
         for (int run = 0; run < 2; run++) {
-            Ran ran = checkAgain("--resume=campaign");
-            assertThat(ran.words()).containsPattern((run == 0 ? " 0" : " [1-9][\\d,]*") + " steps were saved");
-            assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.PASS);
+            CliRun result = checkAgain("--resume=campaign");
+            assertThat(result.words()).containsPattern((run == 0 ? " 0" : " [1-9][\\d,]*") + " steps were saved");
+            assertThat(result.code()).as("%s", result).isEqualTo(ExitCode.PASS);
         }
     }
 
     @Test
     void aMissingFlushFailsAndShowsTheTlb() throws IOException {
         Output.write(directory.resolve("series.mbox"), patch("mm: flush less", "munmap", seed("no-flush on munmap")));
-        Ran ran = checkAgain("--fail-fast", "--html=html");
+        CliRun result = checkAgain("--fail-fast", "--html=html");
 
-        assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.FAIL);
-        assertThat(ran.words())
+        assertThat(result.code()).as("%s", result).isEqualTo(ExitCode.FAIL);
+        assertThat(result.words())
                 .contains(
                         "FAIL: NoStaleTranslation in zap_one at call",
                         "1. a store clears the PTE of 0x7000 in ASID 4 page table: nothing; was frame 0x43201 dirty",
@@ -266,10 +266,10 @@ class CheckLinuxTest {
     void aBrokenInvariantFailsAtItsCall() {
         Output.write(
                 directory.resolve("series.mbox"), patch("mm: keep tags", "munmap", seed("orphaned-tags on munmap")));
-        Ran ran = checkAgain("--fail-fast");
+        CliRun result = checkAgain("--fail-fast");
 
-        assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.FAIL);
-        assertThat(ran.words()).containsPattern("FAIL: NoLeakedTagStorage at call \\d: swap slot 0:12");
+        assertThat(result.code()).as("%s", result).isEqualTo(ExitCode.FAIL);
+        assertThat(result.words()).containsPattern("FAIL: NoLeakedTagStorage at call \\d: swap slot 0:12");
     }
 
     @Test
@@ -281,17 +281,17 @@ class CheckLinuxTest {
                         + patch("mm: uncharge less", "munmap", seed("leak 4 committed memory on fork, munmap"))
                         + patch("mm: count forks", "fork", HARMLESS));
         // A tenth of the default budget finds a leak after two calls only by chance.
-        Ran ran = linux.run(
+        CliRun result = linux.run(
                 directory, "check", "--patch=series.mbox", "--counterexamples=old", "--out=new", "--fail-fast");
 
-        assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.FAIL);
-        assertThat(ran.words()).contains("leaked committed memory", "First failing patch: 2/3 mm: uncharge less");
+        assertThat(result.code()).as("%s", result).isEqualTo(ExitCode.FAIL);
+        assertThat(result.words()).contains("leaked committed memory", "First failing patch: 2/3 mm: uncharge less");
         assertThat(written()).hasSize(1);
         Path cex = written().get(0);
         Program shrunk = KernelCex.parse("", Files.readString(cex)).finding().program();
         assertThat(shrunk.calls()).extracting(Call::type).containsExactly(CallType.FORK, CallType.MUNMAP);
 
-        Ran again = linux.run(directory, "replay", "--patch=series.mbox", cex);
+        CliRun again = linux.run(directory, "replay", "--patch=series.mbox", cex);
         assertThat(again.code()).as("%s", again).isEqualTo(ExitCode.FAIL);
         assertThat(again.words()).contains("leaked committed memory");
 
@@ -302,11 +302,11 @@ class CheckLinuxTest {
                 .contains("use pagetwin replay");
 
         Output.write(directory.resolve("first.patch"), first);
-        Ran without = linux.run(directory, "replay", "--patch=first.patch", cex);
+        CliRun without = linux.run(directory, "replay", "--patch=first.patch", cex);
         assertThat(without.code()).as("%s", without).isEqualTo(ExitCode.PASS);
     }
 
-    private Ran replay(Object... more) {
+    private CliRun replay(Object... more) {
         return linux.run(
                 directory,
                 "replay",
@@ -320,9 +320,9 @@ class CheckLinuxTest {
                 patch("mm: reserve less", "fork", seed("sigbus on setup pool=tight, fork, store"))
                         + patch("mm: count", "mmap", HARMLESS));
         String options = "--patch=series.mbox --state=limit=empty-pool,sharing=forked --depth=1 --out=new";
-        Ran ran = linux.run(directory, "explore", (Object[]) options.split(" "));
-        assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.FAIL);
-        assertThat(ran.words())
+        CliRun result = linux.run(directory, "explore", (Object[]) options.split(" "));
+        assertThat(result.code()).as("%s", result).isEqualTo(ExitCode.FAIL);
+        assertThat(result.words())
                 .contains("First failing patch: 1/2")
                 .endsWith("FAIL: found 1 new failure: spurious SIGBUS");
 
@@ -330,7 +330,7 @@ class CheckLinuxTest {
         assertThat(replay(cex).code()).isEqualTo(ExitCode.FAIL);
         assertThat(linux.run(directory, "replay", cex).code()).isEqualTo(ExitCode.PASS);
         for (int run = 0; run < 2; run++) {
-            Ran accepted = linux.run(directory, "explore", (Object[]) (options + " --baseline=intended").split(" "));
+            CliRun accepted = linux.run(directory, "explore", (Object[]) (options + " --baseline=intended").split(" "));
             assertThat(accepted.code()).as("%s", accepted).isEqualTo(ExitCode.PASS);
             assertThat(accepted.words()).endsWith("1 accepted by --baseline");
         }
@@ -380,7 +380,7 @@ class CheckLinuxTest {
                 .doesNotContain("costlier");
     }
 
-    private Ran explore(Object... options) {
+    private CliRun explore(Object... options) {
         return linux.run(
                 directory,
                 "explore",
@@ -397,7 +397,7 @@ class CheckLinuxTest {
                 patch("mm: count forks", "fork", seed("count forks on fork"))
                         + patch("mm: unmap slowly", "munmap", seed("slow 20000 on munmap")));
 
-        Ran informed = explore("--html=report");
+        CliRun informed = explore("--html=report");
         assertThat(informed.code()).as("%s", informed).isEqualTo(ExitCode.PASS);
         assertThat(informed.words())
                 .contains("changed after fork in state default, forks in vmstat is +1, was 0; 1 transition")
@@ -412,13 +412,13 @@ class CheckLinuxTest {
         assertThat(replay(cex, "--no-functional-change").code()).isEqualTo(ExitCode.FAIL);
         assertThat(linux.run(directory, "replay", cex).words())
                 .contains("PASS: forks in vmstat is 0; the file says: is +1, was 0");
-        assertThat(Ran.of("show", cex).words())
+        assertThat(CliRun.of("show", cex).words())
                 .contains("changed forks in vmstat")
                 .doesNotContain("FAIL");
         assertThat(Files.readString(directory.resolve("report/index.html")))
                 .contains("States and calls", "munmap mm\\u003dA va\\u003d3");
 
-        Ran strict = explore("--no-functional-change", "--json");
+        CliRun strict = explore("--no-functional-change", "--json");
         assertThat(strict.code()).as("%s", strict).isEqualTo(ExitCode.FAIL);
         assertThat(strict.out()).contains("behaviourChanges", "costChanges", "behaviour change: forks in vmstat");
 
@@ -432,12 +432,12 @@ class CheckLinuxTest {
         Output.write(
                 directory.resolve("series.mbox"),
                 patch("mm: warn", "mmap", seed("warning intended on mmap map=shared")));
-        Ran failed = explore("--json");
+        CliRun failed = explore("--json");
         assertThat(failed.code()).as("%s", failed).isEqualTo(ExitCode.FAIL);
         Output.write(
                 directory.resolve("intended"),
                 failed.out().replaceFirst("(?s).*\"signature\": \"(WARNING[^\"]*).*", "$1\n"));
-        Ran accepted = explore("--baseline=intended", "--json");
+        CliRun accepted = explore("--baseline=intended", "--json");
         assertThat(accepted.code()).as("%s", accepted).isEqualTo(ExitCode.PASS);
         assertThat(accepted.words()).contains("every call, to depth 1");
     }
@@ -445,11 +445,11 @@ class CheckLinuxTest {
     @Test
     void reportOfASearchLeavesOutACrashOfTheBase() throws IOException {
         Output.write(directory.resolve("series.mbox"), patch("mm: count forks", "fork", HARMLESS));
-        Ran ran =
+        CliRun result =
                 linux.run(directory, "explore", "--patch=series.mbox", "--state=default", "--out=new", "--html=report");
 
-        assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.PASS);
-        assertThat(ran.words())
+        assertThat(result.code()).as("%s", result).isEqualTo(ExitCode.PASS);
+        assertThat(result.words())
                 .containsPattern("bugs of the base ended \\d+ transitions")
                 .contains("no file is written for a known failure")
                 .endsWith("no behaviour change");
@@ -457,7 +457,7 @@ class CheckLinuxTest {
         String page = Files.readString(directory.resolve("report/index.html"));
         JsonObject data =
                 JsonParser.parseString(page.split("id=\"data\">|</script>")[1]).getAsJsonObject();
-        Map<Boolean, Set<String>> made = new HashMap<>();
+        Map<Boolean, Set<String>> callsByLocked = new HashMap<>();
         for (JsonElement state :
                 data.getAsJsonArray("tables").get(0).getAsJsonObject().getAsJsonArray("states")) {
             JsonArray cells = state.getAsJsonObject().getAsJsonArray("transitions");
@@ -466,19 +466,19 @@ class CheckLinuxTest {
                 String call = data.getAsJsonArray("texts")
                         .get(cells.get(i).getAsInt())
                         .getAsString();
-                made.computeIfAbsent(locked, any -> new HashSet<>()).add(call.split(" ")[0]);
+                callsByLocked.computeIfAbsent(locked, unused -> new HashSet<>()).add(call.split(" ")[0]);
             }
         }
-        assertThat(made.get(false)).contains("mremap");
-        assertThat(made.get(true)).contains("munlock").doesNotContain("mremap");
+        assertThat(callsByLocked.get(false)).contains("mremap");
+        assertThat(callsByLocked.get(true)).contains("munlock").doesNotContain("mremap");
     }
 
     @Test
     void patchThatNeverRanIsInconclusive() {
-        Ran ran = check(patch("mm: count nothing", "unused", HARMLESS));
+        CliRun result = check(patch("mm: count nothing", "unused", HARMLESS));
 
-        assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.INCONCLUSIVE);
-        assertThat(ran.words())
+        assertThat(result.code()).as("%s", result).isEqualTo(ExitCode.INCONCLUSIVE);
+        assertThat(result.words())
                 .contains("never ran: mm/unused.c:5")
                 .endsWith("INCONCLUSIVE: the changed function do_unused() never ran");
     }
@@ -486,9 +486,9 @@ class CheckLinuxTest {
     @Test
     void aCounterexamplePassesWithACorrectedSeriesThatItDoesNotCover() {
         Output.write(directory.resolve("series.mbox"), patch("mm: count nothing", "unused", HARMLESS));
-        Ran ran = replay(directory.resolve("old/a.cex"));
-        assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.PASS);
-        assertThat(ran.words()).contains("0 of 1 changed line ran");
+        CliRun result = replay(directory.resolve("old/a.cex"));
+        assertThat(result.code()).as("%s", result).isEqualTo(ExitCode.PASS);
+        assertThat(result.words()).contains("0 of 1 changed line ran");
         assertThat(replay("--fail-under=75", directory.resolve("old/a.cex")).code())
                 .isEqualTo(ExitCode.INCONCLUSIVE);
     }
@@ -497,9 +497,9 @@ class CheckLinuxTest {
     void aBugOfTheBaseThatNeedsOneCallFewerIsInNoOutput() {
         Output.write(
                 directory.resolve("series.mbox"), patch("mm: lock early", "mmap", seed("warning old_bug on mremap")));
-        Ran ran = explore("--html=new/html", "--sarif=" + directory.resolve("sarif"), "--verbose");
-        assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.INCONCLUSIVE);
-        assertThat(ran.words())
+        CliRun result = explore("--html=new/html", "--sarif=" + directory.resolve("sarif"), "--verbose");
+        assertThat(result.code()).as("%s", result).isEqualTo(ExitCode.INCONCLUSIVE);
+        assertThat(result.words())
                 .contains("with one call added, dropped or moved", "may be a security bug")
                 .doesNotContain("mremap mm", "reproducer");
         assertThat(directory.resolve("sarif")).content().doesNotContain("mremap mm");
@@ -511,22 +511,22 @@ class CheckLinuxTest {
     @Test
     void aNewBugWithTheTitleOfAnOldOneFails() {
         Output.write(directory.resolve("series.mbox"), patch("mm: warn", "fork", seed("warning old_bug on fork")));
-        Ran ran = checkAgain("--fail-fast");
-        assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.FAIL);
+        CliRun result = checkAgain("--fail-fast");
+        assertThat(result.code()).as("%s", result).isEqualTo(ExitCode.FAIL);
         assertThat(written()).hasSize(1);
     }
 
     @Test
     void aPatchThatChangesLockingAlsoRunsWithLockdep() throws IOException {
-        Ran ran = check(patch(
+        CliRun result = check(patch(
                 "mm: invert", "fork", "spin_lock(ptl); splat(\"warning inversion on fork after soft-offline\");"));
-        assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.FAIL);
-        assertThat(ran.words())
+        assertThat(result.code()).as("%s", result).isEqualTo(ExitCode.FAIL);
+        assertThat(result.words())
                 .contains("WARNING in inversion", "Found by: lockdep", "because of spin_lock() in mm/fork.c");
         Path cex = written().get(0);
         assertThat(Files.readString(cex)).contains("--lockdep", "soft-offline");
         assertThat(replay("--lockdep", cex).code()).isEqualTo(ExitCode.FAIL);
-        for (Ran unchecked : List.of(replay(cex), checkAgain("--no-lockdep"))) {
+        for (CliRun unchecked : List.of(replay(cex), checkAgain("--no-lockdep"))) {
             assertThat(unchecked.code()).as("%s", unchecked).isEqualTo(ExitCode.PASS);
             assertThat(unchecked.words()).endsWith("lock order was not checked");
         }
@@ -535,9 +535,9 @@ class CheckLinuxTest {
 
     @Test
     void correctLockingPassesWithLockdepAndNeedsNoSecondIndex() throws IOException {
-        Ran ran = check(patch("mm: lock", "fork", "spin_lock(ptl);"));
-        assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.PASS);
-        assertThat(ran.words()).contains("with it, 1 of 1 changed line ran").doesNotContain("lockdep, although");
+        CliRun result = check(patch("mm: lock", "fork", "spin_lock(ptl);"));
+        assertThat(result.code()).as("%s", result).isEqualTo(ExitCode.PASS);
+        assertThat(result.words()).contains("with it, 1 of 1 changed line ran").doesNotContain("lockdep, although");
         assertThat(linux.indexes())
                 .allSatisfy(index -> assertThat(index.getParent().resolveSibling("config"))
                         .content()
@@ -550,10 +550,10 @@ class CheckLinuxTest {
         try (FakeLinux warning = new FakeLinux(root, "")) {
             Output.write(root.resolve("linux/mm/old.c"), "splat(\"warning old_inversion on soft-offline\");\n");
             // The search with lockdep gets a third of the steps, and shrinking the base's report takes 600 of them.
-            Ran ran = warning.run(
+            CliRun result = warning.run(
                     directory, "check", "--patch=series.mbox", "--counterexamples=old", "--out=new", "--steps=6000");
-            assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.PASS);
-            assertThat(ran.words()).contains("WARNING in old_inversion", "lock order was not checked in programs");
+            assertThat(result.code()).as("%s", result).isEqualTo(ExitCode.PASS);
+            assertThat(result.words()).contains("WARNING in old_inversion", "lock order was not checked in programs");
         }
     }
 }

@@ -50,23 +50,23 @@ class CommandsTest {
             List.of("unuse-forgets-restore", "free-keeps-flag", "save-fails-on-old-tags");
 
     @TempDir
-    private static Path few;
+    private static Path smallCorpus;
 
     @TempDir
     private Path temp;
 
     @BeforeAll
     static void copy() throws IOException {
-        Ran.committed(few, FAST.toArray(String[]::new));
+        CliRun.committed(smallCorpus, FAST.toArray(String[]::new));
     }
 
-    private static JsonObject json(Ran ran) {
-        return JsonParser.parseString(ran.out()).getAsJsonObject();
+    private static JsonObject json(CliRun result) {
+        return JsonParser.parseString(result.out()).getAsJsonObject();
     }
 
     /** The document without what the clock decides. */
-    private static JsonObject timeless(Ran ran) {
-        JsonObject json = json(ran);
+    private static JsonObject timeless(CliRun result) {
+        JsonObject json = json(result);
         assertThat(List.copyOf(json.keySet())).endsWith("timing");
         json.remove("timing");
         return json;
@@ -74,11 +74,13 @@ class CommandsTest {
 
     @Test
     void checkOfTheReferenceNeverDivergesAndReportsCoverageGaps() {
-        Ran ran = Ran.of("check", "--steps", 3000, "--preset", "tiny-swap", "--counterexamples", few, "--out", temp);
-        assertThat(ran.code()).isEqualTo(ExitCode.INCONCLUSIVE);
-        assertThat(ran.err()).isEmpty();
-        assertThat(ran.out()).contains("bugs caught   3 of " + SeededBugs.ALL.size() + ", by 3 of 3 counterexamples");
-        assertThat(ran.out().replaceAll("\\s+", " "))
+        CliRun result = CliRun.of(
+                "check", "--steps", 3000, "--preset", "tiny-swap", "--counterexamples", smallCorpus, "--out", temp);
+        assertThat(result.code()).isEqualTo(ExitCode.INCONCLUSIVE);
+        assertThat(result.err()).isEmpty();
+        assertThat(result.out())
+                .contains("bugs caught   3 of " + SeededBugs.ALL.size() + ", by 3 of 3 counterexamples");
+        assertThat(result.out().replaceAll("\\s+", " "))
                 .contains("INCONCLUSIVE: ", "bugs without a counterexample: ")
                 .doesNotContain("fork.copy-pte");
         assertThat(temp).isEmptyDirectory();
@@ -86,9 +88,9 @@ class CommandsTest {
 
     @Test
     void checkIsTheSameTwice() {
-        Object[] args = {"check", "--steps", 4000, "--seed", 7, "--counterexamples", few, "--json"};
-        JsonObject json = timeless(Ran.of(args));
-        assertThat(timeless(Ran.of(args))).isEqualTo(json);
+        Object[] args = {"check", "--steps", 4000, "--seed", 7, "--counterexamples", smallCorpus, "--json"};
+        JsonObject json = timeless(CliRun.of(args));
+        assertThat(timeless(CliRun.of(args))).isEqualTo(json);
         assertThat(json.get("steps").getAsLong()).isEqualTo(4000);
         assertThat(json.getAsJsonArray("presets")).hasSize(Presets.DEFAULT.size());
         assertThat(json.getAsJsonArray("operations")).hasSize(Ops.KINDS.size());
@@ -96,22 +98,23 @@ class CommandsTest {
 
     @Test
     void checkFollowsTheClock() {
-        Ran ran = Ran.of("check", "--for", "300ms", "--preset", "small", "--counterexamples", few, "--json");
-        assertThat(json(ran).getAsJsonArray("presets"))
+        CliRun result =
+                CliRun.of("check", "--for", "300ms", "--preset", "small", "--counterexamples", smallCorpus, "--json");
+        assertThat(json(result).getAsJsonArray("presets"))
                 .isNotEmpty()
                 .allMatch(preset -> preset.getAsJsonObject().get("steps").getAsLong() > 0);
     }
 
     @Test
     void checkFailsIfACounterexampleDoesNotHold() throws IOException {
-        String text = Files.readString(few.resolve("free-keeps-flag.cex"));
+        String text = Files.readString(smallCorpus.resolve("free-keeps-flag.cex"));
         Path file = Files.writeString(
                 temp.resolve("other.cex"),
                 text.replace("bug      free-keeps-flag", "bug      zero-page-keeps-old-tags"));
-        Ran ran = Ran.of("check", "--steps", 100, "--counterexamples", temp, "--quiet");
-        assertThat(ran.code()).isEqualTo(ExitCode.FAIL);
-        assertThat(ran.out()).isEqualTo("FAIL: 1 counterexample does not reproduce" + System.lineSeparator());
-        assertThat(Ran.of("replay", temp).words())
+        CliRun result = CliRun.of("check", "--steps", 100, "--counterexamples", temp, "--quiet");
+        assertThat(result.code()).isEqualTo(ExitCode.FAIL);
+        assertThat(result.out()).isEqualTo("FAIL: 1 counterexample does not reproduce" + System.lineSeparator());
+        assertThat(CliRun.of("replay", temp).words())
                 .startsWith(file + ": FAIL: on mte, all steps agree; the file says: diverges");
     }
 
@@ -121,35 +124,35 @@ class CommandsTest {
         Object[] args = {
             "check", "--design", design, "--preset", "fork+swapoff", "--seed", 1, "--steps", 50_000, "--out", temp
         };
-        Ran ran = Ran.of(args);
-        assertThat(ran.code()).isEqualTo(ExitCode.FAIL);
-        assertThat(ran.out()).contains(" counterexamples replayed, ", "State changes by step", "[spec ");
+        CliRun result = CliRun.of(args);
+        assertThat(result.code()).isEqualTo(ExitCode.FAIL);
+        assertThat(result.out()).contains(" counterexamples replayed, ", "State changes by step", "[spec ");
         Path file = onlyFile(temp);
         String name = String.valueOf(file.getFileName());
         assertThat(name).matches("forgetful-design-[a-z]+-[a-z]+-seed1\\.cex");
-        assertThat(ran.out().strip().replaceAll("\\s+", " ")).endsWith("; see " + name);
+        assertThat(result.out().strip().replaceAll("\\s+", " ")).endsWith("; see " + name);
         String text = Files.readString(file);
-        Ran.of(args);
+        CliRun.of(args);
         assertThat(onlyFile(temp)).hasContent(text);
-        assertThat(Ran.of("replay", file, "--design", design).code()).isEqualTo(ExitCode.FAIL);
-        assertThat(Ran.of("show", file).out())
+        assertThat(CliRun.of("replay", file, "--design", design).code()).isEqualTo(ExitCode.FAIL);
+        assertThat(CliRun.of("show", file).out())
                 .contains("It diverges at step ", "Shown as recorded, not replayed: found design forgetful-design")
                 .doesNotContain("On replay, ");
     }
 
     private static Path onlyFile(Path directory) throws IOException {
         try (var files = Files.list(directory)) {
-            List<Path> all = files.toList();
-            assertThat(all).hasSize(1);
-            return all.get(0);
+            List<Path> listed = files.toList();
+            assertThat(listed).hasSize(1);
+            return listed.get(0);
         }
     }
 
     @Test
     void foreignDesignThatIsRightAgrees() {
-        Ran ran = Ran.of("check", "--design", OwnDesign.class.getName(), "--steps", 20_000);
-        assertThat(ran.code()).isIn(ExitCode.PASS, ExitCode.INCONCLUSIVE);
-        assertThat(ran.out()).contains("tags are saved and zeroed where the design");
+        CliRun result = CliRun.of("check", "--design", OwnDesign.class.getName(), "--steps", 20_000);
+        assertThat(result.code()).isIn(ExitCode.PASS, ExitCode.INCONCLUSIVE);
+        assertThat(result.out()).contains("tags are saved and zeroed where the design");
     }
 
     @ParameterizedTest
@@ -163,59 +166,59 @@ class CommandsTest {
                 "review tag-storage --policies --pages 32 --ratio 4 --ticks 5",
             })
     void outputFitsATerminal(String command) {
-        Ran ran = Ran.of((Object[]) command.split(" "));
-        assertThat(ran.out().lines()).isNotEmpty().allMatch(line -> line.length() <= Wrap.WIDTH);
+        CliRun result = CliRun.of((Object[]) command.split(" "));
+        assertThat(result.out().lines()).isNotEmpty().allMatch(line -> line.length() <= Wrap.WIDTH);
     }
 
     @Test
     void replayHolds() {
-        Ran ran = Ran.of("replay", few);
-        assertThat(ran.code()).isEqualTo(ExitCode.PASS);
-        assertThat(ran.err()).isEmpty();
-        assertThat(ran.out().lines().filter(line -> line.startsWith("  REPRODUCED: at step ")))
+        CliRun result = CliRun.of("replay", smallCorpus);
+        assertThat(result.code()).isEqualTo(ExitCode.PASS);
+        assertThat(result.err()).isEmpty();
+        assertThat(result.out().lines().filter(line -> line.startsWith("  REPRODUCED: at step ")))
                 .hasSameSizeAs(FAST);
-        assertThat(json(Ran.of("replay", few, "--json")).getAsJsonArray("tests"))
+        assertThat(json(CliRun.of("replay", smallCorpus, "--json")).getAsJsonArray("tests"))
                 .hasSize(FAST.size());
     }
 
     @Test
     void aBugIsAsGoodAsItsFile() {
-        Ran ran = Ran.of("show", FAST.get(0));
-        assertThat(ran)
-                .isEqualTo(Ran.of(
+        CliRun result = CliRun.of("show", FAST.get(0));
+        assertThat(result)
+                .isEqualTo(CliRun.of(
                         "show", Counterexamples.directory().resolve("mte").resolve(FAST.get(0) + ".cex")));
-        assertThat(ran.out()).contains("A a process; v0 a virtual page; p0 a page frame; s0 a swap slot");
+        assertThat(result.out()).contains("A a process; v0 a virtual page; p0 a page frame; s0 a swap slot");
     }
 
     @Test
     void checkOfAllPresetsFitsAScreen() {
-        Ran ran = Ran.of("check", "--steps", 5000, "--counterexamples", few);
-        assertThat(ran.out().lines().count()).isLessThanOrEqualTo(25);
-        Ran verbose = Ran.of("check", "--steps", 5000, "--counterexamples", few, "--verbose");
+        CliRun result = CliRun.of("check", "--steps", 5000, "--counterexamples", smallCorpus);
+        assertThat(result.out().lines().count()).isLessThanOrEqualTo(25);
+        CliRun verbose = CliRun.of("check", "--steps", 5000, "--counterexamples", smallCorpus, "--verbose");
         assertThat(verbose.out()).contains("tiny-swap", "reclaim.unmap", "ProgramReadsItsTags");
         assertThat(verbose.out().lines()).allMatch(line -> line.length() <= Wrap.WIDTH);
     }
 
     @Test
     void aCrashHasAPlace() {
-        Ran ran = Ran.of(
+        CliRun result = CliRun.of(
                 "check", "--design", "example.BeyondTags", "--preset", "tiny-swap", "--steps", 20_000, "--out", temp);
-        assertThat(ran.code()).isEqualTo(ExitCode.FAIL);
-        assertThat(ran.out()).contains("BeyondTags.java:11, in swapRestore: Index 5 out of bounds for length 1");
+        assertThat(result.code()).isEqualTo(ExitCode.FAIL);
+        assertThat(result.out()).contains("BeyondTags.java:11, in swapRestore: Index 5 out of bounds for length 1");
     }
 
     @Test
     void shrinkKeepsAMinimalCounterexample() throws IOException {
-        Ran.committed(temp, FAST.get(0));
+        CliRun.committed(temp, FAST.get(0));
         Path file = temp.resolve(FAST.get(0) + ".cex");
-        Ran.of("shrink", file);
+        CliRun.of("shrink", file);
         String text = Files.readString(file);
-        Ran ran = Ran.of("shrink", file);
-        assertThat(ran.code()).isEqualTo(ExitCode.PASS);
-        assertThat(ran.words()).contains("cannot be shrunk further");
+        CliRun result = CliRun.of("shrink", file);
+        assertThat(result.code()).isEqualTo(ExitCode.PASS);
+        assertThat(result.words()).contains("cannot be shrunk further");
         assertThat(file).hasContent(text);
         Path copy = temp.resolve("copy");
-        assertThat(Ran.of("shrink", file, "--out", copy).code()).isEqualTo(ExitCode.PASS);
+        assertThat(CliRun.of("shrink", file, "--out", copy).code()).isEqualTo(ExitCode.PASS);
         assertThat(copy.resolve(file.getFileName())).hasContent(text);
     }
 
@@ -231,7 +234,7 @@ class CommandsTest {
         Counterexample longer = cex.withRun(run, new Minimal(ops.size(), null, Minimal.Claim.UNFINISHED));
         Path file = temp.resolve("unuse-restore-skips-prot-none.cex");
         Files.writeString(file, Counterexamples.print(longer.withEnd(cex.end())));
-        assertThat(Ran.of("shrink", file).code()).isEqualTo(ExitCode.PASS);
+        assertThat(CliRun.of("shrink", file).code()).isEqualTo(ExitCode.PASS);
         Counterexample shrunk = Counterexamples.load(file);
         assertThat(shrunk.steps()).hasSameSizeAs(cex.steps());
         assertThat(shrunk.end()).isEqualTo(cex.end());
@@ -239,29 +242,29 @@ class CommandsTest {
 
     @Test
     void replayOnTheModelSkipsProgramsOfSystemCalls() {
-        Ran ran = Ran.of("replay", "counterexamples/syscalls", "unuse-forgets-restore");
-        assertThat(ran.out()).contains("SKIP: a program of system calls needs --kernel or --linux", "1 REPRODUCED");
-        assertThat(ran.code()).isEqualTo(ExitCode.PASS);
-        assertThat(Ran.of("replay", "counterexamples/syscalls").code()).isEqualTo(ExitCode.INCONCLUSIVE);
+        CliRun result = CliRun.of("replay", "counterexamples/syscalls", "unuse-forgets-restore");
+        assertThat(result.out()).contains("SKIP: a program of system calls needs --kernel or --linux", "1 REPRODUCED");
+        assertThat(result.code()).isEqualTo(ExitCode.PASS);
+        assertThat(CliRun.of("replay", "counterexamples/syscalls").code()).isEqualTo(ExitCode.INCONCLUSIVE);
     }
 
     @Test
     void showFitsItsWidth() throws IOException {
         for (Path file : CexFiles.files(List.of(Counterexamples.directory()))) {
-            Ran ran = Ran.of("show", file);
-            assertThat(ran.code()).as("%s", file).isEqualTo(ExitCode.PASS);
+            CliRun result = CliRun.of("show", file);
+            assertThat(result.code()).as("%s", file).isEqualTo(ExitCode.PASS);
             // The replay command is not wrapped, as it has to survive copying.
-            assertThat(ran.out().lines())
+            assertThat(result.out().lines())
                     .as("%s", file)
                     .allMatch(line ->
                             line.length() <= Wrap.WIDTH || line.matches("  pagetwin replay --(kernel|linux) .*"));
-            assertThat(ran.out())
+            assertThat(result.out())
                     .contains(
                             file.getParent().endsWith("syscalls")
                                     ? List.of("Legend:")
                                     : List.of("Steps", "State changes"))
                     .doesNotContain("\u001b", "On replay, ");
-            assertThat(JsonParser.parseString(Ran.of("show", file, "--json").out())
+            assertThat(JsonParser.parseString(CliRun.of("show", file, "--json").out())
                             .isJsonObject())
                     .isTrue();
         }
@@ -271,17 +274,17 @@ class CommandsTest {
     void listsHaveEverything() {
         assertThat(list("bugs")).hasSize(SeededBugs.ALL.size());
         assertThat(list("calls")).hasSize(CallType.values().length);
-        assertThat(Ran.of("list", "calls").out())
+        assertThat(CliRun.of("list", "calls").out())
                 .contains("prot=rw|ro|none", "tag=0..15: the MTE tag", "munlock, see munlock(2)\n  unlocks pages");
         assertThat(list("promises")).hasSize(Promise.ALL.size() + RuleRow.ALL.size());
-        assertThat(Ran.of("list", "promises").words())
+        assertThat(CliRun.of("list", "promises").words())
                 .contains(
                         "exec ThreadAbi.STATE abi.exec",
                         "store-only ThreadAbi.ACCESS abi.store-only",
                         "lacks FEAT_MTE_STORE_ONLY");
         assertThat(list("ops")).hasSize(Ops.KINDS.size());
         assertThat(list("invariants")).hasSizeGreaterThan(Invariants.ALL.size() + Monitors.ALL.size());
-        assertThat(Ran.of("list", "invariants").words())
+        assertThat(CliRun.of("list", "invariants").words())
                 .contains(
                         "checked by --design, --source, --linux; on kernels on the state after each call",
                         "not on kernels: no kernel has dynamic tag storage",
@@ -292,15 +295,16 @@ class CommandsTest {
                         .toList()
                         .size());
         assertThat(list("features")).hasSize(Features.ALL.size());
-        assertThat(Ran.of("list", "bugs").out())
+        assertThat(CliRun.of("list", "bugs").out())
                 .contains(SeededBugs.ALL.stream().map(SeededBug::id).toList());
     }
 
     private static JsonArray list(String command) {
-        Ran text = Ran.of("list", command);
+        CliRun text = CliRun.of("list", command);
         assertThat(text.code()).isZero();
         assertThat(text.out().lines()).isNotEmpty().allMatch(line -> line.length() <= Wrap.WIDTH);
-        return JsonParser.parseString(Ran.of("list", command, "--json").out()).getAsJsonArray();
+        return JsonParser.parseString(CliRun.of("list", command, "--json").out())
+                .getAsJsonArray();
     }
 
     @ParameterizedTest
@@ -315,30 +319,30 @@ class CommandsTest {
                 "completion",
             })
     void helpShowsAnExampleAndTheExitCodes(String command) {
-        Ran ran = Ran.of((Object[]) (command + " --help").split(" "));
-        assertThat(ran.code()).isZero();
-        assertThat(ran.out()).contains("Example", "  pagetwin " + command, "Exit codes:");
-        assertThat(ran.out().lines()).allMatch(line -> line.length() <= Wrap.WIDTH);
+        CliRun result = CliRun.of((Object[]) (command + " --help").split(" "));
+        assertThat(result.code()).isZero();
+        assertThat(result.out()).contains("Example", "  pagetwin " + command, "Exit codes:");
+        assertThat(result.out().lines()).allMatch(line -> line.length() <= Wrap.WIDTH);
     }
 
     @Test
     void helpLeavesOutTheTargetOptionsThatACommandRejects() {
-        assertThat(Ran.of("run", "--help").out())
+        assertThat(CliRun.of("run", "--help").out())
                 .contains("--patch=", "--design=")
                 .doesNotContain("--strategy");
-        assertThat(Ran.of("review", "--help").out()).doesNotContain("--design=", "--source");
-        assertThat(Ran.of("list", "--help").out()).doesNotContain("--strategy", "--fail-fast");
-        assertThat(Ran.of("check", "--help").out()).contains("--strategy", "--design=");
+        assertThat(CliRun.of("review", "--help").out()).doesNotContain("--design=", "--source");
+        assertThat(CliRun.of("list", "--help").out()).doesNotContain("--strategy", "--fail-fast");
+        assertThat(CliRun.of("check", "--help").out()).contains("--strategy", "--design=");
     }
 
     @Test
     void versionNamesTheProgram() {
-        assertThat(Ran.of("--version").out()).startsWith("pagetwin ").contains("Java ");
+        assertThat(CliRun.of("--version").out()).startsWith("pagetwin ").contains("Java ");
     }
 
     @Test
     void topLevelHelpListsEveryCommand() {
-        String help = Ran.of("help").out();
+        String help = CliRun.of("help").out();
         assertThat(help.lines()
                         .filter(line -> line.matches("  [a-z]+  .*"))
                         .map(line -> line.strip().split(" ")[0]))
@@ -359,7 +363,7 @@ class CommandsTest {
     @Test
     void eachRuleIsListedWithBugsThatExist() throws IOException {
         String cases = Files.readString(Path.of("../bench/kernel/cases.toml"));
-        String listed = Ran.of("list", "promises").words();
+        String listed = CliRun.of("list", "promises").words();
         for (RuleRow rule : RuleRow.ALL) {
             assertThat(listed).contains(rule.name() + " " + rule.bug(), rule.inModel());
             assertThat(cases).containsPattern("\\[" + rule.bug() + "]\n(.+\n)*says = 'FAIL: .*" + rule.name());
@@ -369,7 +373,7 @@ class CommandsTest {
 
     @Test
     void aWordSelectsCallsAndKeepsTheCommonArguments() {
-        assertThat(Ran.of("list", "calls", "mte.").out())
+        assertThat(CliRun.of("list", "calls", "mte.").out())
                 .containsSubsequence("mte.state", "|\n  preferred|", "every call", "fail-nth=")
                 .doesNotContain("munlock");
     }

@@ -19,9 +19,9 @@ class EngineTest {
                 "check --steps 5 --master local | --master: found --engine local, expected --engine spark",
             })
     void anEngineThatIsNotThereIsMissedInOneLine(String args, String line) {
-        Ran ran = Ran.of((Object[]) args.split(" "));
-        assertThat(ran.err()).isEqualTo("pagetwin: " + line + System.lineSeparator());
-        assertThat(ran.out()).isEmpty();
-        assertThat(ran.code()).isEqualTo(ExitCode.BAD_INPUT);
+        CliRun result = CliRun.of((Object[]) args.split(" "));
+        assertThat(result.err()).isEqualTo("pagetwin: " + line + System.lineSeparator());
+        assertThat(result.out()).isEmpty();
+        assertThat(result.code()).isEqualTo(ExitCode.BAD_INPUT);
     }
 }

@@ -63,7 +63,7 @@ class ExampleTest {
             assertThat(failure).startsWith("ByAddress ").contains("State changes by step");
             String command =
                     failure.split("to replay: pagetwin ")[1].lines().findFirst().orElseThrow();
-            Ran replayed = Ran.of(WORD.matcher(command)
+            CliRun replayed = CliRun.of(WORD.matcher(command)
                     .results()
                     .map(word -> word.group().replace("'", ""))
                     .toArray());
@@ -90,8 +90,9 @@ class ExampleTest {
     @CsvSource({"BySlot, tiny-swap-in-free", "FoldOnMap, contpte+mremap+mprotect", "CountedBlocks, tiny-storage-large"})
     @Tag("slow")
     void theCorrectExamplesPassInEveryState(String design, String preset) {
-        Ran ran = Ran.of("explore", "--design", "example." + design, "--classpath", classes, "--preset", preset);
-        assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.PASS);
+        CliRun result =
+                CliRun.of("explore", "--design", "example." + design, "--classpath", classes, "--preset", preset);
+        assertThat(result.code()).as("%s", result).isEqualTo(ExitCode.PASS);
     }
 
     @ParameterizedTest
@@ -114,13 +115,13 @@ class ExampleTest {
         String classpath = "--classpath=" + temp;
         for (String command : List.of("check", "explore")) {
             Path out = temp.resolve(command);
-            Ran found = Ran.of(command, name, classpath, "--preset", preset, "--out", out);
+            CliRun found = CliRun.of(command, name, classpath, "--preset", preset, "--out", out);
             assertThat(found.code()).as("%s", found).isEqualTo(ExitCode.FAIL);
             Path file = CexFiles.below(out).get(0);
-            Ran replayed = Ran.of("replay", name, classpath, file);
+            CliRun replayed = CliRun.of("replay", name, classpath, file);
             assertThat(replayed.code()).isEqualTo(ExitCode.FAIL);
             assertThat(replayed.out()).contains(promise);
-            assertThat(Ran.of("show", name, classpath, file, "--html", temp.resolve("page.html"))
+            assertThat(CliRun.of("show", name, classpath, file, "--html", temp.resolve("page.html"))
                             .code())
                     .isZero();
             assertThat(temp.resolve("page.html")).content().contains(promise);
@@ -139,28 +140,28 @@ class ExampleTest {
             throws IOException {
         compileEdited(design, code, edit, temp);
         String name = "--design=example." + design;
-        Ran found = Ran.of("explore", name, "--classpath", temp, "--features", features, "--out", temp);
+        CliRun found = CliRun.of("explore", name, "--classpath", temp, "--features", features, "--out", temp);
         assertThat(found.code()).as("%s", found).isEqualTo(ExitCode.FAIL);
 
-        Ran replayed =
-                Ran.of("replay", name, "--classpath", temp, CexFiles.below(temp).get(0));
+        CliRun replayed = CliRun.of(
+                "replay", name, "--classpath", temp, CexFiles.below(temp).get(0));
         assertThat(replayed.code()).isEqualTo(ExitCode.FAIL);
         assertThat(replayed.out()).contains(promise);
     }
 
     @Test
     void anotherChoiceIsANoteUnlessStrict(@TempDir Path temp) {
-        assertThat(Ran.of("explore", "--design=mte-2020-fixed", "--preset=mprotect+split")
+        assertThat(CliRun.of("explore", "--design=mte-2020-fixed", "--preset=mprotect+split")
                         .words())
                 .contains("chooses otherwise than the reference", "PASS");
-        assertThat(Ran.of("explore", "--design=mte-2020-fixed", "--preset=mprotect+split", "--strict", "--out", temp)
+        assertThat(CliRun.of("explore", "--design=mte-2020-fixed", "--preset=mprotect+split", "--strict", "--out", temp)
                         .code())
                 .isEqualTo(ExitCode.FAIL);
     }
 
     @Test
     void aPresetThatDoesNotApplyIsSkippedWithTheReason() {
-        assertThat(Ran.of("explore", "--design=adi-repaired", "--preset=adi+pin", "--preset=tag-storage+migration")
+        assertThat(CliRun.of("explore", "--design=adi-repaired", "--preset=adi+pin", "--preset=tag-storage+migration")
                         .words())
                 .contains(
                         "SKIP tag-storage+migration: SPARC has no dynamic tag storage",
@@ -257,7 +258,8 @@ class ExampleTest {
                 field,
                 field + "public boolean reservesAtAllocation(int head, int pages) { return false; }",
                 temp);
-        Ran ran = Ran.of("check", "--design=example.CountedBlocks", "--classpath", temp, "--for=1s", "--out", temp);
-        assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.PASS);
+        CliRun result =
+                CliRun.of("check", "--design=example.CountedBlocks", "--classpath", temp, "--for=1s", "--out", temp);
+        assertThat(result.code()).as("%s", result).isEqualTo(ExitCode.PASS);
     }
 }

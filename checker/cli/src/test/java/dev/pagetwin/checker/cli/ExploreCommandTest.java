@@ -25,10 +25,10 @@ class ExploreCommandTest {
     @Test
     @Tag("slow")
     void aPresetThatHoldsIsExhausted() {
-        Ran ran = Ran.of("explore", "--preset", "tiny-unmap", "--out", temp);
-        assertThat(ran.err()).isEmpty();
-        assertThat(ran.code()).isEqualTo(ExitCode.PASS);
-        assertThat(ran.out())
+        CliRun result = CliRun.of("explore", "--preset", "tiny-unmap", "--out", temp);
+        assertThat(result.err()).isEmpty();
+        assertThat(result.code()).isEqualTo(ExitCode.PASS);
+        assertThat(result.out())
                 .contains("design mte, symmetry on, 2 threads")
                 .containsPattern("tiny-unmap +exhausted +20,878 +221,642 +29 +- +0 ")
                 .contains("never reached  ")
@@ -38,9 +38,9 @@ class ExploreCommandTest {
     @Test
     @Tag("slow")
     void theSpecificationCanBeExploredAlone() {
-        Ran ran = Ran.of("explore", "--preset", "tiny-unmap", "--spec-only", "--symmetry", "off", "--json");
-        assertThat(ran.code()).isEqualTo(ExitCode.PASS);
-        JsonObject json = JsonParser.parseString(ran.out()).getAsJsonObject();
+        CliRun result = CliRun.of("explore", "--preset", "tiny-unmap", "--spec-only", "--symmetry", "off", "--json");
+        assertThat(result.code()).isEqualTo(ExitCode.PASS);
+        JsonObject json = JsonParser.parseString(result.out()).getAsJsonObject();
         assertThat(json.get("verdict").getAsString()).isEqualTo("pass");
         assertThat(json.get("subject").getAsString()).isEqualTo("the specification alone, symmetry off, 2 threads");
         assertThat(json.get("divergence").isJsonNull()).isTrue();
@@ -50,14 +50,14 @@ class ExploreCommandTest {
 
     @Test
     void aBugIsFoundWrittenAndReplayed() throws Exception {
-        Ran ran = Ran.of("explore", "--bug", "fork-keeps-write", "--out", temp);
-        assertThat(ran.code()).isEqualTo(ExitCode.FAIL);
+        CliRun result = CliRun.of("explore", "--bug", "fork-keeps-write", "--out", temp);
+        assertThat(result.code()).isEqualTo(ExitCode.FAIL);
         Path file = temp.resolve("fork-keeps-write.cex");
         assertThat(Counterexamples.load(file).minimal().text()).isEqualTo("4 steps, shortest possible");
-        assertThat(ran.out()).contains("It diverges at step 4").contains("FAIL: swap+fork in 4 steps");
-        assertThat(Ran.of("replay", file).code()).isEqualTo(ExitCode.PASS);
+        assertThat(result.out()).contains("It diverges at step 4").contains("FAIL: swap+fork in 4 steps");
+        assertThat(CliRun.of("replay", file).code()).isEqualTo(ExitCode.PASS);
         String text = Files.readString(file);
-        Ran proven = Ran.of("shrink", "--exhaustive", file);
+        CliRun proven = CliRun.of("shrink", "--exhaustive", file);
         assertThat(proven.code()).isEqualTo(ExitCode.PASS);
         assertThat(proven.words()).isEqualTo("PASS: " + file + ": 4 steps, shortest possible");
         assertThat(Files.readString(file)).isEqualTo(text);
@@ -65,23 +65,23 @@ class ExploreCommandTest {
 
     @Test
     void aCommittedFileIsProvenShortest() throws Exception {
-        Ran.committed(temp, "free-keeps-flag");
+        CliRun.committed(temp, "free-keeps-flag");
         Path file = temp.resolve("free-keeps-flag.cex");
-        Ran proven = Ran.of("shrink", "--exhaustive", file);
+        CliRun proven = CliRun.of("shrink", "--exhaustive", file);
         assertThat(proven.code()).isEqualTo(ExitCode.PASS);
         assertThat(Counterexamples.load(file).minimal().text()).matches("4 of \\d+ steps, shortest possible");
     }
 
     @Test
     void reportsALimit() {
-        Ran ran = Ran.of("explore", "--preset", "tiny-swap", "--depth", "6", "--quiet");
-        assertThat(ran.code()).isEqualTo(ExitCode.INCONCLUSIVE);
-        assertThat(ran.out()).isEqualTo("INCONCLUSIVE: tiny-swap, the depth of 6 steps was reached\n");
+        CliRun result = CliRun.of("explore", "--preset", "tiny-swap", "--depth", "6", "--quiet");
+        assertThat(result.code()).isEqualTo(ExitCode.INCONCLUSIVE);
+        assertThat(result.out()).isEqualTo("INCONCLUSIVE: tiny-swap, the depth of 6 steps was reached\n");
     }
 
     @Test
     void aDesignOfOnesOwnIsExploredWithoutSymmetry() {
-        Ran own = Ran.of(
+        CliRun own = CliRun.of(
                 "explore",
                 "--preset",
                 "tiny-unmap",
@@ -97,10 +97,10 @@ class ExploreCommandTest {
     @Tag("slow")
     void aWrongDesignOfOnesOwnGetsAFile() {
         String design = ForgetfulDesign.class.getName();
-        Ran ran = Ran.of("explore", "--design", design, "--preset", "fork+swapoff", "--out", temp, "--quiet");
-        assertThat(ran.code()).as(ran.toString()).isEqualTo(ExitCode.FAIL);
+        CliRun result = CliRun.of("explore", "--design", design, "--preset", "fork+swapoff", "--out", temp, "--quiet");
+        assertThat(result.code()).as(result.toString()).isEqualTo(ExitCode.FAIL);
         Path file = temp.resolve("forgetful-design-fork-swapoff-explored.cex");
-        assertThat(Ran.of("replay", file, "--design", design).code()).isEqualTo(ExitCode.FAIL);
+        assertThat(CliRun.of("replay", file, "--design", design).code()).isEqualTo(ExitCode.FAIL);
     }
 
     @Test
@@ -116,13 +116,13 @@ class ExploreCommandTest {
     }
 
     private static void bad(String message, Object... arguments) {
-        Object[] all = new Object[arguments.length + 1];
-        all[0] = "explore";
-        System.arraycopy(arguments, 0, all, 1, arguments.length);
-        Ran ran = Ran.of(all);
-        assertThat(ran.code()).as(message).isEqualTo(ExitCode.BAD_INPUT);
-        assertThat(ran.err()).contains(message);
-        assertThat(ran.err().lines()).hasSize(1);
+        Object[] commandLine = new Object[arguments.length + 1];
+        commandLine[0] = "explore";
+        System.arraycopy(arguments, 0, commandLine, 1, arguments.length);
+        CliRun result = CliRun.of(commandLine);
+        assertThat(result.code()).as(message).isEqualTo(ExitCode.BAD_INPUT);
+        assertThat(result.err()).contains(message);
+        assertThat(result.err().lines()).hasSize(1);
     }
 
     @Test
@@ -130,7 +130,7 @@ class ExploreCommandTest {
         List<List<String>> tables = new ArrayList<>();
         for (int threads : new int[] {1, 3}) {
             Path table = temp.resolve(threads + ".tsv");
-            Ran ran = Ran.of(
+            CliRun result = CliRun.of(
                     "explore",
                     "--features=swapoff,fork",
                     "--features=zap,mlock",
@@ -139,7 +139,7 @@ class ExploreCommandTest {
                     threads,
                     "--table",
                     table);
-            assertThat(ran.out()).contains("INCONCLUSIVE: fork+swapoff, stopped at depth");
+            assertThat(result.out()).contains("INCONCLUSIVE: fork+swapoff, stopped at depth");
             tables.add(Files.readAllLines(table));
         }
         assertThat(tables.get(0)).hasSize(3).isEqualTo(tables.get(1));
@@ -149,14 +149,16 @@ class ExploreCommandTest {
 
     @Test
     void explainsUnknownAndIncompatibleFeatures() {
-        assertThat(Ran.of("explore", "--features=swapof,fork").err()).contains("did you mean swapoff?");
-        assertThat(Ran.of("check", "--features=shmem,thp").err()).contains("no large folios in shmem");
+        assertThat(CliRun.of("explore", "--features=swapof,fork").err()).contains("did you mean swapoff?");
+        assertThat(CliRun.of("check", "--features=shmem,thp").err()).contains("no large folios in shmem");
     }
 
     @Test
     void featuresAndPresetsEachFitOnAScreen() {
         for (String list : List.of("features", "presets")) {
-            assertThat(Ran.of("list", list).out().lines()).hasSizeBetween(5, 24).allMatch(line -> line.length() <= 80);
+            assertThat(CliRun.of("list", list).out().lines())
+                    .hasSizeBetween(5, 24)
+                    .allMatch(line -> line.length() <= 80);
         }
     }
 
@@ -164,7 +166,7 @@ class ExploreCommandTest {
     void aTableNeverReplacesADevice(@TempDir Path directory) throws IOException {
         Path link = Files.createSymbolicLink(directory.resolve("null"), Path.of("/dev/null"));
 
-        assertThat(Ran.of("explore", "--features", "zap", "--table", link).code())
+        assertThat(CliRun.of("explore", "--features", "zap", "--table", link).code())
                 .isEqualTo(ExitCode.BAD_INPUT);
         assertThatThrownBy(() -> Output.write(link, "")).hasMessageContaining("not a regular file");
         assertThat(link).isSymbolicLink();

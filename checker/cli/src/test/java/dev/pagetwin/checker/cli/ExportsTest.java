@@ -27,13 +27,13 @@ class ExportsTest {
     private static Path hunted;
 
     private static Path file;
-    private static Ran hunt;
+    private static CliRun hunt;
 
     @TempDir
     private Path temp;
 
-    private static Ran hunt(Path directory) {
-        return Ran.of(
+    private static CliRun hunt(Path directory) {
+        return CliRun.of(
                 "hunt",
                 BUG,
                 "--seed",
@@ -83,7 +83,7 @@ class ExportsTest {
                 .contains("<a href=\"" + BUG + ".html\">", "PASS: 1 of 1 bug found");
         assertThat(Files.readString(hunted.resolve("pages").resolve(BUG + ".html")))
                 .contains("The run before shrinking", "It diverges at step 4");
-        assertThat(Ran.of("replay", file).code()).isEqualTo(ExitCode.PASS);
+        assertThat(CliRun.of("replay", file).code()).isEqualTo(ExitCode.PASS);
     }
 
     @Test
@@ -97,17 +97,17 @@ class ExportsTest {
     @Test
     void showWritesThePageOfAFile() throws IOException {
         Path page = temp.resolve("new/page.html");
-        Ran ran = Ran.of("show", file, "--html", page);
-        assertThat(ran).isEqualTo(new Ran(ExitCode.PASS, "written to " + page + System.lineSeparator(), ""));
+        CliRun result = CliRun.of("show", file, "--html", page);
+        assertThat(result).isEqualTo(new CliRun(ExitCode.PASS, "written to " + page + System.lineSeparator(), ""));
         String text = Files.readString(page);
-        Ran.of("show", file, "--html", page, "--quiet");
+        CliRun.of("show", file, "--html", page, "--quiet");
         assertThat(page).hasContent(text);
         assertThat(names(temp.resolve("new"))).containsExactly("page.html");
     }
 
     @Test
     void exploreWritesThePageOfTheShortest() throws IOException {
-        Ran ran = Ran.of(
+        CliRun result = CliRun.of(
                 "explore",
                 "--bug",
                 BUG,
@@ -120,7 +120,7 @@ class ExportsTest {
                 "--sarif",
                 temp.resolve("out.sarif"),
                 "--quiet");
-        assertThat(ran.code()).isEqualTo(ExitCode.FAIL);
+        assertThat(result.code()).isEqualTo(ExitCode.FAIL);
         assertThat(names(temp.resolve("pages"))).containsExactly(BUG + ".cex", BUG + ".html", "index.html");
         assertThat(temp.resolve("pages/index.html")).content().contains("New states at each depth", "shortest");
         assertThat(json(temp.resolve("out.sarif")).toString()).contains("out/" + BUG + ".cex");
@@ -129,8 +129,8 @@ class ExportsTest {
     @Test
     @Tag("slow")
     void checkOfAWrongDesignWritesItsPageAndFails() throws Exception {
-        Ran.committed(temp, "unuse-forgets-restore");
-        Ran ran = Ran.of(
+        CliRun.committed(temp, "unuse-forgets-restore");
+        CliRun result = CliRun.of(
                 "check",
                 "--design",
                 ForgetfulDesign.class.getName(),
@@ -149,7 +149,7 @@ class ExportsTest {
                 "--quiet",
                 "--counterexamples",
                 temp);
-        assertThat(ran.code()).isEqualTo(ExitCode.FAIL);
+        assertThat(result.code()).isEqualTo(ExitCode.FAIL);
         assertThat(names(temp.resolve("pages"))).hasSize(3).contains("index.html");
         assertThat(temp.resolve("pages/index.html"))
                 .content()
@@ -173,7 +173,7 @@ class ExportsTest {
         assertThat(suite.getAttribute("failures")).isEqualTo("0");
         Element test = (Element) suite.getElementsByTagName("testcase").item(0);
         assertThat(test.getAttribute("name")).isEqualTo(BUG);
-        Ran.of("hunt", "unuse-forgets-restore", "--steps", 3, "--junit-xml", temp.resolve("none.xml"));
+        CliRun.of("hunt", "unuse-forgets-restore", "--steps", 3, "--junit-xml", temp.resolve("none.xml"));
         assertThat(temp.resolve("none.xml")).content().contains("errors=\"1\"", "not found in ");
     }
 
@@ -185,7 +185,7 @@ class ExportsTest {
         Files.writeString(temp.resolve("bad.cex"), "cex 2\n");
         Path xml = temp.resolve("out.xml");
         Path sarif = temp.resolve("out.sarif");
-        Ran ran = Ran.of(
+        CliRun result = CliRun.of(
                 "replay",
                 file,
                 temp.resolve("other.cex"),
@@ -194,7 +194,7 @@ class ExportsTest {
                 xml,
                 "--sarif",
                 sarif);
-        assertThat(ran.code()).isEqualTo(ExitCode.BAD_INPUT);
+        assertThat(result.code()).isEqualTo(ExitCode.BAD_INPUT);
         Element suite = (Element) xml(xml).getFirstChild().getNextSibling();
         assertThat(suite.getAttribute("tests")).isEqualTo("3");
         assertThat(suite.getAttribute("failures")).isEqualTo("1");
@@ -249,7 +249,7 @@ class ExportsTest {
     @Test
     void itfHasAStateAfterEachStepWithTheActionTaken() throws IOException {
         Path itf = temp.resolve("a.itf.json");
-        Ran.of("show", file, "--itf", itf, "--quiet");
+        CliRun.of("show", file, "--itf", itf, "--quiet");
         JsonObject json = json(itf);
         assertThat(json.getAsJsonObject("#meta").get("format").getAsString()).isEqualTo("ITF");
         var states = json.getAsJsonArray("states");
@@ -279,7 +279,7 @@ class ExportsTest {
     void graphForksWhereTheSidesDisagree() throws Exception {
         Path dot = temp.resolve("a.dot");
         Path svg = temp.resolve("a.svg");
-        Ran.of("show", file, "--dot", dot, "--svg", svg, "--quiet");
+        CliRun.of("show", file, "--dot", dot, "--svg", svg, "--quiet");
         // In the specification this bug's last step leads back to a state that has been.
         assertThat(dot).content().startsWith("digraph ").contains("s3 -> s1 [", "s3 -> impl [", "color=red");
         assertThat(xml(svg).getAttribute("role")).isEqualTo("img");
@@ -288,18 +288,18 @@ class ExportsTest {
 
     @Test
     void showJsonAndQuietSayLittle() {
-        assertThat(Ran.of("show", file, "--quiet").out().lines())
+        assertThat(CliRun.of("show", file, "--quiet").out().lines())
                 .hasSize(1)
                 .first()
                 .asString()
                 .startsWith(BUG + " diverges at step 4: ");
-        assertThat(Ran.of("show", file).out()).doesNotContain("\u001b");
+        assertThat(CliRun.of("show", file).out()).doesNotContain("\u001b");
     }
 
     @Test
     void shrinkWritesMachineReadableResults() {
-        Ran ran = Ran.of("shrink", file, "--out", temp.resolve("short"), "--json");
-        JsonObject json = JsonParser.parseString(ran.out()).getAsJsonObject();
+        CliRun result = CliRun.of("shrink", file, "--out", temp.resolve("short"), "--json");
+        JsonObject json = JsonParser.parseString(result.out()).getAsJsonObject();
         assertThat(json.get("before").getAsInt()).isEqualTo(json.get("after").getAsInt());
         assertThat(json.getAsJsonObject("counterexample").get("id").getAsString())
                 .isEqualTo(BUG);
@@ -327,23 +327,23 @@ class ExportsTest {
     }
 
     private static void bad(String line, Object... args) {
-        assertThat(Ran.of(args))
-                .isEqualTo(new Ran(ExitCode.BAD_INPUT, "", "pagetwin: " + line + System.lineSeparator()));
+        assertThat(CliRun.of(args))
+                .isEqualTo(new CliRun(ExitCode.BAD_INPUT, "", "pagetwin: " + line + System.lineSeparator()));
     }
 
     // ---- shells and manuals
 
     @Test
     void completionKnowsEveryCommand() {
-        Ran ran = Ran.of("completion");
-        assertThat(ran.code()).isZero();
-        assertThat(ran.out()).startsWith("#!").contains("complete -F", "check", "explore", "show", "--html");
+        CliRun result = CliRun.of("completion");
+        assertThat(result.code()).isZero();
+        assertThat(result.out()).startsWith("#!").contains("complete -F", "check", "explore", "show", "--html");
     }
 
     @Test
     void whereAFileIsTakenAShellCompletesNamesOfBugs() throws Exception {
         Path script = Files.writeString(
-                temp.resolve("completion"), Ran.of("completion").out());
+                temp.resolve("completion"), CliRun.of("completion").out());
         for (String command : List.of("show", "replay", "shrink")) {
             Process bash = new ProcessBuilder(
                             "bash",

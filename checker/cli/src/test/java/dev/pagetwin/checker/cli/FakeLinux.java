@@ -118,17 +118,17 @@ final class FakeLinux implements AutoCloseable {
     }
 
     /** Runs a command on the tree in this JVM. The files that its options name are in the directory. */
-    Ran run(Path directory, String command, Object... arguments) {
+    CliRun run(Path directory, String command, Object... arguments) {
         System.setProperty(PATH_PROPERTY, path());
         try {
-            return Ran.of(line(directory, command, arguments).toArray());
+            return CliRun.of(line(directory, command, arguments).toArray());
         } finally {
             System.clearProperty(PATH_PROPERTY);
         }
     }
 
     /** Like {@link #run}, in a new JVM, which costs seconds. */
-    Ran spawn(Path directory, String command, Object... arguments) {
+    CliRun spawn(Path directory, String command, Object... arguments) {
         List<String> line = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:TieredStopAtLevel=1",
@@ -139,7 +139,7 @@ final class FakeLinux implements AutoCloseable {
         line.addAll(line(directory, command, arguments));
         line.add("--progress=none");
         Subprocess.Result result = new Subprocess(line).with("PATH", path()).run(root, Duration.ofMinutes(10));
-        return new Ran(result.code(), result.out(), result.err());
+        return new CliRun(result.code(), result.out(), result.err());
     }
 
     /** The cached indexes of the base. */

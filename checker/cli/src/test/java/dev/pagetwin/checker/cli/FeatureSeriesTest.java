@@ -66,11 +66,11 @@ class FeatureSeriesTest {
     }
 
     /** The two searches for deleted lines get a sixth of the steps each. */
-    private Ran check(String diff) {
+    private CliRun check(String diff) {
         return check(diff, 9000);
     }
 
-    private Ran check(String diff, int steps) {
+    private CliRun check(String diff, int steps) {
         Finding fixed = new Finding(
                 Program.parse("setup; mmap; madvise.keeponfork; load"),
                 new Failure(Failure.Kind.LOST_TAGS, "", 2, "none", "", null, 0));
@@ -89,7 +89,7 @@ class FeatureSeriesTest {
     }
 
     /** With its other value, the sysctl leads to a return, and to this effect. */
-    private Ran checkSysctl(int initial, String effect) {
+    private CliRun checkSysctl(int initial, String effect) {
         String other = ";if " + KNOB + "=" + (1 - initial) + " ";
         String code = """
                 static int eager = %1$d; /* the default */
@@ -109,17 +109,17 @@ class FeatureSeriesTest {
 
     @Test
     void aSysctlThatIsOnByDefaultAndWhoseOffBranchReturnsPasses() {
-        Ran ran = checkSysctl(1, "shift 0");
+        CliRun result = checkSysctl(1, "shift 0");
 
-        assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.PASS);
-        assertThat(ran.words()).contains("eager (sysctl, default 1, searched with 0)", "5 of 5 changed lines ran");
+        assertThat(result.code()).as("%s", result).isEqualTo(ExitCode.PASS);
+        assertThat(result.words()).contains("eager (sysctl, default 1, searched with 0)", "5 of 5 changed lines ran");
     }
 
     @Test
     void aBugBehindAKnobThatIsOffFailsAndReplaysWithItsSetting() throws IOException {
-        Ran ran = checkSysctl(0, "warning eager_bug on mmap map=shared");
+        CliRun result = checkSysctl(0, "warning eager_bug on mmap map=shared");
 
-        assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.FAIL);
+        assertThat(result.code()).as("%s", result).isEqualTo(ExitCode.FAIL);
         Path cex = Directories.files(directory.resolve("new")).stream()
                 .filter(file -> file.toString().endsWith(".cex"))
                 .findFirst()
@@ -143,10 +143,10 @@ class FeatureSeriesTest {
 
     @Test
     void aWarningOfAStoreHandlerFails() {
-        Ran ran = checkSysctl(0, "warns");
+        CliRun result = checkSysctl(0, "warns");
 
-        assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.FAIL);
-        assertThat(ran.words()).contains("while booting with --set '" + KNOB + "=1'");
+        assertThat(result.code()).as("%s", result).isEqualTo(ExitCode.FAIL);
+        assertThat(result.words()).contains("while booting with --set '" + KNOB + "=1'");
     }
 
     @Test
@@ -161,45 +161,47 @@ class FeatureSeriesTest {
                 spin_lock(ptl); splat("if %s=1 warning inversion on mmap map=shared");
                 }
                 """.formatted(MMAP, seed("file " + KNOB + " 0"), KNOB);
-        Ran ran = check("--- /dev/null\n+++ b/mm/knob.c\n@@ -0,0 +1,8 @@\n" + code.replaceAll("(?m)^", "+"), 6000);
+        CliRun result =
+                check("--- /dev/null\n+++ b/mm/knob.c\n@@ -0,0 +1,8 @@\n" + code.replaceAll("(?m)^", "+"), 6000);
 
-        assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.FAIL);
-        assertThat(ran.words()).contains("WARNING in inversion", "--lockdep", "--set '" + KNOB + "=1'");
+        assertThat(result.code()).as("%s", result).isEqualTo(ExitCode.FAIL);
+        assertThat(result.words()).contains("WARNING in inversion", "--lockdep", "--set '" + KNOB + "=1'");
     }
 
-    private Ran checkDeletion(String file) {
+    private CliRun checkDeletion(String file) {
         return check("--- a/mm/%1$s.c\n+++ b/mm/%1$s.c\n@@ -6,2 +6 @@\n-repair();\n }\n".formatted(file));
     }
 
     @Test
     void aDeletedLineThatTheBaseNeverRunsIsNoPass() {
-        Ran ran = checkDeletion("cold");
+        CliRun result = checkDeletion("cold");
 
-        assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.INCONCLUSIVE);
-        assertThat(ran.words()).contains("never ran: deleted mm/cold.c:6 in work()");
+        assertThat(result.code()).as("%s", result).isEqualTo(ExitCode.INCONCLUSIVE);
+        assertThat(result.words()).contains("never ran: deleted mm/cold.c:6 in work()");
     }
 
     @ParameterizedTest
     @CsvSource({"hot, false", "far, true"})
     void theBaseIsSearchedIfTheSamplesMissADeletedLine(String file, boolean searched) {
-        Ran ran = checkDeletion(file);
+        CliRun result = checkDeletion(file);
 
-        assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.PASS);
-        assertThat(ran.words().contains("a further search of the base")).isEqualTo(searched);
+        assertThat(result.code()).as("%s", result).isEqualTo(ExitCode.PASS);
+        assertThat(result.words().contains("a further search of the base")).isEqualTo(searched);
     }
 
     /** Only the search of the base repeats that call. It runs only if the first search has found nothing. */
     @Test
     void thePatchedKernelMakesTheCallsThatRanADeletedLineOnTheBase() {
-        Ran ran = check("--- a/mm/far.c\n+++ b/mm/far.c\n@@ -6,2 +6,2 @@\n-repair();\n }\n+// "
+        CliRun result = check("--- a/mm/far.c\n+++ b/mm/far.c\n@@ -6,2 +6,2 @@\n-repair();\n }\n+// "
                 + seed("warning unrepaired on madvise.keeponfork, madvise.keeponfork") + " \n");
-        assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.FAIL);
-        assertThat(ran.words()).contains("a further search of the base", "WARNING in unrepaired");
+        assertThat(result.code()).as("%s", result).isEqualTo(ExitCode.FAIL);
+        assertThat(result.words()).contains("a further search of the base", "WARNING in unrepaired");
     }
 
     @Test
     void anAddedLineCountsIfOnlyThoseCallsRunIt() {
-        Ran ran = check("""
+        CliRun result =
+                check("""
                 --- a/mm/far.c
                 +++ b/mm/far.c
                 @@ -6,2 +6 @@
@@ -216,6 +218,6 @@ class FeatureSeriesTest {
                  }
                 """.formatted(seed("reach " + COLD + " on madvise.keeponfork, madvise.keeponfork"), COLD));
 
-        assertThat(ran.words()).contains("a further search of the base", "4 of 4 changed lines ran");
+        assertThat(result.words()).contains("a further search of the base", "4 of 4 changed lines ran");
     }
 }

@@ -25,19 +25,19 @@ class InterruptTest {
 
     @BeforeAll
     static void copy() throws IOException {
-        Ran.committed(directory, BUG);
+        CliRun.committed(directory, BUG);
         file = directory.resolve(BUG + ".cex");
     }
 
     /** Asked before it has begun: the earliest moment there is. */
-    private static Ran stopped(Object... arguments) {
-        return Ran.interrupted(arguments);
+    private static CliRun stopped(Object... arguments) {
+        return CliRun.interrupted(arguments);
     }
 
     @Test
     void aCheckWritesTheRequestedReports() {
         Path pages = directory.resolve("pages");
-        Ran ran = stopped(
+        CliRun result = stopped(
                 "check",
                 "--preset",
                 "tiny-swap",
@@ -49,8 +49,8 @@ class InterruptTest {
                 directory.resolve("j.xml"),
                 "--sarif",
                 directory.resolve("s.sarif"));
-        assertThat(ran.code()).isEqualTo(ExitCode.INCONCLUSIVE);
-        assertThat(ran.words())
+        assertThat(result.code()).isEqualTo(ExitCode.INCONCLUSIVE);
+        assertThat(result.words())
                 .endsWith("INCONCLUSIVE: interrupted after 0 counterexamples and 0 random steps, no divergence so far");
         assertThat(pages.resolve("index.html"))
                 .content()
@@ -62,25 +62,26 @@ class InterruptTest {
 
     @Test
     void aCheckInJsonSaysThatItWasInterrupted() {
-        Ran ran = stopped("check", "--preset", "tiny-swap", "--json");
-        assertThat(ran.code()).isEqualTo(ExitCode.INCONCLUSIVE);
-        assertThat(ran.out()).contains("\"interrupted\": true", "\"verdict\": \"inconclusive\"");
+        CliRun result = stopped("check", "--preset", "tiny-swap", "--json");
+        assertThat(result.code()).isEqualTo(ExitCode.INCONCLUSIVE);
+        assertThat(result.out()).contains("\"interrupted\": true", "\"verdict\": \"inconclusive\"");
     }
 
     @Test
     void anExplorationNamesTheRemainingPresets() {
-        Ran ran = stopped("explore", "--preset", "tiny-swap", "--preset", "tiny-sync");
-        assertThat(ran.code()).isEqualTo(ExitCode.INCONCLUSIVE);
-        assertThat(ran.words()).contains("tiny-swap, stopped at depth 0, interrupted", "interrupted before 1 preset");
+        CliRun result = stopped("explore", "--preset", "tiny-swap", "--preset", "tiny-sync");
+        assertThat(result.code()).isEqualTo(ExitCode.INCONCLUSIVE);
+        assertThat(result.words())
+                .contains("tiny-swap, stopped at depth 0, interrupted", "interrupted before 1 preset");
     }
 
     @Test
     void aShrinkWritesItsPartialResult() throws IOException {
         Path target = directory.resolve("shrunk");
-        Ran ran = stopped("shrink", file, "--out", target);
-        assertThat(ran.code()).isEqualTo(ExitCode.INCONCLUSIVE);
-        assertThat(ran.out()).contains("interrupted");
-        assertThat(Ran.of("show", target.resolve(file.getFileName())).code()).isEqualTo(ExitCode.PASS);
+        CliRun result = stopped("shrink", file, "--out", target);
+        assertThat(result.code()).isEqualTo(ExitCode.INCONCLUSIVE);
+        assertThat(result.out()).contains("interrupted");
+        assertThat(CliRun.of("show", target.resolve(file.getFileName())).code()).isEqualTo(ExitCode.PASS);
     }
 
     @ParameterizedTest
@@ -90,10 +91,10 @@ class InterruptTest {
                 "review tag-storage --policies",
             })
     void everyLongCommandEndsSoon(String line) {
-        long begun = System.nanoTime();
-        Ran ran = stopped((Object[]) line.split(" "));
-        assertThat(ran.code()).isEqualTo(ExitCode.INCONCLUSIVE);
-        assertThat(System.nanoTime() - begun).isLessThan(TimeUnit.SECONDS.toNanos(60));
+        long startNanos = System.nanoTime();
+        CliRun result = stopped((Object[]) line.split(" "));
+        assertThat(result.code()).isEqualTo(ExitCode.INCONCLUSIVE);
+        assertThat(System.nanoTime() - startNanos).isLessThan(TimeUnit.SECONDS.toNanos(60));
     }
 
     @Test

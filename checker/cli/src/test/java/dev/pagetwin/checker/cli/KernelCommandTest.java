@@ -17,18 +17,18 @@ class KernelCommandTest {
     @TempDir
     private Path directory = Path.of("");
 
-    private void refused(Ran ran, String message) {
-        assertThat(ran.err()).startsWith("pagetwin: setup: ").contains(message);
-        assertThat(ran.err().lines()).hasSize(1);
-        assertThat(ran.out()).isEmpty();
-        assertThat(ran.code()).isEqualTo(ExitCode.BAD_INPUT);
+    private void refused(CliRun result, String message) {
+        assertThat(result.err()).startsWith("pagetwin: setup: ").contains(message);
+        assertThat(result.err().lines()).hasSize(1);
+        assertThat(result.out()).isEmpty();
+        assertThat(result.code()).isEqualTo(ExitCode.BAD_INPUT);
     }
 
     /** Nobody answers at port 9; a host without apt says that instead. */
     @Test
     void withoutANetworkSetupSaysSoAndLeavesNothingHalfMade() throws IOException {
-        Ran ran = Ran.of("setup", "--cache", directory, "--mirror", "http://127.0.0.1:9/debian");
-        refused(ran, Files.isExecutable(Path.of("/usr/bin/apt-get")) ? "trixie at http://127.0.0.1:9/debian: " : "");
+        CliRun result = CliRun.of("setup", "--cache", directory, "--mirror", "http://127.0.0.1:9/debian");
+        refused(result, Files.isExecutable(Path.of("/usr/bin/apt-get")) ? "trixie at http://127.0.0.1:9/debian: " : "");
         try (Stream<Path> left = Files.list(directory)) {
             assertThat(left).extracting(Directories::name).isSubsetOf("lock", "guest");
         }
@@ -38,23 +38,23 @@ class KernelCommandTest {
 
     @Test
     void aVersionThatIsNoneIsBadInput() {
-        refused(Ran.of("setup", "--cache", directory, "--kernel", "six"), "kernel 'six': expected newest or");
+        refused(CliRun.of("setup", "--cache", directory, "--kernel", "six"), "kernel 'six': expected newest or");
     }
 
     @Test
     void anOldQemuIsRefused() throws IOException {
         Path qemu = Files.writeString(directory.resolve("qemu"), "#!/bin/sh\necho QEMU emulator version 7.2.22\n");
         assertThat(qemu.toFile().setExecutable(true)).isTrue();
-        Ran ran = Ran.of("setup", "--cache", directory.resolve("cache"), "--qemu", qemu);
-        refused(ran, qemu + ": found QEMU 7.2.22, expected 10 or newer");
+        CliRun result = CliRun.of("setup", "--cache", directory.resolve("cache"), "--qemu", qemu);
+        refused(result, qemu + ": found QEMU 7.2.22, expected 10 or newer");
     }
 
     @Test
     void reportsAnEmptyCache() {
-        Ran ran = Ran.of("list", "kernels", "--cache", directory);
-        assertThat(ran.out())
+        CliRun result = CliRun.of("list", "kernels", "--cache", directory);
+        assertThat(result.out())
                 .isEqualTo("no kernel in " + directory + "; pagetwin setup gets some" + System.lineSeparator());
-        assertThat(ran.code()).isEqualTo(ExitCode.PASS);
+        assertThat(result.code()).isEqualTo(ExitCode.PASS);
     }
 
     @Test
@@ -63,7 +63,7 @@ class KernelCommandTest {
         Files.writeString(kernel.resolve("release"), "6.12.107-cloud-arm64\n");
         Files.write(kernel.resolve("Image"), new byte[2_000_000]);
 
-        Ran ran = Ran.of("list", "kernels", "--cache", directory);
-        assertThat(ran.out()).isEqualTo("6.12  6.12.107-cloud-arm64  2.0 MB" + System.lineSeparator());
+        CliRun result = CliRun.of("list", "kernels", "--cache", directory);
+        assertThat(result.out()).isEqualTo("6.12  6.12.107-cloud-arm64  2.0 MB" + System.lineSeparator());
     }
 }

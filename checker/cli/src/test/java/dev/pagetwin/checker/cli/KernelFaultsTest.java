@@ -73,8 +73,8 @@ class KernelFaultsTest {
     }
 
     /** The fake misbehaves only in long programs, and the random strategy starts with one. */
-    private Ran check(String fault, Object... more) {
-        return Ran.of(Stream.concat(Stream.of(arguments(fault, more)), Stream.of("--strategy=random", "--steps=4"))
+    private CliRun check(String fault, Object... more) {
+        return CliRun.of(Stream.concat(Stream.of(arguments(fault, more)), Stream.of("--strategy=random", "--steps=4"))
                 .toArray());
     }
 
@@ -82,10 +82,10 @@ class KernelFaultsTest {
         return Directories.files(cache.resolve("private"));
     }
 
-    private static void inconclusive(Ran ran, String reason) {
-        assertThat(ran.code()).as(ran.toString()).isEqualTo(ExitCode.INCONCLUSIVE);
-        assertThat(ran.err()).isEmpty();
-        assertThat(ran.words()).containsOnlyOnce("INCONCLUSIVE: " + reason);
+    private static void inconclusive(CliRun result, String reason) {
+        assertThat(result.code()).as(result.toString()).isEqualTo(ExitCode.INCONCLUSIVE);
+        assertThat(result.err()).isEmpty();
+        assertThat(result.words()).containsOnlyOnce("INCONCLUSIVE: " + reason);
     }
 
     @Test
@@ -105,9 +105,9 @@ class KernelFaultsTest {
 
     @Test
     void aRunThatJudgesNothingIsInconclusiveAndCountsItsSkips() {
-        Ran ran = Ran.of((Object[]) arguments("none", "--verbose", "--steps=4"));
-        inconclusive(ran, "only 0 tests judged");
-        assertThat(ran.words())
+        CliRun result = CliRun.of((Object[]) arguments("none", "--verbose", "--steps=4"));
+        inconclusive(result, "only 0 tests judged");
+        assertThat(result.words())
                 .contains(
                         "leaks of saved tags: needs CONFIG_SLUB_DEBUG",
                         "swap=brd,",
@@ -117,7 +117,7 @@ class KernelFaultsTest {
 
     @Test
     void partOfTheSearchChargesKernelMemoryToCgroups() throws IOException {
-        Ran.of((Object[]) arguments("none", "--strategy=random", "--steps=2000"));
+        CliRun.of((Object[]) arguments("none", "--strategy=random", "--steps=2000"));
         assertThat(Files.readAllLines(cache.resolve("arguments")))
                 .anyMatch(boot -> boot.contains("nokmem"))
                 .anyMatch(boot -> !boot.contains("nokmem"));
@@ -132,7 +132,7 @@ class KernelFaultsTest {
         Path qemu = cache.resolve("qemu/qemu-system-aarch64");
         String script = Files.readString(qemu);
         Files.writeString(qemu, script.replace("version 10.0", "version 11.1"));
-        assertThat(Ran.of((Object[]) arguments("none", "--verbose", "--strategy=replay,random", "--steps=2000"))
+        assertThat(CliRun.of((Object[]) arguments("none", "--verbose", "--strategy=replay,random", "--steps=2000"))
                         .words())
                 .contains(
                         "races on two CPUs: they may not repeat in QEMU 11.1",
@@ -141,15 +141,15 @@ class KernelFaultsTest {
 
         Files.writeString(qemu, script);
         Files.delete(regressions.resolve("race.cex"));
-        Ran.of((Object[]) arguments("none", "--strategy=random", "--steps=2000"));
+        CliRun.of((Object[]) arguments("none", "--strategy=random", "--steps=2000"));
         assertThat(cache.resolve("arguments")).content().contains("-smp 2", "-cpu max");
     }
 
     @Test
     void aSettingThatTheKernelRefusesIsBadInput() {
-        Ran ran = check("none", "--set=/sys/present=1", "--set=/sys/missing=2");
-        assertThat(ran.code()).isEqualTo(ExitCode.BAD_INPUT);
-        assertThat(ran.err()).hasLineCount(1).contains("--set /sys/missing=2: the kernel returns ENOENT");
+        CliRun result = check("none", "--set=/sys/present=1", "--set=/sys/missing=2");
+        assertThat(result.code()).isEqualTo(ExitCode.BAD_INPUT);
+        assertThat(result.err()).hasLineCount(1).contains("--set /sys/missing=2: the kernel returns ENOENT");
     }
 
     @Test
@@ -157,28 +157,28 @@ class KernelFaultsTest {
         check("warn", "--resume", out, "--set=/sys/a=1", "--set=/sys/b=x=y z");
         assertThat(privateFiles().get(0)).content().contains("--set /sys/a=1 --set '/sys/b=x=y z'");
 
-        Ran other = check("warn", "--resume", out, "--set=/sys/a=2");
+        CliRun other = check("warn", "--resume", out, "--set=/sys/a=2");
         assertThat(other.code()).isEqualTo(ExitCode.FAIL);
         assertThat(other.words()).contains(" 0 steps were saved");
     }
 
     @Test
     void aPanicAtBootFailsWithItsStack() {
-        Ran ran = check("panic");
-        assertThat(ran.code()).isEqualTo(ExitCode.FAIL);
-        assertThat(ran.out()).contains("made_up_init+0x10", "FAIL: found 1 new failure: boot: Kernel panic");
+        CliRun result = check("panic");
+        assertThat(result.code()).isEqualTo(ExitCode.FAIL);
+        assertThat(result.out()).contains("made_up_init+0x10", "FAIL: found 1 new failure: boot: Kernel panic");
     }
 
     @Test
     void aGuestThatHangsFails() {
-        Ran ran = check("stall");
-        assertThat(ran.code()).isEqualTo(ExitCode.FAIL);
-        assertThat(ran.out()).contains("FAIL: stall");
+        CliRun result = check("stall");
+        assertThat(result.code()).isEqualTo(ExitCode.FAIL);
+        assertThat(result.out()).contains("FAIL: stall");
     }
 
     @Test
     void aCrashStaysOutOfEveryReport() throws IOException {
-        Ran ran = check(
+        CliRun result = check(
                 "warn",
                 "--html",
                 out,
@@ -188,13 +188,15 @@ class KernelFaultsTest {
                 out.resolve("s"),
                 "--junit-xml",
                 out.resolve("j"));
-        assertThat(ran.code()).isEqualTo(ExitCode.FAIL);
+        assertThat(result.code()).isEqualTo(ExitCode.FAIL);
         assertThat(privateFiles()).hasSize(1);
         Path file = privateFiles().get(0);
         assertThat(file).content().contains("mmap", "pagetwin replay --kernel 6.12 --append warn");
         assertThat(Files.getPosixFilePermissions(file.getParent()))
                 .isEqualTo(PosixFilePermissions.fromString("rwx------"));
-        assertThat(ran.out()).contains("security@kernel.org", file.toString()).doesNotContain("mmap");
+        assertThat(result.out())
+                .contains("security@kernel.org", file.toString())
+                .doesNotContain("mmap");
         assertThat(Directories.files(out))
                 .hasSize(5)
                 .allSatisfy(report -> assertThat(report)
@@ -202,25 +204,25 @@ class KernelFaultsTest {
                         .contains("WARNING in made_up")
                         .doesNotContain("mmap"));
 
-        Ran shrunk = Ran.of(
+        CliRun shrunk = CliRun.of(
                 "shrink", file, "--kernel=6.12", "--no-sandbox", "--cache", cache, "--append=warn", "--out", out);
         assertThat(shrunk.out()).contains("written to " + file).doesNotContain("mmap");
     }
 
     @Test
     void aBaselineAcceptsACrash() throws IOException {
-        Ran ran = check("warn", "--baseline", Files.writeString(out.resolve("known"), "WARNING in made_up\n"));
-        assertThat(ran.words()).contains("known WARNING in made_up").doesNotContain("counterexamples/known");
+        CliRun result = check("warn", "--baseline", Files.writeString(out.resolve("known"), "WARNING in made_up\n"));
+        assertThat(result.words()).contains("known WARNING in made_up").doesNotContain("counterexamples/known");
         assertThat(privateFiles()).isEmpty();
     }
 
     @Test
     void aFailureIsSavedBeforeItIsShrunk() {
-        Ran ran = check("warn-then-kill");
-        inconclusive(ran, "QEMU was killed");
+        CliRun result = check("warn-then-kill");
+        inconclusive(result, "QEMU was killed");
         assertThat(privateFiles()).isNotEmpty().allSatisfy(file -> {
             assertThat(file).content().contains("WARNING in made_up");
-            assertThat(ran.out()).contains(file.toString());
+            assertThat(result.out()).contains(file.toString());
         });
     }
 
@@ -228,10 +230,10 @@ class KernelFaultsTest {
     @Test
     void aFailedWriteIsOneLineAndKeepsTheVerdict() throws IOException {
         Files.createFile(cache.resolve("private"));
-        Ran ran = check("warn");
-        assertThat(ran.code()).isEqualTo(ExitCode.BAD_INPUT);
-        assertThat(ran.err()).hasLineCount(1).contains("cannot be written");
-        assertThat(ran.out()).contains("FAIL: WARNING in made_up").doesNotContain("mmap", "written to");
+        CliRun result = check("warn");
+        assertThat(result.code()).isEqualTo(ExitCode.BAD_INPUT);
+        assertThat(result.err()).hasLineCount(1).contains("cannot be written");
+        assertThat(result.out()).contains("FAIL: WARNING in made_up").doesNotContain("mmap", "written to");
     }
 
     @Test
@@ -254,7 +256,7 @@ class KernelFaultsTest {
 
     @Test
     void twoRunsWaitForTheCacheAndPrintTheSame() throws Exception {
-        List<CompletableFuture<Ran>> runs = new ArrayList<>();
+        List<CompletableFuture<CliRun>> runs = new ArrayList<>();
         try (FileChannel lock =
                 FileChannel.open(cache.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
             lock.lock();
@@ -272,7 +274,7 @@ class KernelFaultsTest {
 
     @Test
     void aCampaignResumesWithItsSeedAndFailures() throws IOException {
-        Ran first = check("warn", "--resume", out);
+        CliRun first = check("warn", "--resume", out);
         assertThat(first.code()).isEqualTo(ExitCode.FAIL);
         assertThat(out.resolve("private").toFile().listFiles())
                 .singleElement()

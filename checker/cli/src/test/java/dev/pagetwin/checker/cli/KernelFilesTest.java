@@ -52,7 +52,7 @@ class KernelFilesTest {
 
     /** The summary of the first failure after shrinking, or PASS. */
     private String check(String... files) throws SourceException {
-        return check(any -> true, files);
+        return check(unused -> true, files);
     }
 
     private String check(Predicate<RandomSearch.Found> wanted, String... files) throws SourceException {

@@ -44,11 +44,11 @@ class KernelReviewTest {
         Review review = Review.ALL.get(0);
         String second = review.concerns().get(1).question();
         List<Answer> model = review.concerns().stream()
-                .map(one -> new Answer(
+                .map(concern -> new Answer(
                         review.series(),
-                        Presets.get(one.preset()),
+                        Presets.get(concern.preset()),
                         1,
-                        one.question().equals(second),
+                        concern.question().equals(second),
                         null))
                 .toList();
         List<Litmus> tests = List.of(
@@ -64,13 +64,14 @@ class KernelReviewTest {
                 TestResult.of("c:3", Verdict.INCONCLUSIVE, ""),
                 TestResult.of("d", Verdict.SKIP, ""));
 
-        RunResult both = new KernelReview(review, model, tests).beside(new RunResult(results, List.of("kernel 6.99")));
+        RunResult combined =
+                new KernelReview(review, model, tests).beside(new RunResult(results, List.of("kernel 6.99")));
 
-        assertThat(both.tests()).isEqualTo(results);
-        assertThat(both.summary().stream().map(line -> line.replaceAll(" +", " ")))
+        assertThat(combined.tests()).isEqualTo(results);
+        assertThat(combined.summary().stream().map(line -> line.replaceAll(" +", " ")))
                 .contains(second + " PASS PASS (in part)", "Failed? - FAIL", "kernel 6.99");
         assertThat(ReviewCommandTest.strings(
-                        Json.of(both.json()).getAsJsonObject().getAsJsonArray("questions"), "kernel"))
+                        Json.of(combined.json()).getAsJsonObject().getAsJsonArray("questions"), "kernel"))
                 .containsExactly("PASS", "FAIL", "INCONCLUSIVE", "SKIP", "INCONCLUSIVE");
     }
 
@@ -82,9 +83,9 @@ class KernelReviewTest {
         "adi --append quiet, --append"
     })
     void anOptionWithoutEffectIsRejected(String arguments, String option) {
-        Ran ran = Ran.of((Object[]) ("review " + arguments).split(" "));
+        CliRun result = CliRun.of((Object[]) ("review " + arguments).split(" "));
 
-        assertThat(ran.code()).isEqualTo(ExitCode.BAD_INPUT);
-        assertThat(ran.err()).contains(option + ": has no effect");
+        assertThat(result.code()).isEqualTo(ExitCode.BAD_INPUT);
+        assertThat(result.err()).contains(option + ": has no effect");
     }
 }

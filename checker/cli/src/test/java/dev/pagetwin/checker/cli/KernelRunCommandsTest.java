@@ -15,27 +15,30 @@ final class KernelRunCommandsTest {
     @TempDir
     private Path cache;
 
-    private static void isOneLine(Ran ran, String... parts) {
-        assertThat(ran.code()).isEqualTo(ExitCode.BAD_INPUT);
-        assertThat(ran.out()).isEmpty();
-        assertThat(ran.err().lines()).hasSize(1);
-        assertThat(ran.err()).contains(parts);
+    private static void isOneLine(CliRun result, String... parts) {
+        assertThat(result.code()).isEqualTo(ExitCode.BAD_INPUT);
+        assertThat(result.out()).isEmpty();
+        assertThat(result.err().lines()).hasSize(1);
+        assertThat(result.err()).contains(parts);
     }
 
     @Test
     void anUnknownKernelIsNamed() {
-        isOneLine(Ran.of("replay", FILE, "--cache", cache, "--kernel", "six"), "six");
+        isOneLine(CliRun.of("replay", FILE, "--cache", cache, "--kernel", "six"), "six");
     }
 
     @Test
     void timeAndStepsExcludeEachOther() {
         isOneLine(
-                Ran.of("check", "--kernel", "6.12", "--for", "1m", "--steps", "5", "--cache", cache),
+                CliRun.of("check", "--kernel", "6.12", "--for", "1m", "--steps", "5", "--cache", cache),
                 "mutually exclusive");
     }
 
     @Test
     void aFileThatIsNotThereIsRefusedBeforeAnythingBoots() {
-        isOneLine(Ran.of("replay", "--kernel", "6.12", "nowhere.cex", "--cache", cache), "nowhere.cex", "no such file");
+        isOneLine(
+                CliRun.of("replay", "--kernel", "6.12", "nowhere.cex", "--cache", cache),
+                "nowhere.cex",
+                "no such file");
     }
 }

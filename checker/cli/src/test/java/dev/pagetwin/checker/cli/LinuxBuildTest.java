@@ -44,7 +44,7 @@ class LinuxBuildTest {
         linux.close();
     }
 
-    private Ran replay(String... patches) {
+    private CliRun replay(String... patches) {
         Output.write(directory.resolve("series.mbox"), String.join("", patches));
         return linux.run(directory, "replay", "--patch=series.mbox", "--fail-under=0", directory.resolve("a.cex"));
     }
@@ -56,9 +56,9 @@ class LinuxBuildTest {
             patch("mm: declare it", "fork", "declare();"),
             patch("mm: be careless", "munmap", "warning();")
         };
-        for (Ran ran : List.of(replay(series), replay(series))) {
-            assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.PASS);
-            assertThat(ran.words())
+        for (CliRun result : List.of(replay(series), replay(series))) {
+            assertThat(result.code()).as("%s", result).isEqualTo(ExitCode.PASS);
+            assertThat(result.words())
                     .contains("patch 1/3 mm: use it: does not compile", "mm/mmap.c:5:2: error: as requested")
                     .contains("mm/munmap.c:5:2: warning: as requested")
                     .endsWith("patch 1/3 does not compile; 1 new compiler warning")
@@ -69,11 +69,11 @@ class LinuxBuildTest {
     @Test
     void aBrokenBaseIsInconclusiveUnlessTheSeriesRepairsIt() {
         Output.write(directory.resolve("linux/mm/broken.c"), "error();\n");
-        Ran ran = replay(patch("mm: count", "mmap", "count(mm);"));
-        assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.INCONCLUSIVE);
-        assertThat(ran.err()).contains("without the series either", "mm/broken.c:1:2: error: as requested");
+        CliRun result = replay(patch("mm: count", "mmap", "count(mm);"));
+        assertThat(result.code()).as("%s", result).isEqualTo(ExitCode.INCONCLUSIVE);
+        assertThat(result.err()).contains("without the series either", "mm/broken.c:1:2: error: as requested");
 
-        Ran repaired = replay(patch("mm: repair", "mmap", "declare();"));
+        CliRun repaired = replay(patch("mm: repair", "mmap", "declare();"));
         assertThat(repaired.code()).as("%s", repaired).isEqualTo(ExitCode.PASS);
         assertThat(repaired.words()).contains("mm/broken.c:1:2: error: as requested");
     }
@@ -86,11 +86,11 @@ class LinuxBuildTest {
         /a b/ | expected a path that kbuild accepts
         """)
     void aWrongLlvmIsRefusedInOneLine(String value, String message) {
-        Ran argument = linux.run(directory, "check", "LLVM=" + value);
+        CliRun argument = linux.run(directory, "check", "LLVM=" + value);
         System.setProperty("pagetwin.env.LLVM", value);
-        for (Ran ran : List.of(argument, linux.run(directory, "check"))) {
-            assertThat(ran.code()).isEqualTo(ExitCode.BAD_INPUT);
-            assertThat(ran.err()).hasLineCount(1).contains(message);
+        for (CliRun result : List.of(argument, linux.run(directory, "check"))) {
+            assertThat(result.code()).isEqualTo(ExitCode.BAD_INPUT);
+            assertThat(result.err()).hasLineCount(1).contains(message);
         }
     }
 

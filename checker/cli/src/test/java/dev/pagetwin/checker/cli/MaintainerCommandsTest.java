@@ -33,8 +33,8 @@ class MaintainerCommandsTest {
     @ParameterizedTest
     @ValueSource(strings = {"hunt", "inject", "conform"})
     void isHiddenButHasHelp(String command) {
-        assertThat(Ran.of("help").out()).contains("  check ").doesNotContain("  " + command + " ");
-        String help = Ran.of(command, "--help").out();
+        assertThat(CliRun.of("help").out()).contains("  check ").doesNotContain("  " + command + " ");
+        String help = CliRun.of(command, "--help").out();
         assertThat(help).contains("Example", "  pagetwin " + command, "Exit codes:");
         assertThat(help.lines()).allMatch(line -> line.length() <= Wrap.WIDTH);
     }
@@ -48,15 +48,15 @@ class MaintainerCommandsTest {
                     hunt BUG --out /dev/null/out | /dev/null is not a directory
                     """)
     void badInputGetsOneLine(String line, String message) {
-        Ran ran = Ran.of(words(line));
-        assertThat(ran.err()).hasLineCount(1).contains(message);
-        assertThat(ran.out()).isEmpty();
-        assertThat(ran.code()).isEqualTo(ExitCode.BAD_INPUT);
+        CliRun result = CliRun.of(words(line));
+        assertThat(result.err()).hasLineCount(1).contains(message);
+        assertThat(result.out()).isEmpty();
+        assertThat(result.code()).isEqualTo(ExitCode.BAD_INPUT);
     }
 
     @Test
     void outputFitsATerminal() {
-        assertThat(Ran.of("hunt", BUG, "--steps", 50_000).out().lines())
+        assertThat(CliRun.of("hunt", BUG, "--steps", 50_000).out().lines())
                 .isNotEmpty()
                 .allMatch(text -> text.length() <= Wrap.WIDTH);
     }
@@ -64,31 +64,31 @@ class MaintainerCommandsTest {
     @Test
     void huntRepeatsWithTheSameSeed() throws IOException {
         Object[] args = words("hunt BUG free-keeps-flag --seed 3 --steps 50000 --json --out TEMP");
-        Ran first = Ran.of(args);
+        CliRun first = CliRun.of(args);
         assertThat(first.code()).isEqualTo(ExitCode.PASS);
         String file = Files.readString(directory.resolve(BUG + ".cex"));
-        assertThat(untimed(Ran.of(args))).isEqualTo(untimed(first));
+        assertThat(untimed(CliRun.of(args))).isEqualTo(untimed(first));
         assertThat(directory.resolve(BUG + ".cex")).hasContent(file);
     }
 
-    private static JsonObject untimed(Ran ran) {
-        JsonObject json = JsonParser.parseString(ran.out()).getAsJsonObject();
+    private static JsonObject untimed(CliRun result) {
+        JsonObject json = JsonParser.parseString(result.out()).getAsJsonObject();
         json.remove("timing");
         return json;
     }
 
     @Test
     void huntThatFindsNothingIsInconclusive() {
-        Ran ran = Ran.of("hunt", "unuse-forgets-restore", "--steps", 3, "--quiet");
-        assertThat(ran.code()).isEqualTo(ExitCode.INCONCLUSIVE);
-        assertThat(ran.out()).isEqualTo("INCONCLUSIVE: 0 of 1 bug found" + System.lineSeparator());
+        CliRun result = CliRun.of("hunt", "unuse-forgets-restore", "--steps", 3, "--quiet");
+        assertThat(result.code()).isEqualTo(ExitCode.INCONCLUSIVE);
+        assertThat(result.out()).isEqualTo("INCONCLUSIVE: 0 of 1 bug found" + System.lineSeparator());
     }
 
     @Test
     void anInterruptedHuntReportsPartialResults() {
-        Ran ran = Ran.interrupted("hunt", BUG, "--seed", "1");
-        assertThat(ran.code()).isEqualTo(ExitCode.INCONCLUSIVE);
-        assertThat(ran.out()).endsWith("INCONCLUSIVE: 0 of 1 bug found, interrupted before 1 bug\n");
+        CliRun result = CliRun.interrupted("hunt", BUG, "--seed", "1");
+        assertThat(result.code()).isEqualTo(ExitCode.INCONCLUSIVE);
+        assertThat(result.out()).endsWith("INCONCLUSIVE: 0 of 1 bug found, interrupted before 1 bug\n");
     }
 
     /** A directory that is not empty stands where the file should be, which only shows when it is written. */
@@ -99,28 +99,30 @@ class MaintainerCommandsTest {
 
     @Test
     void aCounterexampleThatCannotBeWrittenIsPrinted() throws IOException {
-        Ran ran = Ran.of("hunt", BUG, "--seed", "1", "--steps", "50000", "--out", blocked(BUG + ".cex"));
-        assertThat(ran.code()).isEqualTo(ExitCode.BAD_INPUT);
-        assertThat(ran.out()).contains("cex 2 ", "PASS: 1 of 1 bug found");
-        assertThat(ran.err().lines()).singleElement().asString().contains(BUG + ".cex: cannot be written");
+        CliRun result = CliRun.of("hunt", BUG, "--seed", "1", "--steps", "50000", "--out", blocked(BUG + ".cex"));
+        assertThat(result.code()).isEqualTo(ExitCode.BAD_INPUT);
+        assertThat(result.out()).contains("cex 2 ", "PASS: 1 of 1 bug found");
+        assertThat(result.err().lines()).singleElement().asString().contains(BUG + ".cex: cannot be written");
         assertThat(temporaries()).isEmpty();
     }
 
     @Test
     void theOtherOutputsAreWritten() throws IOException {
         Path junit = directory.resolve("j.xml");
-        Ran ran = Ran.of(
+        CliRun result = CliRun.of(
                 "hunt", BUG, "--seed", "1", "--steps", "50000", "--html", blocked("index.html"), "--junit-xml", junit);
-        assertThat(ran.code()).isEqualTo(ExitCode.BAD_INPUT);
+        assertThat(result.code()).isEqualTo(ExitCode.BAD_INPUT);
         assertThat(junit).content().contains("testsuite");
-        assertThat(ran.out()).contains("PASS: 1 of 1 bug found");
-        assertThat(ran.err().lines()).singleElement().asString().contains("index.html: cannot be written");
+        assertThat(result.out()).contains("PASS: 1 of 1 bug found");
+        assertThat(result.err().lines()).singleElement().asString().contains("index.html: cannot be written");
         assertThat(temporaries()).isEmpty();
     }
 
     private List<String> temporaries() throws IOException {
-        try (Stream<Path> all = Files.walk(directory)) {
-            return all.map(Path::toString).filter(name -> name.endsWith(".tmp")).toList();
+        try (Stream<Path> paths = Files.walk(directory)) {
+            return paths.map(Path::toString)
+                    .filter(name -> name.endsWith(".tmp"))
+                    .toList();
         }
     }
 }

@@ -30,10 +30,10 @@ class MissingToolsTest {
     private String refusal(String command) {
         System.setProperty(PATH_PROPERTY, temp.toString());
         try {
-            Ran ran = Ran.of((Object[]) (command + " --cache=" + temp.resolve("cache")).split(" "));
-            assertThat(ran.code()).as(ran.err()).isEqualTo(ExitCode.BAD_INPUT);
-            assertThat(ran.err()).hasLineCount(1);
-            return ran.err().strip();
+            CliRun result = CliRun.of((Object[]) (command + " --cache=" + temp.resolve("cache")).split(" "));
+            assertThat(result.code()).as(result.err()).isEqualTo(ExitCode.BAD_INPUT);
+            assertThat(result.err()).hasLineCount(1);
+            return result.err().strip();
         } finally {
             System.clearProperty(PATH_PROPERTY);
         }

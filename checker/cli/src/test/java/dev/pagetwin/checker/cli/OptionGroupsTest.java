@@ -18,7 +18,7 @@ class OptionGroupsTest {
     @ParameterizedTest
     @ValueSource(strings = {"check", "explore", "replay", "shrink"})
     void helpListsEveryOptionOnceUnderItsTarget(String command) {
-        String help = Ran.of(command, "--help").out();
+        String help = CliRun.of(command, "--help").out();
         assertThat(options(help)).containsExactlyInAnyOrderElementsOf(declared(command));
         assertThat(under("Linux tree and patch series", help)).startsWith("--linux", "--patch", "--config");
         assertThat(under("Kernel image", help)).containsExactly("--kernel", "--modules");
@@ -28,7 +28,7 @@ class OptionGroupsTest {
                 .as("a new option needs a place in OptionGroups")
                 .containsExactlyInAnyOrder("--help", "--version", "--stack-trace", "--quiet", "--progress");
         assertThat(help).as("an empty group").doesNotContain(":\n\n");
-        assertThat(Ran.of("help", command).out()).isEqualTo(help);
+        assertThat(CliRun.of("help", command).out()).isEqualTo(help);
     }
 
     private static List<String> declared(String command) {

@@ -78,8 +78,8 @@ class ReadmeTest {
                 || words.contains("--kernel")) {
             return null;
         }
-        Ran ran = Ran.of(words.subList(1, words.size()).toArray());
-        return (ran.out() + ran.err()).replace(ROOT + "/", "");
+        CliRun result = CliRun.of(words.subList(1, words.size()).toArray());
+        return (result.out() + result.err()).replace(ROOT + "/", "");
     }
 
     /** A line of dots stands for any lines. */

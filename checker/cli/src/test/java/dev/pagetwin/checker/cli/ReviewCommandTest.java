@@ -52,7 +52,7 @@ class ReviewCommandTest {
     @Test
     void postedAdiFailsAllButThePmdQuestionsAndRepairedAdiNone() throws Exception {
         JsonObject json = answered("adi", temp, "--posted");
-        assertThat(Ran.of("replay", temp.resolve("adi-fork.cex")).code())
+        assertThat(CliRun.of("replay", temp.resolve("adi-fork.cex")).code())
                 .as("an answer outside the catalogue can be replayed")
                 .isEqualTo(ExitCode.PASS);
         assertThat(strings(json.getAsJsonArray("questions"), "answer")).containsOnly("FAIL", "PASS");
@@ -75,9 +75,9 @@ class ReviewCommandTest {
     static JsonObject answered(String name, Path temp, String... more) throws Exception {
         List<Object> args = new ArrayList<>(List.of("review", name, "--json", "--out", temp));
         args.addAll(List.of(more));
-        Ran ran = Ran.of(args.toArray());
-        assertThat(ran.code()).isEqualTo(ExitCode.FAIL);
-        JsonObject json = JsonParser.parseString(ran.out()).getAsJsonObject();
+        CliRun result = CliRun.of(args.toArray());
+        assertThat(result.code()).isEqualTo(ExitCode.FAIL);
+        JsonObject json = JsonParser.parseString(result.out()).getAsJsonObject();
         Review review = Objects.requireNonNull(Review.named(name));
         List<String> answers = strings(json.getAsJsonArray("questions"), "answer");
         assertThat(answers).hasSameSizeAs(review.concerns());
@@ -105,13 +105,13 @@ class ReviewCommandTest {
     }
 
     static JsonArray in(JsonArray answers, String preset) {
-        JsonArray there = new JsonArray();
+        JsonArray inPreset = new JsonArray();
         for (JsonElement answer : answers) {
             if (answer.getAsJsonObject().get("preset").getAsString().equals(preset)) {
-                there.add(answer);
+                inPreset.add(answer);
             }
         }
-        return there;
+        return inPreset;
     }
 
     static List<String> strings(JsonArray objects, String name) {
@@ -124,9 +124,9 @@ class ReviewCommandTest {
 
     @Test
     void v2OfTagStorageReservesFourPagesWhereTwoAreNeeded() {
-        Ran ran = Ran.of("review", "tag-storage", "--json");
-        assertThat(ran.code()).isEqualTo(ExitCode.FAIL);
-        JsonObject json = JsonParser.parseString(ran.out()).getAsJsonObject();
+        CliRun result = CliRun.of("review", "tag-storage", "--json");
+        assertThat(result.code()).isEqualTo(ExitCode.FAIL);
+        JsonObject json = JsonParser.parseString(result.out()).getAsJsonObject();
         JsonObject first = json.getAsJsonArray("questions").get(0).getAsJsonObject();
         assertThat(List.of(first.get("order").getAsInt(), first.get("block").getAsInt()))
                 .containsExactly(6, 2);
@@ -145,10 +145,10 @@ class ReviewCommandTest {
         for (String list : List.of("questions", "grid")) {
             for (JsonElement row : json.getAsJsonArray(list)) {
                 JsonObject reserved = row.getAsJsonObject().getAsJsonObject(way);
-                int all = row.getAsJsonObject().get("needed").getAsInt()
+                int reservedBlocks = row.getAsJsonObject().get("needed").getAsInt()
                         - reserved.get("missing").getAsInt()
                         + reserved.get("surplus").getAsInt();
-                assertThat(reserved.get("reserved").getAsInt()).isEqualTo(all);
+                assertThat(reserved.get("reserved").getAsInt()).isEqualTo(reservedBlocks);
                 wrong += reserved.get("missing").getAsInt()
                         + reserved.get("surplus").getAsInt();
             }
@@ -158,23 +158,23 @@ class ReviewCommandTest {
 
     @Test
     void tagStorageIsShownInPagesThenInBlocksThenInOneLine() {
-        Ran ran = Ran.of("review", "tag-storage");
-        assertThat(ran.code()).isEqualTo(ExitCode.FAIL);
-        assertThat(ran.out().lines().map(line -> line.replaceAll(" +", " ")))
+        CliRun result = CliRun.of("review", "tag-storage");
+        assertThat(result.code()).isEqualTo(ExitCode.FAIL);
+        assertThat(result.out().lines().map(line -> line.replaceAll(" +", " ")))
                 .contains("Order 6, blocks of 2 2 4 (+2) 2 2 2")
                 .contains("aligned 2 0-5 any 1 1 1 1 1")
                 .contains("aligned 3 6 2 2 2 1 (-1) 1 (-1) 2")
                 .contains("16 pages on 1 5 any 2 1 (-1) 1 (-1) 1 (-1) 2");
-        String quiet = Ran.of("review", "tag-storage", "--quiet").out();
-        assertThat(ran.out().replaceAll("\\s+", " ")).endsWith(quiet.replaceAll("\\s+", " "));
+        String quiet = CliRun.of("review", "tag-storage", "--quiet").out();
+        assertThat(result.out().replaceAll("\\s+", " ")).endsWith(quiet.replaceAll("\\s+", " "));
         assertThat(quiet.lines()).singleElement().asString().endsWith("; ours reserves what is needed in all 120 rows");
     }
 
     @Test
     void onlySavingTagsByPfnSurvivesTheRaceWithMprotect() {
-        Ran ran = Ran.of("review", "tag-storage", "--json", "--out", temp);
+        CliRun result = CliRun.of("review", "tag-storage", "--json", "--out", temp);
 
-        JsonObject json = JsonParser.parseString(ran.out()).getAsJsonObject();
+        JsonObject json = JsonParser.parseString(result.out()).getAsJsonObject();
         assertThat(json.getAsJsonArray("race"))
                 .extracting(row -> row.getAsJsonObject().get("answer").getAsString())
                 .containsExactly("FAIL", "FAIL", "PASS", "FAIL");
@@ -185,17 +185,17 @@ class ReviewCommandTest {
 
     @Test
     void tagStorageHasNoDesignsToLeaveOut() {
-        Ran ran = Ran.of("review", "tag-storage", "--posted");
+        CliRun result = CliRun.of("review", "tag-storage", "--posted");
 
-        assertThat(ran.code()).isEqualTo(ExitCode.BAD_INPUT);
-        assertThat(ran.err()).contains("--posted: has no effect with tag-storage");
+        assertThat(result.code()).isEqualTo(ExitCode.BAD_INPUT);
+        assertThat(result.err()).contains("--posted: has no effect with tag-storage");
     }
 
     @Test
     void anUnknownSeriesIsBadInput() {
-        Ran ran = Ran.of("review", "mips");
-        assertThat(ran.code()).isEqualTo(ExitCode.BAD_INPUT);
-        assertThat(ran.err())
+        CliRun result = CliRun.of("review", "mips");
+        assertThat(result.code()).isEqualTo(ExitCode.BAD_INPUT);
+        assertThat(result.err())
                 .isEqualTo("pagetwin: review: found 'mips', expected one of adi, mte-2020, contpte, tag-storage; "
                         + "see pagetwin help review\n");
     }

@@ -44,11 +44,11 @@ class ReviewLargeTest {
                 "swap+contpte",
                 "contpte+mremap",
                 "contpte+mremap+mprotect")) {
-            JsonArray there = ReviewCommandTest.in(json.getAsJsonArray("questions"), preset);
-            assertThat(ReviewCommandTest.strings(there, "design").get(0))
+            JsonArray inPreset = ReviewCommandTest.in(json.getAsJsonArray("questions"), preset);
+            assertThat(ReviewCommandTest.strings(inPreset, "design").get(0))
                     .as(preset)
                     .isEqualTo("contpte-v2");
-            assertThat(ReviewCommandTest.strings(there, "answer").get(0))
+            assertThat(ReviewCommandTest.strings(inPreset, "answer").get(0))
                     .as(preset)
                     .isEqualTo("PASS");
         }

@@ -13,15 +13,15 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** {@code pagetwin review tag-storage --policies}. */
 @Tag("slow")
 class ReviewPoliciesTest {
-    private static Ran ran(String more) {
-        return Ran.of((Object[]) ("review tag-storage --policies --pages 32 --ratio 4 --ticks 5" + more).split(" "));
+    private static CliRun ran(String more) {
+        return CliRun.of((Object[]) ("review tag-storage --policies --pages 32 --ratio 4 --ticks 5" + more).split(" "));
     }
 
     @Test
     void allPoliciesButNumaPass() {
-        Ran ran = ran("");
-        assertThat(ran.code()).as(ran.err()).isEqualTo(ExitCode.PASS);
-        assertThat(ran.out())
+        CliRun result = ran("");
+        assertThat(result.code()).as(result.err()).isEqualTo(ExitCode.PASS);
+        assertThat(result.out())
                 .contains(
                         "32 data pages, 8 pages of tag storage",
                         "numa: diverges at step ",
@@ -49,9 +49,9 @@ class ReviewPoliciesTest {
                 "review tag-storage --policies --out x|--out: has no effect with --policies"
             })
     void reportsBadOptionsInOneLine(String args, String message) {
-        Ran ran = Ran.of((Object[]) args.split(" "));
-        assertThat(ran.err()).isEqualTo("pagetwin: " + message + System.lineSeparator());
-        assertThat(ran.out()).isEmpty();
-        assertThat(ran.code()).isEqualTo(ExitCode.BAD_INPUT);
+        CliRun result = CliRun.of((Object[]) args.split(" "));
+        assertThat(result.err()).isEqualTo("pagetwin: " + message + System.lineSeparator());
+        assertThat(result.out()).isEmpty();
+        assertThat(result.code()).isEqualTo(ExitCode.BAD_INPUT);
     }
 }

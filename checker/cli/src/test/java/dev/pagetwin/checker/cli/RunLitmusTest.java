@@ -42,13 +42,13 @@ class RunLitmusTest {
     }
 
     private String run(int code, String bug, String test, String... options) {
-        Ran ran = linux.run(
+        CliRun result = linux.run(
                 directory,
                 "run",
                 Stream.concat(Stream.of("--patch=series.mbox", "--out=new", write(bug, test)), Stream.of(options))
                         .toArray());
-        assertThat(ran.code()).as("%s", ran).isEqualTo(code);
-        return ran.words() + ran.err();
+        assertThat(result.code()).as("%s", result).isEqualTo(code);
+        return result.words() + result.err();
     }
 
     @Test
@@ -133,18 +133,18 @@ class RunLitmusTest {
 
     @Test
     void aMistakeNeedsNoKernel() {
-        Ran ran = Ran.of("run", "--linux", directory.resolve("none"), write("", "mmap; lod"));
-        assertThat(ran.code()).isEqualTo(ExitCode.BAD_INPUT);
-        assertThat(ran.err()).hasLineCount(1).contains("t.litmus:2:1: found 'lod'");
+        CliRun result = CliRun.of("run", "--linux", directory.resolve("none"), write("", "mmap; lod"));
+        assertThat(result.code()).isEqualTo(ExitCode.BAD_INPUT);
+        assertThat(result.err()).hasLineCount(1).contains("t.litmus:2:1: found 'lod'");
         assertThat(run(ExitCode.BAD_INPUT, "", "mmap", "--exhaustive")).contains("--exhaustive: has no effect");
     }
 
     @Test
     void aCheckFindsWhatOnlyTheTestReaches() {
         Path test = write("warning new_bug on munmap va=123 len=45", "munmap va=123 len=45");
-        Ran ran = linux.run(directory, "check", "--patch=series.mbox", "--out=new", "--fail-fast", "--run", test);
-        assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.FAIL);
-        assertThat(ran.words())
+        CliRun result = linux.run(directory, "check", "--patch=series.mbox", "--out=new", "--fail-fast", "--run", test);
+        assertThat(result.code()).as("%s", result).isEqualTo(ExitCode.FAIL);
+        assertThat(result.words())
                 .contains("Found by: " + test, "1 of 1 changed line ran", "the search, because of --fail-fast");
     }
 

@@ -16,15 +16,15 @@ import org.junit.jupiter.params.provider.CsvSource;
 class RunStepsTest {
     private static final Path EXAMPLE = Counterexamples.directory().resolveSibling("checker/example/swapoff.steps");
 
-    private static void expect(int code, String text, Ran ran) {
-        assertEquals(code, ran.code(), ran.toString());
-        assertTrue((ran.words() + ran.err()).contains(text), ran.toString());
+    private static void expect(int code, String text, CliRun result) {
+        assertEquals(code, result.code(), result.toString());
+        assertTrue((result.words() + result.err()).contains(text), result.toString());
     }
 
     @Test
     void showsEveryStep() {
-        expect(0, "ldg mm=A va=v0 granule=0 = 7", Ran.of("run", EXAMPLE));
-        expect(0, "1 REPRODUCED", Ran.of("replay", EXAMPLE, "compressed-loses-longest-run"));
+        expect(0, "ldg mm=A va=v0 granule=0 = 7", CliRun.of("run", EXAMPLE));
+        expect(0, "1 REPRODUCED", CliRun.of("replay", EXAMPLE, "compressed-loses-longest-run"));
     }
 
     @ParameterizedTest
@@ -49,25 +49,25 @@ class RunStepsTest {
             mmap;bounds vas=2                      | 2 | settings come before
             """)
     void runsOrExplains(String lines, int code, String text, @TempDir Path directory) throws IOException {
-        expect(code, text, Ran.of("run", Files.writeString(directory.resolve("a.steps"), lines.replace(';', '\n'))));
+        expect(code, text, CliRun.of("run", Files.writeString(directory.resolve("a.steps"), lines.replace(';', '\n'))));
     }
 
     @Test
     void skipsAProfileThatTheDesignLacks(@TempDir Path directory) throws IOException {
         Path file = Files.writeString(directory.resolve("a.txt"), "profile save=writeback\nmmap\n");
-        expect(ExitCode.INCONCLUSIVE, "does not support save=writeback", Ran.of("run", file, "--design", "adi"));
+        expect(ExitCode.INCONCLUSIVE, "does not support save=writeback", CliRun.of("run", file, "--design", "adi"));
     }
 
     @Test
     void writesACounterexampleThatReplays(@TempDir Path directory) {
-        expect(1, "FAIL", Ran.of("run", EXAMPLE, "--design", "adi", "--out", directory));
-        expect(1, "at step", Ran.of("replay", directory, "--design", "adi"));
+        expect(1, "FAIL", CliRun.of("run", EXAMPLE, "--design", "adi", "--out", directory));
+        expect(1, "at step", CliRun.of("replay", directory, "--design", "adi"));
     }
 
     @Test
     void keepsTheErrorsOfOtherFormats(@TempDir Path directory) throws IOException {
-        expect(2, "found no kernel", Ran.of("run", Files.writeString(directory.resolve("a.litmus"), "mmap\n")));
-        expect(2, "'cex 2'", Ran.of("replay", Files.writeString(directory.resolve("a.cex"), "1 mmap = ok\n---\n")));
-        expect(2, "found model steps", Ran.of("run", EXAMPLE, "--kernel", "6.12"));
+        expect(2, "found no kernel", CliRun.of("run", Files.writeString(directory.resolve("a.litmus"), "mmap\n")));
+        expect(2, "'cex 2'", CliRun.of("replay", Files.writeString(directory.resolve("a.cex"), "1 mmap = ok\n---\n")));
+        expect(2, "found model steps", CliRun.of("run", EXAMPLE, "--kernel", "6.12"));
     }
 }

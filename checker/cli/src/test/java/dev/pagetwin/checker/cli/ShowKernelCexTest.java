@@ -36,9 +36,9 @@ class ShowKernelCexTest {
 
     @Test
     void printsTextAndJson() {
-        assertThat(Ran.of("show", mail).out()).contains("!  5  load", "FAIL: lost data at call 5");
+        assertThat(CliRun.of("show", mail).out()).contains("!  5  load", "FAIL: lost data at call 5");
         JsonObject json = JsonParser.parseString(
-                        Ran.of("show", mail, "--json", "--c", out).out())
+                        CliRun.of("show", mail, "--json", "--c", out).out())
                 .getAsJsonObject();
         assertThat(json.getAsJsonArray("calls")).hasSize(5);
         assertThat(json.get("failure").toString()).contains("\"allowed\":[7]");
@@ -47,7 +47,7 @@ class ShowKernelCexTest {
 
     @Test
     void htmlShowsVmasValuesAndTheStack() throws IOException {
-        assertThat(Ran.of("show", mail, "--html", out).code()).isZero();
+        assertThat(CliRun.of("show", mail, "--html", out).code()).isZero();
         Document page = Jsoup.parse(Files.readString(out));
         assertThat(page.select("tr:has(#call-3) td").eachText())
                 .containsExactly("3 munmap mm=B va=1", "0-3 rw shared off=0", "0 rw shared off=0 2-3 rw shared off=2");
@@ -59,28 +59,29 @@ class ShowKernelCexTest {
     void neverOffersTheFilesOwnCommand() throws IOException {
         Files.writeString(mail, Files.readString(mail).replaceFirst("replay    .*", "replay    echo MARKER"));
         String command = "pagetwin replay --kernel IMAGE FILE.cex";
-        assertThat(Ran.of("show", mail).out()).contains(command).doesNotContain("MARKER");
-        assertThat(Ran.of("show", mail, "--json", "--html", out).out())
+        assertThat(CliRun.of("show", mail).out()).contains(command).doesNotContain("MARKER");
+        assertThat(CliRun.of("show", mail, "--json", "--html", out).out())
                 .contains(command)
                 .doesNotContain("MARKER");
         assertThat(out).content().contains(command).doesNotContain("MARKER");
-        assertThat(Ran.of("show", mail, "--c", out).code()).isZero();
+        assertThat(CliRun.of("show", mail, "--c", out).code()).isZero();
         assertThat(out).content().doesNotContain("echo MARKER");
     }
 
     @Test
     void rejectsStepLevelOptions() {
         for (String option : List.of("--itf", "--dot", "--svg")) {
-            Ran ran = Ran.of("show", mail, option, out);
-            assertThat(ran.code()).isEqualTo(2);
-            assertThat(ran.err()).contains(option + ": has no effect");
+            CliRun result = CliRun.of("show", mail, option, out);
+            assertThat(result.code()).isEqualTo(2);
+            assertThat(result.err()).contains(option + ": has no effect");
         }
         assertThat(out).doesNotExist();
     }
 
     @Test
     void translatesStepLevelFiles() {
-        assertThat(Ran.of("show", "unuse-forgets-restore", "--c", out).code()).isZero();
+        assertThat(CliRun.of("show", "unuse-forgets-restore", "--c", out).code())
+                .isZero();
         assertThat(out)
                 .content()
                 .contains(".type = CALL_SWAPOFF")

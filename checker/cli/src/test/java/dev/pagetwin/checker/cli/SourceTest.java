@@ -31,8 +31,8 @@ class SourceTest {
         }
     }
 
-    private Ran check(Path file) {
-        return Ran.of(
+    private CliRun check(Path file) {
+        return CliRun.of(
                 "check",
                 "--source",
                 file,
@@ -50,78 +50,78 @@ class SourceTest {
 
     @Test
     void aStoreThatIsRightHolds() throws Exception {
-        Ran ran = check(store("", ""));
-        assertThat(ran.err()).isEmpty();
-        assertThat(ran.out()).contains("design tagstore.c").contains("PASS: 6,000 random steps in 2 presets");
+        CliRun result = check(store("", ""));
+        assertThat(result.err()).isEmpty();
+        assertThat(result.out()).contains("design tagstore.c").contains("PASS: 6,000 random steps in 2 presets");
     }
 
     @Test
     void itIsExhaustedLikeTheReference() throws Exception {
-        Ran ran = Ran.of("explore", "--source", store("", ""), "--preset", "tiny-storage-swap", "--out", temp);
-        assertThat(ran.out()).containsPattern("all of 20,263 states ");
+        CliRun result = CliRun.of("explore", "--source", store("", ""), "--preset", "tiny-storage-swap", "--out", temp);
+        assertThat(result.out()).containsPattern("all of 20,263 states ");
     }
 
     @Test
     void savedTagsThatAreNotErasedLeak() throws Exception {
-        Ran ran = check(store("forget\\(xa_erase\\(&records, swp_entry\\(type, offset\\).val\\)\\);", ""));
-        assertThat(ran.code()).isEqualTo(ExitCode.FAIL);
-        assertThat(ran.out()).contains("breaks NoLeakedTagStorage").doesNotContain("never called");
+        CliRun result = check(store("forget\\(xa_erase\\(&records, swp_entry\\(type, offset\\).val\\)\\);", ""));
+        assertThat(result.code()).isEqualTo(ExitCode.FAIL);
+        assertThat(result.out()).contains("breaks NoLeakedTagStorage").doesNotContain("never called");
     }
 
     @Test
     void aBlockThatIsNotFreedIsLostWithItsLine() throws Exception {
-        Ran ran = check(store("kfree\\(tags\\);", ""));
-        assertThat(ran.code()).isEqualTo(ExitCode.FAIL);
-        assertThat(ran.out()).containsPattern("tagstore.c:[0-9]+: a block of 128 bytes is leaked");
+        CliRun result = check(store("kfree\\(tags\\);", ""));
+        assertThat(result.code()).isEqualTo(ExitCode.FAIL);
+        assertThat(result.out()).containsPattern("tagstore.c:[0-9]+: a block of 128 bytes is leaked");
         Path file = temp.resolve("tagstore-c-fork-swapoff-seed1.cex");
         assertThat(Files.readString(file)).contains("tagstore.c:");
-        assertThat(Ran.of("replay", file, "--source", temp.resolve("tagstore.c"))
+        assertThat(CliRun.of("replay", file, "--source", temp.resolve("tagstore.c"))
                         .code())
                 .isEqualTo(ExitCode.FAIL);
-        assertThat(Ran.of("replay", file, "--source", store("", "")).code()).isEqualTo(ExitCode.PASS);
+        assertThat(CliRun.of("replay", file, "--source", store("", "")).code()).isEqualTo(ExitCode.PASS);
     }
 
     @Test
     void committedCounterexamplesRunAgainstTheSource() throws Exception {
         Path broken = store("set_page_mte_tagged\\(page\\);", "");
-        Ran replay = Ran.of("replay", "--source", broken, "unuse-forgets-restore");
+        CliRun replay = CliRun.of("replay", "--source", broken, "unuse-forgets-restore");
         assertThat(replay.code()).isEqualTo(ExitCode.FAIL);
         assertThat(replay.out()).contains("FAIL: ", "step 10");
-        Ran check = Ran.of("check", "--source", broken, "--preset", "fork+swapoff", "--steps", 1, "--out", temp);
+        CliRun check = CliRun.of("check", "--source", broken, "--preset", "fork+swapoff", "--steps", 1, "--out", temp);
         assertThat(check.code()).isEqualTo(ExitCode.FAIL);
         assertThat(check.words()).containsPattern("tagstore.c fails \\d+ replayed counterexamples");
     }
 
     @Test
     void reportsCompilerErrorsAsBadInput() throws Exception {
-        Ran ran = check(store("bool uniform", "bool uniform("));
-        assertThat(ran.code()).isEqualTo(ExitCode.BAD_INPUT);
-        assertThat(ran.err()).containsPattern("pagetwin: .*tagstore.c:18:\\d+: error: ");
+        CliRun result = check(store("bool uniform", "bool uniform("));
+        assertThat(result.code()).isEqualTo(ExitCode.BAD_INPUT);
+        assertThat(result.err()).containsPattern("pagetwin: .*tagstore.c:18:\\d+: error: ");
         assertThat(check(store("unsigned long i;", "unsigned long;")).err())
                 .containsPattern("tagstore.c:\\d+:\\d+: error: .*'i'");
     }
 
     @Test
     void anUndefinedFunctionIsReportedWithItsLine() throws Exception {
-        Ran ran = check(store("kfree\\(tags\\);", "kfree_later(tags);"));
-        assertThat(ran.code()).isEqualTo(ExitCode.INCONCLUSIVE);
-        assertThat(ran.err()).contains("tagstore.c:41: calls kfree_later, which neither pagetwin's stubs");
+        CliRun result = check(store("kfree\\(tags\\);", "kfree_later(tags);"));
+        assertThat(result.code()).isEqualTo(ExitCode.INCONCLUSIVE);
+        assertThat(result.err()).contains("tagstore.c:41: calls kfree_later, which neither pagetwin's stubs");
     }
 
     @Test
     void aLimitMetAtRunTimeIsNotACrash() throws Exception {
         for (String use : List.of("(void)READ_ONCE(page->flags);", "page->flags = 0;", "kfree(kmalloc(1 << 22, 0));")) {
-            Ran ran = check(store("forget\\(old\\);", "forget(old); " + use));
-            assertThat(ran.code()).as(use).isEqualTo(ExitCode.INCONCLUSIVE);
-            assertThat(ran.err()).contains("tagstore.c:", "a limit of pagetwin");
+            CliRun result = check(store("forget\\(old\\);", "forget(old); " + use));
+            assertThat(result.code()).as(use).isEqualTo(ExitCode.INCONCLUSIVE);
+            assertThat(result.err()).contains("tagstore.c:", "a limit of pagetwin");
         }
     }
 
     @Test
     void bitopsWorkOnTheStoresOwnWords() throws Exception {
         Path file = store("forget\\(old\\);", "forget(old); unsigned long w = 0; set_bit(0, &w); BUG_ON(w != 1);");
-        Ran ran = Ran.of("replay", "unuse-forgets-restore", "--source", file);
-        assertThat(ran.code()).as(ran.out()).isEqualTo(ExitCode.PASS);
+        CliRun result = CliRun.of("replay", "unuse-forgets-restore", "--source", file);
+        assertThat(result.code()).as(result.out()).isEqualTo(ExitCode.PASS);
     }
 
     @Test
@@ -134,10 +134,10 @@ class SourceTest {
                 BUG_ON(folio_maybe_dma_pinned(f) || folio_test_large(f) || PageTail(page));
                 BUG_ON(!test_bit(PG_locked, &f->flags) || test_bit(PG_mte_lock, &page->flags) != page_mte_tagged(page));
                 if (!test_bit(PG_mte_tagged, &page->flags))""";
-        Ran ran = check(store("if \\(!page_mte_tagged\\(page\\)\\)", atSave));
-        assertThat(ran.code()).as(ran.out() + ran.err()).isEqualTo(ExitCode.PASS);
-        ran = check(store("if \\(!record ", "BUG_ON(!PageLocked(page)); if (PageAnon(page) || !record "));
-        assertThat(ran.code()).as(ran.out() + ran.err()).isEqualTo(ExitCode.PASS);
+        CliRun result = check(store("if \\(!page_mte_tagged\\(page\\)\\)", atSave));
+        assertThat(result.code()).as(result.out() + result.err()).isEqualTo(ExitCode.PASS);
+        result = check(store("if \\(!record ", "BUG_ON(!PageLocked(page)); if (PageAnon(page) || !record "));
+        assertThat(result.code()).as(result.out() + result.err()).isEqualTo(ExitCode.PASS);
     }
 
     @Test
@@ -151,7 +151,7 @@ class SourceTest {
     }
 
     private static int replay(Path file, String counterexample) {
-        return Ran.of("replay", counterexample, "--source", file).code();
+        return CliRun.of("replay", counterexample, "--source", file).code();
     }
 
     @Test
@@ -161,9 +161,9 @@ class SourceTest {
                 "kmalloc(1, GFP_NOIO);",
                 "struct rb_root root;",
                 "int cpu; for_each_online_cpu(cpu) { }")) {
-            Ran ran = check(store("kfree\\(tags\\);", use));
-            assertThat(ran.code()).as(use).isEqualTo(ExitCode.INCONCLUSIVE);
-            assertThat(ran.err()).contains("tagstore.c:41:", "a limit of pagetwin");
+            CliRun result = check(store("kfree\\(tags\\);", use));
+            assertThat(result.code()).as(use).isEqualTo(ExitCode.INCONCLUSIVE);
+            assertThat(result.err()).contains("tagstore.c:41:", "a limit of pagetwin");
         }
         assertThat(check(store("forget\\(old\\);", "mte_save_tags(page)")).code())
                 .isEqualTo(ExitCode.BAD_INPUT);
@@ -200,13 +200,13 @@ class SourceTest {
                         restore(entry, folio_page(folio, i));
                 }
                 """;
-        Ran valid = check(Files.writeString(file, hooks));
+        CliRun valid = check(Files.writeString(file, hooks));
         assertThat(valid.code()).as("%s", valid).isEqualTo(ExitCode.PASS);
         Files.writeString(file, hooks.replace("restore(entry, folio_page(folio, i));", ";"));
         assertThat(check(file).code()).isEqualTo(ExitCode.FAIL);
-        Ran ran = check(Files.writeString(file, hooks.replace("arch_swap_invalidate_area", "other")));
-        assertThat(ran.code()).isEqualTo(ExitCode.BAD_INPUT);
-        assertThat(ran.err()).contains("without arch_swap_invalidate_area");
+        CliRun result = check(Files.writeString(file, hooks.replace("arch_swap_invalidate_area", "other")));
+        assertThat(result.code()).isEqualTo(ExitCode.BAD_INPUT);
+        assertThat(result.err()).contains("without arch_swap_invalidate_area");
     }
 
     @Test
@@ -218,20 +218,20 @@ class SourceTest {
 
     @Test
     void functionsNeverCalledAreNamedButInlinedOnesAreNot() throws Exception {
-        Ran ran = check(store("\\z", "\nstatic int idle(void) { return 1; }\n"));
-        assertThat(ran.code()).isEqualTo(ExitCode.PASS);
-        assertThat(ran.out()).contains("never called: idle (tagstore.c:79)\n");
+        CliRun result = check(store("\\z", "\nstatic int idle(void) { return 1; }\n"));
+        assertThat(result.code()).isEqualTo(ExitCode.PASS);
+        assertThat(result.out()).contains("never called: idle (tagstore.c:79)\n");
     }
 
     /** Runs a command on the store, with a patch that replaces the first line of a file. */
-    private Ran patched(String file, String line, Object... command) throws IOException {
+    private CliRun patched(String file, String line, Object... command) throws IOException {
         String old = Files.readAllLines(temp.resolve(file)).get(0);
         Path patch = Files.writeString(
                 temp.resolve("one.patch"),
                 "--- a/%s\n+++ b/%s\n@@ -1 +1 @@\n-%s\n+%s\n".formatted(file, file, old, line));
         List<Object> words = new ArrayList<>(List.of(command));
         words.addAll(List.of("--source", "tagstore.c", "--linux", temp, "--patch", patch));
-        return Ran.of(words.toArray());
+        return CliRun.of(words.toArray());
     }
 
     @Test
@@ -241,9 +241,10 @@ class SourceTest {
         Object[] explore = {"explore", "--preset", "swap+zap", "--out", temp};
         Object[] replay = {"replay", "unuse-forgets-restore"};
         for (Object[] command : List.of(check, explore, replay)) {
-            Ran ran = patched("tagstore.c", "#define IDLE 2", command);
-            assertThat(ran.code()).as("%s", command[0]).isEqualTo(ExitCode.INCONCLUSIVE);
-            assertThat(ran.out() + ran.err()).contains("INCONCLUSIVE: changed by the patch but never called: idle");
+            CliRun result = patched("tagstore.c", "#define IDLE 2", command);
+            assertThat(result.code()).as("%s", command[0]).isEqualTo(ExitCode.INCONCLUSIVE);
+            assertThat(result.out() + result.err())
+                    .contains("INCONCLUSIVE: changed by the patch but never called: idle");
         }
         assertThat(patched("tagstore.c", "#define IDLE 1 /* comment */", check).code())
                 .isEqualTo(ExitCode.PASS);
@@ -264,7 +265,7 @@ class SourceTest {
                 -    set_page_mte_tagged(page);
                  }
                 """);
-        Ran ran = Ran.of(
+        CliRun result = CliRun.of(
                 "check",
                 "--source",
                 "tagstore.c",
@@ -276,9 +277,9 @@ class SourceTest {
                 "fork+swapoff",
                 "--out",
                 temp);
-        assertThat(ran.err()).containsOnlyOnce("pagetwin: ").contains("applied with fuzz: tagstore.c:");
-        assertThat(ran.code()).isEqualTo(ExitCode.FAIL);
-        assertThat(ran.out()).contains("Without the patch these steps pass.");
+        assertThat(result.err()).containsOnlyOnce("pagetwin: ").contains("applied with fuzz: tagstore.c:");
+        assertThat(result.code()).isEqualTo(ExitCode.FAIL);
+        assertThat(result.out()).contains("Without the patch these steps pass.");
         assertThat(Files.readString(temp.resolve("tagstore.c"))).contains("set_page_mte_tagged");
     }
 }

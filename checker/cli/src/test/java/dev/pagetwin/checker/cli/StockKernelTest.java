@@ -35,11 +35,11 @@ class StockKernelTest {
     private final String directory = System.getProperty("pagetwin.kernel.cache", "");
     private final KernelCache cache = directory.isEmpty() ? KernelCache.standard() : KernelCache.at(Path.of(directory));
 
-    private Ran run(int code, Object... arguments) {
-        Ran ran = Ran.of(Stream.concat(Stream.of(arguments), Stream.of("--cache", cache.root()))
+    private CliRun run(int code, Object... arguments) {
+        CliRun result = CliRun.of(Stream.concat(Stream.of(arguments), Stream.of("--cache", cache.root()))
                 .toArray());
-        assertThat(ran.code()).as(ran.toString()).isEqualTo(code);
-        return ran;
+        assertThat(result.code()).as(result.toString()).isEqualTo(code);
+        return result;
     }
 
     private Runner boot(String... settings) {

@@ -93,36 +93,37 @@ class TargetOptionsTest {
     private DynamicTest rejected(String command, String option, String value) {
         String line = command + " " + option + " " + value;
         return DynamicTest.dynamicTest(line, () -> {
-            Ran ran = Ran.of(Stream.of(line.split(" +"))
+            CliRun result = CliRun.of(Stream.of(line.split(" +"))
                     .map(word -> word.replace("TEMP", temp.toString()))
                     .toArray());
-            assertThat(ran.code()).as(line).isEqualTo(ExitCode.BAD_INPUT);
+            assertThat(result.code()).as(line).isEqualTo(ExitCode.BAD_INPUT);
             // Without a compiler, that is the first complaint about a C target.
-            assertThat(ran.err()).as(line).containsAnyOf(option, "nonexistent", "clang");
+            assertThat(result.err()).as(line).containsAnyOf(option, "nonexistent", "clang");
         });
     }
 
     @Test
     void replayRunsTheStepsAgainstTheGivenDesign() {
-        Ran broken = Ran.of("replay", UNUSE, "--design", ForgetfulDesign.class.getName());
+        CliRun broken = CliRun.of("replay", UNUSE, "--design", ForgetfulDesign.class.getName());
         assertThat(broken.code()).isEqualTo(ExitCode.FAIL);
         assertThat(broken.out()).contains("FAIL: ", "step 10");
-        Ran correct = Ran.of("replay", UNUSE, "--design", "mte");
+        CliRun correct = CliRun.of("replay", UNUSE, "--design", "mte");
         assertThat(correct.code()).isEqualTo(ExitCode.PASS);
         assertThat(correct.out()).contains("PASS: ");
     }
 
     @Test
     void checkFindsByReplayWhatTheRandomSearchMisses() throws IOException {
-        Ran.committed(temp, UNUSE, "fork-keeps-write");
-        Ran ran = Ran.of("check", "--design", ForgetfulDesign.class.getName(), "--steps", 1, "--counterexamples", temp);
-        assertThat(ran.code()).isEqualTo(ExitCode.FAIL);
-        assertThat(ran.words()).contains("2 counterexamples replayed, 1 failed, 0 skipped");
+        CliRun.committed(temp, UNUSE, "fork-keeps-write");
+        CliRun result = CliRun.of(
+                "check", "--design", ForgetfulDesign.class.getName(), "--steps", 1, "--counterexamples", temp);
+        assertThat(result.code()).isEqualTo(ExitCode.FAIL);
+        assertThat(result.words()).contains("2 counterexamples replayed, 1 failed, 0 skipped");
     }
 
     @Test
     void checkSaysWhyFilesWereSkipped() {
-        assertThat(Ran.of("check", "--design", OwnDesign.class.getName(), "--steps", 1)
+        assertThat(CliRun.of("check", "--design", OwnDesign.class.getName(), "--steps", 1)
                         .words())
                 .containsPattern("replayed, 0 failed, \\d+ skipped \\(\\d+: the steps need a swap profile")
                 .containsPattern("\\(\\d+: a program of system calls needs --kernel or --linux\\)");
@@ -132,8 +133,8 @@ class TargetOptionsTest {
     @Test
     @Tag("slow")
     void aSlowMachineDoesNotMakeCheckIncomplete() {
-        Ran ran = Ran.of("check", "--for", "1ms", "--seed", 1);
-        assertThat(ran.code()).as(ran.out()).isEqualTo(ExitCode.PASS);
-        assertThat(ran.words()).contains("steps past the time limit");
+        CliRun result = CliRun.of("check", "--for", "1ms", "--seed", 1);
+        assertThat(result.code()).as(result.out()).isEqualTo(ExitCode.PASS);
+        assertThat(result.words()).contains("steps past the time limit");
     }
 }

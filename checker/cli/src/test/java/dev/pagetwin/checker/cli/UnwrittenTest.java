@@ -24,8 +24,10 @@ class UnwrittenTest {
     private Path directory;
 
     private List<String> temporaries() throws IOException {
-        try (Stream<Path> all = Files.walk(directory)) {
-            return all.map(Path::toString).filter(name -> name.endsWith(".tmp")).toList();
+        try (Stream<Path> paths = Files.walk(directory)) {
+            return paths.map(Path::toString)
+                    .filter(name -> name.endsWith(".tmp"))
+                    .toList();
         }
     }
 
@@ -59,11 +61,11 @@ class UnwrittenTest {
 
     @Test
     void removesTemporaryFilesOfDeadProcesses() throws IOException, InterruptedException {
-        Process gone = new ProcessBuilder("true").start();
-        gone.waitFor();
+        Process exited = new ProcessBuilder("true").start();
+        exited.waitFor();
         Path file = directory.resolve("a.cex");
-        Path left = Files.createFile(directory.resolve(".a.cex." + gone.pid() + "-1.tmp"));
-        Path ofAnother = Files.createFile(directory.resolve(".b.cex." + gone.pid() + "-1.tmp"));
+        Path left = Files.createFile(directory.resolve(".a.cex." + exited.pid() + "-1.tmp"));
+        Path ofAnother = Files.createFile(directory.resolve(".b.cex." + exited.pid() + "-1.tmp"));
         Path alive = Files.createFile(
                 directory.resolve(".a.cex." + ProcessHandle.current().pid() + "-999999.tmp"));
         AtomicFile.write(file, new byte[] {1});

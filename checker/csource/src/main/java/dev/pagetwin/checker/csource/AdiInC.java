@@ -84,23 +84,23 @@ final class AdiInC extends Adi {
     // ---- the sandbox, created on first use
 
     private WasmInstance sandbox() {
-        WasmInstance made = sandbox;
-        if (made == null) {
+        WasmInstance instance = sandbox;
+        if (instance == null) {
             Geometry geometry = env().geometry();
             packed = new byte[geometry.tagBytes()];
             ghost = new byte[packed.length];
             int wasmPages = (Heap.BASE + heapBytes()) / Memory.PAGE_SIZE + 1;
-            made = compiler.sandbox(defines(geometry.granules()), wasmPages, answers(), ByteArrayMemory::new);
-            sandbox = made;
-            made.export("start").call();
+            instance = compiler.sandbox(defines(geometry.granules()), wasmPages, answers(), ByteArrayMemory::new);
+            sandbox = instance;
+            instance.export("start").call();
             heap = new Heap(
-                    made.memory(),
-                    made.address("__global_base"),
-                    made.variablesEnd(),
+                    instance.memory(),
+                    instance.address("__global_base"),
+                    instance.variablesEnd(),
                     heapBytes(),
                     Heap.Links.TO_START);
         }
-        return made;
+        return instance;
     }
 
     private Heap heap() {

@@ -31,8 +31,8 @@ final class AsmCalls {
                     String name = "pt_asm_" + String.valueOf(asm.group(3)).split("\\W", 2)[0];
                     String arguments = String.valueOf(asm.group(5));
                     List<String> types = Stream.of(arguments.split(",\\s*"))
-                            .filter(one -> !one.isEmpty())
-                            .map(one -> VALUE.matcher(one).replaceFirst(""))
+                            .filter(parameter -> !parameter.isEmpty())
+                            .map(parameter -> VALUE.matcher(parameter).replaceFirst(""))
                             .toList();
                     declared.put(name, "declare " + asm.group(2) + " @" + name + "(" + String.join(", ", types) + ")");
                     return line.substring(0, asm.start()) + asm.group(1) + " " + asm.group(2) + " @" + name + "("

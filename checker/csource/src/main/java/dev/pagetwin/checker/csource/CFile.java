@@ -110,7 +110,7 @@ final class CFile {
                     String text = String.join("\n", lines.subList(part.from(), part.to() + 1));
                     WORD.matcher(COMMENT.matcher(text).replaceAll(""))
                             .results()
-                            .forEach(one -> wanted.add(one.group()));
+                            .forEach(match -> wanted.add(match.group()));
                     more = true;
                 }
             }

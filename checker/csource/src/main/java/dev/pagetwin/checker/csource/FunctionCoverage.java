@@ -114,7 +114,7 @@ final class FunctionCoverage {
     }
 
     private static List<String> line(String title, Stream<String> names) {
-        String all = names.collect(Collectors.joining(", "));
-        return all.isEmpty() ? List.of() : List.of(title + all);
+        String joined = names.collect(Collectors.joining(", "));
+        return joined.isEmpty() ? List.of() : List.of(title + joined);
     }
 }

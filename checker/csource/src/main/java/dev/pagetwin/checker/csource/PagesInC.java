@@ -15,12 +15,12 @@ final class PagesInC extends MteSwapTags {
     }
 
     private TagCalls calls() {
-        TagCalls made = calls;
-        if (made == null) {
-            made = new TagCalls(code, env());
-            calls = made;
+        TagCalls tagCalls = calls;
+        if (tagCalls == null) {
+            tagCalls = new TagCalls(code, env());
+            calls = tagCalls;
         }
-        return made;
+        return tagCalls;
     }
 
     @Override

@@ -41,8 +41,9 @@ final class PatchedSources {
     /** The source files in which more than comments and layout changed. */
     List<Change> changes() throws IOException {
         List<Change> changes = new ArrayList<>();
-        for (String name :
-                names.stream().filter(one -> one.matches(".*\\.[chS]")).toList()) {
+        for (String name : names.stream()
+                .filter(candidate -> candidate.matches(".*\\.[chS]"))
+                .toList()) {
             Path copy = copies.resolve(name).normalize();
             SourceFile before = parse(tree.resolve(name));
             SourceFile after = parse(copy);
@@ -53,7 +54,7 @@ final class PatchedSources {
                         name,
                         copy,
                         after.functions().stream()
-                                .filter(one -> !old.contains(after.withMacros(one)))
+                                .filter(function -> !old.contains(after.withMacros(function)))
                                 .toList()));
             }
         }
@@ -76,13 +77,13 @@ final class PatchedSources {
         return names.stream()
                 .filter(name -> !Files.exists(tree.resolve(name)))
                 .map(copies::resolve)
-                .filter(one -> !files.contains(one))
-                .filter(one -> one.toString().endsWith(".h")
-                        || one.toString().endsWith(".c")
+                .filter(path -> !files.contains(path))
+                .filter(path -> path.toString().endsWith(".h")
+                        || path.toString().endsWith(".c")
                                 && files.stream()
                                         .anyMatch(file -> applied(file)
                                                 .resolveSibling(".")
-                                                .equals(one.resolveSibling("."))))
+                                                .equals(path.resolveSibling("."))))
                 .toList();
     }
 }

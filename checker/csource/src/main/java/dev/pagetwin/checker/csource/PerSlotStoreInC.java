@@ -76,16 +76,16 @@ final class PerSlotStoreInC extends StoreInC {
 
     @Override
     public long[] save() {
-        long[] made = packed;
-        if (made == null) {
+        long[] words = packed;
+        if (words == null) {
             if (!hasOnlySavedTags()) {
                 throw new IllegalStateException(
                         "the C code has state besides each slot's saved tags; use --symmetry off");
             }
-            made = pack(allSavedTags());
-            packed = made;
+            words = pack(allSavedTags());
+            packed = words;
         }
-        return made;
+        return words;
     }
 
     /** Packs each slot number and its saved tags into words. */

@@ -69,7 +69,7 @@ final class SourceCompiler {
     private final FunctionCoverage coverage;
     private final Map<Path, CFile> files = new HashMap<>();
     private final List<Path> order = new ArrayList<>();
-    private final Map<List<String>, WasmModule> made = new ConcurrentHashMap<>();
+    private final Map<List<String>, WasmModule> modules = new ConcurrentHashMap<>();
     private final ThreadLocal<@Nullable BitSet> traced = new ThreadLocal<>();
 
     /** The error from compiling the whole file, if only some of its functions were kept. */
@@ -82,17 +82,18 @@ final class SourceCompiler {
      * Prepares to compile.
      *
      * @param directory a private build directory that outlives this compiler
-     * @param all the kernel files and any new headers
+     * @param sourceFiles the kernel files and any new headers
      * @param trees the kernel trees to search, in order, for headers that the shim needs
      */
-    SourceCompiler(Clang clang, Shim shim, Path directory, List<Path> all, List<Path> trees, FunctionCoverage coverage)
+    SourceCompiler(
+            Clang clang, Shim shim, Path directory, List<Path> sourceFiles, List<Path> trees, FunctionCoverage coverage)
             throws IOException, SourceException {
         this.clang = clang;
         this.shim = shim;
         this.directory = directory;
         this.coverage = coverage;
         Files.createDirectories(directory.resolve("pt"));
-        for (Path file : all) {
+        for (Path file : sourceFiles) {
             if (file.toString().endsWith(".h")) {
                 take(file, file.toString(), directory, coverage);
             } else {
@@ -114,8 +115,8 @@ final class SourceCompiler {
                     .map(tree -> tree.resolve(header))
                     .filter(Files::isReadable)
                     .findFirst()
-                    .orElseThrow(() -> new SourceException(
-                            all.get(0) + ": needs " + header + " from its kernel tree; name the tree with --linux"));
+                    .orElseThrow(() -> new SourceException(sourceFiles.get(0) + ": needs " + header
+                            + " from its kernel tree; name the tree with --linux"));
             take(from, header, directory, coverage);
         }
     }
@@ -139,7 +140,7 @@ final class SourceCompiler {
      * The module for these defines, compiled on demand. {@link #make} must already have succeeded with similar ones.
      */
     WasmModule code(List<String> defines) {
-        return made.computeIfAbsent(defines, key -> {
+        return modules.computeIfAbsent(defines, key -> {
             try {
                 return made(key);
             } catch (SourceException | IOException e) {
@@ -155,15 +156,15 @@ final class SourceCompiler {
             Map<String, WasmInstance.ImportHandler> answers,
             Function<MemoryLimits, Memory> memory) {
         WasmInstance[] self = new WasmInstance[1];
-        Map<String, WasmInstance.ImportHandler> all = new HashMap<>(answers);
-        all.put(CALLED, arguments -> {
+        Map<String, WasmInstance.ImportHandler> handlers = new HashMap<>(answers);
+        handlers.put(CALLED, arguments -> {
             if (self[0].isInspecting()) {
                 return 0;
             }
             coverage.hit((int) arguments[0]);
             return 1;
         });
-        WasmInstance sandbox = new WasmInstance(code(defines), pages, all, memory);
+        WasmInstance sandbox = new WasmInstance(code(defines), pages, handlers, memory);
         self[0] = sandbox;
         sandbox.trace(traced.get());
         return sandbox;
@@ -195,7 +196,7 @@ final class SourceCompiler {
      * @param defines such as {@code -DMTE_PAGE_TAG_STORAGE=128}
      */
     void make(List<String> defines) throws SourceException, IOException {
-        made.put(defines, made(defines));
+        modules.put(defines, made(defines));
     }
 
     private synchronized WasmModule made(List<String> defines) throws SourceException, IOException {
@@ -227,15 +228,15 @@ final class SourceCompiler {
     }
 
     private void compile(Path file, List<String> options, Path object) throws SourceException, IOException {
-        List<String> all = new ArrayList<>(options);
-        all.addAll(CHECKS);
-        all.add("-iquote" + file.toAbsolutePath().getParent());
+        List<String> arguments = new ArrayList<>(options);
+        arguments.addAll(CHECKS);
+        arguments.add("-iquote" + file.toAbsolutePath().getParent());
         String source = Files.readString(file);
         while (forward(file, options)) {
             // A header may include further missing headers.
         }
         try {
-            compileAll(file, source, all, object);
+            compileAll(file, source, arguments, object);
         } catch (SourceException failure) {
             String stubs = Files.readString(directory.resolve("pt/kernel.h"));
             SourceException e = StubLimits.classify(failure, file.toString(), source, stubs);
@@ -247,7 +248,7 @@ final class SourceCompiler {
             }
             whole = e;
             try {
-                compileAll(file, text.only(called), all, object);
+                compileAll(file, text.only(called), arguments, object);
             } catch (SourceException part) {
                 throw e.isLimit() ? StubLimits.classify(part, file.toString(), source, stubs) : e;
             }
@@ -278,16 +279,16 @@ final class SourceCompiler {
 
     /** Redirects each missing header to the stub header. Returns whether any was missing. */
     private boolean forward(Path file, List<String> options) throws SourceException, IOException {
-        boolean any = false;
+        boolean addedHeader = false;
         for (String header : clang.missing(file, options, directory)) {
             Path forward = directory.resolve(header).normalize();
             if (forward.startsWith(directory) && !Files.exists(forward)) {
                 Files.createDirectories(forward.resolveSibling("."));
                 Files.writeString(forward, "#include <pt/kernel.h>\n");
-                any = true;
+                addedHeader = true;
             }
         }
-        return any;
+        return addedHeader;
     }
 
     private void checkCalls(WasmModule code) throws SourceException {

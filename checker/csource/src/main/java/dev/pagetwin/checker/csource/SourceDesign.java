@@ -115,9 +115,9 @@ public final class SourceDesign implements Design {
         Clang clang = Clang.find();
         FunctionCoverage coverage = new FunctionCoverage(changes);
         Map<Shim, SourceCompiler> compilers = new EnumMap<>(Shim.class);
-        for (Map.Entry<Shim, List<Path>> one : sorted(files).entrySet()) {
-            Shim shim = one.getKey();
-            List<Path> own = one.getValue();
+        for (Map.Entry<Shim, List<Path>> group : sorted(files).entrySet()) {
+            Shim shim = group.getKey();
+            List<Path> own = group.getValue();
             SourceCompiler compiler =
                     new SourceCompiler(clang, shim, directory.resolve(shim.name()), own, trees, coverage);
             compiler.make(
@@ -264,8 +264,9 @@ public final class SourceDesign implements Design {
 
     /** Deletes a temporary directory, ignoring errors. */
     private static void delete(Path directory) {
-        try (Stream<Path> all = Files.walk(directory)) {
-            all.sorted(Comparator.reverseOrder()).forEach(one -> one.toFile().delete());
+        try (Stream<Path> paths = Files.walk(directory)) {
+            paths.sorted(Comparator.reverseOrder())
+                    .forEach(path -> path.toFile().delete());
         } catch (IOException e) {
             return;
         }

@@ -39,20 +39,20 @@ class StoreInC extends Mte {
 
     /** For read-only calls. Use {@link #change} for calls that may modify saved tags. */
     final TagCalls calls() {
-        TagCalls made = calls;
-        if (made == null) {
-            made = new TagCalls(code, env());
+        TagCalls tagCalls = calls;
+        if (tagCalls == null) {
+            tagCalls = new TagCalls(code, env());
             savedTagsCache = new byte[env().geometry().slots()][];
             known = new boolean[savedTagsCache.length];
-            calls = made;
+            calls = tagCalls;
         }
-        return made;
+        return tagCalls;
     }
 
     private TagCalls change() {
-        TagCalls made = calls();
+        TagCalls tagCalls = calls();
         forget();
-        return made;
+        return tagCalls;
     }
 
     /** Invalidates the cache after the C state may have changed. */

@@ -28,9 +28,9 @@ final class SuspectLines {
     private final BitSet suspect = new BitSet();
 
     /** The lines run by any passing step of this kind, and by all of them. */
-    private final BitSet some = new BitSet();
+    private final BitSet inSomePass = new BitSet();
 
-    private final BitSet all = new BitSet();
+    private final BitSet inEveryPass = new BitSet();
     private boolean passing;
 
     private SuspectLines(SourceCompiler compiler, Design design, Bounds bounds, Compare compare, Op last) {
@@ -78,11 +78,11 @@ final class SuspectLines {
 
     private void recordPassing(Op op) {
         if (kind.isInstance(op) && !ran.isEmpty()) {
-            some.or(ran);
+            inSomePass.or(ran);
             if (passing) {
-                all.and(ran);
+                inEveryPass.and(ran);
             } else {
-                all.or(ran);
+                inEveryPass.or(ran);
             }
             passing = true;
         }
@@ -105,12 +105,15 @@ final class SuspectLines {
     }
 
     private List<String> lines(int step) {
-        BitSet only = (BitSet) suspect.clone();
-        only.andNot(some);
-        BitSet missing = (BitSet) all.clone();
+        BitSet onlyInFailure = (BitSet) suspect.clone();
+        onlyInFailure.andNot(inSomePass);
+        BitSet missing = (BitSet) inEveryPass.clone();
         missing.andNot(suspect);
         List<String> lines = new ArrayList<>();
-        add(lines, "C that ran at step " + step + (passing ? ", but in no passing step of this kind" : ""), only);
+        add(
+                lines,
+                "C that ran at step " + step + (passing ? ", but in no passing step of this kind" : ""),
+                onlyInFailure);
         add(lines, "C that did not run at step " + step + ", but in every passing step of this kind", missing);
         return lines;
     }

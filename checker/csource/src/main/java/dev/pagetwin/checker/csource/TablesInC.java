@@ -67,9 +67,9 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
                     "the C shim supports " + MMS + " address spaces of " + STRIDE + " pages");
         }
         Map<String, WasmInstance.ImportHandler> answers = new HashMap<>();
-        WasmInstance[] made = new WasmInstance[1];
+        WasmInstance[] instance = new WasmInstance[1];
         answers.put("wrong", a -> {
-            throw new Trap(made[0].memory().readCString((int) a[0]));
+            throw new Trap(instance[0].memory().readCString((int) a[0]));
         });
         answers.put("__ubsan_handle_type_mismatch_v1_abort", a -> {
             throw new Trap("NULL pointer dereference");
@@ -90,15 +90,16 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
         });
         answers.put("folio_head", a -> frames.head(Ids.pfn((int) a[0])));
         answers.put("folio_nr_pages", a -> frames.pages(Ids.pfn((int) a[0])));
-        made[0] = compiler.sandbox(defines(geometry.cont()), PAGES, answers, limits -> new TableMemory(limits, this));
-        get = made[0].export("get");
-        set = made[0].export("set_ptes");
-        clear = made[0].export("clear_full_ptes");
-        take = made[0].export("get_and_clear_full_ptes");
-        wrprotect = made[0].export("wrprotect_ptes");
-        access = made[0].export("set_access_flags");
-        clean = made[0].export("clear_young_dirty_ptes");
-        age = made[0].export("clear_flush_young");
+        instance[0] =
+                compiler.sandbox(defines(geometry.cont()), PAGES, answers, limits -> new TableMemory(limits, this));
+        get = instance[0].export("get");
+        set = instance[0].export("set_ptes");
+        clear = instance[0].export("clear_full_ptes");
+        take = instance[0].export("get_and_clear_full_ptes");
+        wrprotect = instance[0].export("wrprotect_ptes");
+        access = instance[0].export("set_access_flags");
+        clean = instance[0].export("clear_young_dirty_ptes");
+        age = instance[0].export("clear_flush_young");
     }
 
     // ---- PTE accesses from C

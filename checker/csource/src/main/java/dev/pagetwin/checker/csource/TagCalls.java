@@ -323,11 +323,11 @@ final class TagCalls {
     }
 
     private void spread() {
-        int all = 2 * spread.length;
+        int pageGranules = 2 * spread.length;
         int granules = env.geometry().granules();
         for (int i = 0; i < spread.length; i++) {
-            int low = nibble(packed, (int) ((long) 2 * i * granules / all));
-            int high = nibble(packed, (int) ((2L * i + 1) * granules / all));
+            int low = nibble(packed, (int) ((long) 2 * i * granules / pageGranules));
+            int high = nibble(packed, (int) ((2L * i + 1) * granules / pageGranules));
             spread[i] = (byte) (low | high << 4);
         }
     }

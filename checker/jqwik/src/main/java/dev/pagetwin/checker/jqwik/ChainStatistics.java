@@ -103,8 +103,8 @@ final class ChainStatistics implements Observer {
     }
 
     private void checkOperations(StatisticsCoverage coverage) {
-        coverage.check(REJECTED).count((rejected, all) -> {
-            if (rejected.equals(all)) {
+        coverage.check(REJECTED).count((rejected, total) -> {
+            if (rejected.equals(total)) {
                 throw new AssertionError("the specification rejected every step; allow more operations");
             }
         });

@@ -79,7 +79,7 @@ final class FailureReport {
 
     /** The design's own directory or jar, and the other classes of the user's build, which it may use. */
     static List<Path> classpath(UserDesign design) {
-        Path here = Path.of("").toAbsolutePath();
+        Path workingDirectory = Path.of("").toAbsolutePath();
         Stream<Path> directories = Stream.of(
                         System.getProperty("java.class.path").split(File.pathSeparator))
                 .filter(entry -> !entry.isEmpty())
@@ -87,7 +87,9 @@ final class FailureReport {
                 .filter(Files::isDirectory);
         return Stream.concat(design.classpath().stream(), directories)
                 .map(path -> path.toAbsolutePath().normalize())
-                .map(path -> path.startsWith(here) && !path.equals(here) ? here.relativize(path) : path)
+                .map(path -> path.startsWith(workingDirectory) && !path.equals(workingDirectory)
+                        ? workingDirectory.relativize(path)
+                        : path)
                 .distinct()
                 .toList();
     }

@@ -204,9 +204,9 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
         return compare;
     }
 
-    LockstepChains comparing(Compare what) {
+    LockstepChains comparing(Compare comparison) {
         LockstepChains copy = copy();
-        copy.compare = what;
+        copy.compare = comparison;
         return copy;
     }
 
@@ -282,14 +282,14 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     }
 
     private List<Operations> operations() {
-        List<Operations> all = operations;
-        if (all == null) {
-            all = presets.stream()
+        List<Operations> perPreset = operations;
+        if (perPreset == null) {
+            perPreset = presets.stream()
                     .map(preset -> new Operations(preset, allowed))
                     .toList();
-            operations = all;
+            operations = perPreset;
         }
-        return all;
+        return perPreset;
     }
 
     static Design load(Class<? extends DesignHooks> design) {

@@ -97,45 +97,45 @@ public abstract class LockstepContract {
     /** The design agrees with the specification in every reachable state. Skipped, with the reason, if its states cannot be copied or are endless. The chains judge {@code @Sometimes}. */
     @Example
     public void everyStateAgrees() throws IOException {
-        Design made = LockstepChains.load(design());
+        Design design = LockstepChains.load(design());
         List<Preset> asked = PresetSelection.of("preset", presets().isEmpty() ? DEFAULT_EXHAUSTED : presets());
-        DesignPresets.notes(asked, made).forEach(note -> System.out.println("pagetwin: " + note));
-        List<Preset> presets = DesignPresets.applying(asked, made).stream()
-                .map(preset -> DesignPresets.forExhaustiveSearch(preset, made))
+        DesignPresets.notes(asked, design).forEach(note -> System.out.println("pagetwin: " + note));
+        List<Preset> presets = DesignPresets.applying(asked, design).stream()
+                .map(preset -> DesignPresets.forExhaustiveSearch(preset, design))
                 .toList();
         try {
-            made.checkFinite();
-            made.boot(presets.get(0).bounds()).snapshot();
+            design.checkFinite();
+            design.boot(presets.get(0).bounds()).snapshot();
         } catch (Unsupported e) {
             System.out.println("pagetwin: SKIP the exhaustive search: " + e.getMessage());
             throw new TestAbortedException(String.valueOf(e.getMessage()), e);
         }
         Compare compare = chains().compare();
         for (Preset preset : presets) {
-            explore(made, preset, compare);
+            explore(design, preset, compare);
         }
     }
 
-    private void explore(Design made, Preset preset, Compare compare) throws IOException {
+    private void explore(Design design, Preset preset, Compare compare) throws IOException {
 
         Heartbeat progress = Heartbeat.start("exploring " + preset.name());
-        ExplorationResult all = Exploration.of(
-                Question.all(preset, made, false).comparing(compare),
+        ExplorationResult result = Exploration.of(
+                Question.all(preset, design, false).comparing(compare),
                 Options.defaults().withStop(progress));
-        List<Op> failing = all.failing();
+        List<Op> failing = result.failing();
         if (failing != null) {
-            Counterexample cex = Hunt.shortest(made, all.compare(), null, preset, failing);
-            throw FailureReport.write(cex, made, reports(), getClass().getName() + ".everyStateAgrees");
+            Counterexample cex = Hunt.shortest(design, result.compare(), null, preset, failing);
+            throw FailureReport.write(cex, design, reports(), getClass().getName() + ".everyStateAgrees");
         }
-        if (!all.isExhausted()) {
+        if (!result.isExhausted()) {
             throw new AssertionError(
-                    preset.name() + " was not exhausted: " + all.outcome().reason());
+                    preset.name() + " was not exhausted: " + result.outcome().reason());
         }
-        if (!all.provesProgress()) {
+        if (!result.provesProgress()) {
             throw new AssertionError(
-                    preset.name() + ": the progress check gave up in " + all.progressUndecided() + " states");
+                    preset.name() + ": the progress check gave up in " + result.progressUndecided() + " states");
         }
-        if (all.featuresNeverMet()) {
+        if (result.featuresNeverMet()) {
             throw new AssertionError("the features of " + preset.name() + " never met on one page");
         }
     }
@@ -143,13 +143,13 @@ public abstract class LockstepContract {
     /** The design passes the counterexamples of all fixed bugs. */
     @Example
     public void fixedCounterexamplesPass() throws IOException, CexException {
-        Design made = LockstepChains.load(design());
+        Design design = LockstepChains.load(design());
         for (Path file : counterexampleFiles(counterexamples())) {
             Counterexample cex = Counterexamples.load(file);
             Divergence divergence =
-                    TargetReplay.of(cex, made, chains().compare()).divergence();
+                    TargetReplay.of(cex, design, chains().compare()).divergence();
             if (divergence != null) {
-                throw new AssertionError(file + ": " + made.name() + " " + divergence.tree());
+                throw new AssertionError(file + ": " + design.name() + " " + divergence.tree());
             }
         }
     }
@@ -161,8 +161,8 @@ public abstract class LockstepContract {
             }
             throw new AssertionError(directory + ": found no directory, expected one with counterexamples");
         }
-        try (Stream<Path> all = Files.walk(directory)) {
-            List<Path> files = all.filter(f -> f.toString().endsWith(Counterexamples.ENDING))
+        try (Stream<Path> paths = Files.walk(directory)) {
+            List<Path> files = paths.filter(f -> f.toString().endsWith(Counterexamples.ENDING))
                     .sorted()
                     .toList();
             if (files.isEmpty()) {

@@ -44,11 +44,11 @@ record ShrinkableSteps(List<Op> value, Range removed) implements Shrinkable<List
 
     private Stream<Range> ranges() {
         int size = value.size();
-        boolean all = size <= SHORT;
+        boolean isShort = size <= SHORT;
         return IntStream.iterate(size, length -> length > 0, length -> length - 1)
-                .filter(length -> all || Integer.bitCount(length) == 1)
+                .filter(length -> isShort || Integer.bitCount(length) == 1)
                 .boxed()
-                .flatMap(length -> IntStream.iterate(size - length, at -> at >= 0, at -> at - (all ? 1 : length))
+                .flatMap(length -> IntStream.iterate(size - length, at -> at >= 0, at -> at - (isShort ? 1 : length))
                         .mapToObj(start -> new Range(start, length)));
     }
 

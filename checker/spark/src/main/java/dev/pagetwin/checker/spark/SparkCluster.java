@@ -45,8 +45,8 @@ final class SparkCluster implements SearchCluster {
     SparkCluster(JavaSparkContext spark, ClusterOptions terms, boolean local, @Nullable Path directory)
             throws ClusterException {
         this.spark = spark;
-        Duration every = terms.every();
-        this.safety = new SparkSearch.Safety(directory != null, every == null ? Duration.ZERO : every);
+        Duration checkpointInterval = terms.checkpointInterval();
+        this.safety = new SparkSearch.Safety(directory != null, checkpointInterval == null ? Duration.ZERO : checkpointInterval);
         this.directory = directory;
         // With one shard per thread, threads would idle at the end of each level.
         int enough = local ? Math.min(2 * spark.defaultParallelism(), PARTITIONS) : PARTITIONS;
@@ -86,11 +86,11 @@ final class SparkCluster implements SearchCluster {
         }
         try {
             List<T> results = new ArrayList<>();
-            for (byte[] one : spark.parallelize(packed, Math.max(1, packed.size()))
+            for (byte[] answer : spark.parallelize(packed, Math.max(1, packed.size()))
                     .map(SparkCluster::done)
                     .collect()) {
                 @SuppressWarnings("unchecked") // a Job<T> returns a T
-                T result = (T) object(one);
+                T result = (T) object(answer);
                 results.add(result);
             }
             return results;

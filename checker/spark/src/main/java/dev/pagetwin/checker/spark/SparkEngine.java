@@ -58,7 +58,7 @@ public final class SparkEngine implements ClusterProvider {
         SparkConf conf = conf(terms);
         String master = conf.get("spark.master");
         boolean reliable = terms.checkpoint() != null;
-        if (!isLocal(master) && !reliable && terms.every() != null) {
+        if (!isLocal(master) && !reliable && terms.checkpointInterval() != null) {
             throw new ClusterException(
                     "--master " + master + ": found no --checkpoint, expected a directory that all of its "
                             + "nodes share, to recover from executor failures");

@@ -33,9 +33,9 @@ final class SparkSearch {
      * Recovery settings for executor failures.
      *
      * @param reliable whether there is a checkpoint directory; without one, executors must run in the driver
-     * @param every the minimum interval between checkpoints of the visited keys
+     * @param checkpointInterval the minimum interval between checkpoints of the visited keys
      */
-    record Safety(boolean reliable, Duration every) {}
+    record Safety(boolean reliable, Duration checkpointInterval) {}
 
     SparkSearch(JavaSparkContext spark, Workers.Order order, Safety safety) {
         this.spark = spark;
@@ -72,9 +72,9 @@ final class SparkSearch {
                         messages.repartitionAndSortWithinPartitions(bySlice), new Tasks.Accept(order))
                 .persist(StorageLevel.MEMORY_AND_DISK());
         JavaRDD<byte[][]> origins = next.map(Slice::links).persist(StorageLevel.MEMORY_AND_DISK());
-        long begun = System.nanoTime();
+        long startNanos = System.nanoTime();
         boolean saves =
-                safety.reliable() && begun - lastSave >= Math.max(safety.every().toNanos(), ONE_PART_IN * saveNanos);
+                safety.reliable() && startNanos - lastSave >= Math.max(safety.checkpointInterval().toNanos(), ONE_PART_IN * saveNanos);
         if (safety.reliable()) {
             origins.checkpoint();
         } else {
@@ -87,7 +87,7 @@ final class SparkSearch {
                 origins.zipPartitions(next, new Tasks.Summarise()).collect();
         if (saves) {
             lastSave = System.nanoTime();
-            saveNanos = lastSave - begun;
+            saveNanos = lastSave - startNanos;
         }
         links.add(origins);
         search.take(summaries);
@@ -100,8 +100,8 @@ final class SparkSearch {
         int[] holder = {Slice.holding(position, slices, partitions)};
         // Look the link up on the executor, so that only one is sent to the driver.
         long[] found = links.get(level)
-                .map(one -> {
-                    Origins.Origin origin = Slice.origin(one, position, slices, partitions);
+                .map(slice -> {
+                    Origins.Origin origin = Slice.origin(slice, position, slices, partitions);
                     return new long[] {origin.parent(), origin.ordinal()};
                 })
                 .collectPartitions(holder)[0]

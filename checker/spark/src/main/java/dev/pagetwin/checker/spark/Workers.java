@@ -46,11 +46,11 @@ final class Workers {
     /** Borrows a worker for exclusive use until {@code release}. */
     static SliceWork borrow(Order order) {
         Workers workers = on(order);
-        SliceWork one;
+        SliceWork work;
         synchronized (workers) {
-            one = workers.idle.pollLast();
+            work = workers.idle.pollLast();
         }
-        return one == null ? new SliceWork(workers.model, order.partitions(), order.slices()) : one;
+        return work == null ? new SliceWork(workers.model, order.partitions(), order.slices()) : work;
     }
 
     /**
@@ -81,11 +81,11 @@ final class Workers {
         }
     }
 
-    static synchronized void release(Order order, SliceWork one) {
+    static synchronized void release(Order order, SliceWork work) {
         Workers workers = latest;
         if (workers != null && workers.order.equals(order)) {
             synchronized (workers) {
-                workers.idle.addLast(one);
+                workers.idle.addLast(work);
             }
         }
     }

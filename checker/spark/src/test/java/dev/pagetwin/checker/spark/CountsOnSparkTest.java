@@ -36,18 +36,17 @@ class CountsOnSparkTest extends CountsLargeTest {
             new DesignName(null, Designs.reference().name(), List.of());
     private static final int ONE_BUG_IN = 6;
 
-    private static Here here = new Here(3);
+    private static LocalSpark here = new LocalSpark(3);
 
     @AfterAll
     static void close() throws IOException {
         here.close();
     }
 
-    private static PairModelSource recipe(Question question, @Nullable String only) {
+    private static PairModelSource recipe(Question question, @Nullable String bugId) {
         Design design = question.design();
-        DesignName name = design == null
-                ? null
-                : only == null ? new DesignName(null, design.name(), List.of()) : new DesignName(only, "", List.of());
+        DesignName name ;
+if (design == null) { name = null; } else if (bugId == null) { name = new DesignName(null, design.name(), List.of()); } else { name = new DesignName(bugId, "", List.of()); }
         return new PairModelSource(
                 question.preset().name(),
                 name,
@@ -55,12 +54,12 @@ class CountsOnSparkTest extends CountsLargeTest {
                 question.symmetry(),
                 question.depth(),
                 question.maxStates(),
-                only);
+                bugId);
     }
 
-    private static ExplorationResult answer(Question question, @Nullable String only, SearchCluster cluster)
+    private static ExplorationResult answer(Question question, @Nullable String bugId, SearchCluster cluster)
             throws IOException {
-        PairModelSource recipe = recipe(question, only);
+        PairModelSource recipe = recipe(question, bugId);
         assertThat(recipe.model().name()).isEqualTo(new PairModel(question).name());
         return Exploration.of(
                 question, Options.defaults(), (model, options) -> cluster.explore(recipe, ProgressListener.NONE));
@@ -79,7 +78,7 @@ class CountsOnSparkTest extends CountsLargeTest {
         String local = Exploration.of(question, Options.defaults()).outcome().toString();
         here.close();
         for (int shards : new int[] {1, 2, 5}) {
-            try (Here other = new Here(shards)) {
+            try (LocalSpark other = new LocalSpark(shards)) {
                 assertThat(answer(question, null, other.cluster()).outcome())
                         .as(shards + " shards")
                         .hasToString(local);

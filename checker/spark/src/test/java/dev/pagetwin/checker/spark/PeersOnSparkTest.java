@@ -10,16 +10,16 @@ import org.junit.jupiter.api.Test;
 
 /** The counts that TLC and SPIN give for the same model, on Spark. */
 class PeersOnSparkTest extends MteSwapTest {
-    private static Here here = new Here(8);
+    private static LocalSpark local = new LocalSpark(8);
 
     @AfterAll
     static void close() throws IOException {
-        here.close();
+        local.close();
     }
 
     @Override
     protected SearchResult found(String bounds, int bug, Symmetry symmetry) throws IOException {
-        return here.cluster().explore(new PeerSource(bounds, bug, symmetry), ProgressListener.NONE);
+        return local.cluster().explore(new PeerSource(bounds, bug, symmetry), ProgressListener.NONE);
     }
 
     @Test

@@ -2,7 +2,7 @@ package dev.pagetwin.checker.spark;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.checker.cli.Ran;
+import dev.pagetwin.checker.cli.CliRun;
 import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.linux.setup.FakeCache;
 import dev.pagetwin.checker.linux.vm.FakeVmServer;
@@ -20,10 +20,10 @@ class SparkCommandsTest {
     private Path temp;
 
     private static void bad(String line, Object... args) {
-        Ran ran = Ran.of(args);
-        assertThat(ran.err()).isEqualTo("pagetwin: " + line + System.lineSeparator());
-        assertThat(ran.out()).isEmpty();
-        assertThat(ran.code()).isEqualTo(ExitCode.BAD_INPUT);
+        CliRun result = CliRun.of(args);
+        assertThat(result.err()).isEqualTo("pagetwin: " + line + System.lineSeparator());
+        assertThat(result.out()).isEmpty();
+        assertThat(result.code()).isEqualTo(ExitCode.BAD_INPUT);
     }
 
     private static Object[] explore(Object... more) {
@@ -56,9 +56,9 @@ class SparkCommandsTest {
     @Test
     void aCheckpointThatCannotBeMadeIsRefusedInOneLine() throws IOException {
         Path file = Files.writeString(temp.resolve("file"), "not a directory");
-        Ran ran = Ran.of(explore("--checkpoint", file.resolve("below")));
-        assertThat(ran.code()).isEqualTo(ExitCode.BAD_INPUT);
-        assertThat(ran.err()).startsWith("pagetwin: --checkpoint " + file).hasLineCount(1);
+        CliRun result = CliRun.of(explore("--checkpoint", file.resolve("below")));
+        assertThat(result.code()).isEqualTo(ExitCode.BAD_INPUT);
+        assertThat(result.err()).startsWith("pagetwin: --checkpoint " + file).hasLineCount(1);
         bad(
                 "--checkpoint nowhere://there: cannot be used, No FileSystem for scheme \"nowhere\"",
                 explore("--checkpoint", "nowhere://there"));
@@ -85,12 +85,12 @@ class SparkCommandsTest {
 
     @Test
     void exploreGivesTheSameResultForAnyShardCount() {
-        Ran here = Ran.of("explore", "--preset", "mprotect+adi", "--json");
+        CliRun local = CliRun.of("explore", "--preset", "mprotect+adi", "--json");
         for (int shards : new int[] {1, 3, 64}) {
-            Ran there = Ran.of(explore("--json", "--shards", shards));
-            assertThat(there.err()).isEmpty();
-            assertThat(plain(there.out())).isEqualTo(plain(here.out()));
-            assertThat(there.code()).isEqualTo(here.code());
+            CliRun sharded = CliRun.of(explore("--json", "--shards", shards));
+            assertThat(sharded.err()).isEmpty();
+            assertThat(plain(sharded.out())).isEqualTo(plain(local.out()));
+            assertThat(sharded.code()).isEqualTo(local.code());
         }
     }
 
@@ -98,7 +98,7 @@ class SparkCommandsTest {
     void aKernelGivesTheSameFailure() throws IOException {
         FakeCache.fill(temp);
         Path caught = Files.createDirectory(temp.resolve("caught"));
-        Ran.committed(caught, "adi-zap-leaks-tags");
+        CliRun.committed(caught, "adi-zap-leaks-tags");
         List<String> check = List.of(
                 "check",
                 "--kernel=6.12",
@@ -110,13 +110,13 @@ class SparkCommandsTest {
                 "--cache=" + temp,
                 "--out=" + temp,
                 "--counterexamples=" + caught);
-        Ran here = Ran.of(Stream.concat(check.stream(), Stream.of("--threads=2", "--resume=" + temp.resolve("local")))
+        CliRun local = CliRun.of(Stream.concat(check.stream(), Stream.of("--threads=2", "--resume=" + temp.resolve("local")))
                 .toArray());
-        assertThat(here.out()).contains("FAIL: WARNING in made_up");
-        assertThat(Ran.of(
+        assertThat(local.out()).contains("FAIL: WARNING in made_up");
+        assertThat(CliRun.of(
                         Stream.concat(check.stream(), Stream.of("--engine=spark", "--resume=" + temp.resolve("saved")))
                                 .toArray()))
-                .isEqualTo(here);
+                .isEqualTo(local);
     }
 
     @Test
@@ -126,18 +126,18 @@ class SparkCommandsTest {
                 "explore", "--kernel=6.12", "--no-sandbox", "--state=default", "--cache=" + temp, "--out=" + temp);
         FakeVmServer server = new FakeVmServer(temp);
         try (server) {
-            Ran here = Ran.of(explore.toArray());
-            assertThat(here.out()).contains("directed", "FAIL: lost data");
-            assertThat(Ran.of(Stream.concat(explore.stream(), Stream.of("--engine=spark"))
+            CliRun local = CliRun.of(explore.toArray());
+            assertThat(local.out()).contains("directed", "FAIL: lost data");
+            assertThat(CliRun.of(Stream.concat(explore.stream(), Stream.of("--engine=spark"))
                             .toArray()))
-                    .isEqualTo(here);
+                    .isEqualTo(local);
         }
     }
 
     @Test
     void aCheckReachesTheSame() throws IOException {
         Path caught = Files.createDirectory(temp.resolve("caught"));
-        Ran.committed(caught, "unuse-forgets-restore");
+        CliRun.committed(caught, "unuse-forgets-restore");
         Object[] args = {
             "check",
             "--preset",
@@ -155,8 +155,8 @@ class SparkCommandsTest {
         Object[] spark = new Object[args.length + 4];
         System.arraycopy(args, 0, spark, 0, args.length);
         System.arraycopy(new Object[] {"--engine", "spark", "--shards", 3}, 0, spark, args.length, 4);
-        assertThat(plain(Ran.of(spark).out()))
-                .isEqualTo(plain(Ran.of(args).out()))
+        assertThat(plain(CliRun.of(spark).out()))
+                .isEqualTo(plain(CliRun.of(args).out()))
                 .contains("50001");
     }
 }

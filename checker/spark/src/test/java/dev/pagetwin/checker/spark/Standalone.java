@@ -20,7 +20,7 @@ final class Standalone implements Closeable {
     private final Path directory;
     private final String master;
     private final List<Process> workers = new ArrayList<>();
-    private final List<Process> all = new ArrayList<>();
+    private final List<Process> processes = new ArrayList<>();
 
     Standalone(Path directory) throws IOException, InterruptedException {
         this.directory = directory;
@@ -103,7 +103,7 @@ final class Standalone implements Closeable {
                         "SPARK_SCALA_VERSION", "2.13",
                         "SPARK_LOCAL_IP", "127.0.0.1"));
         Process process = builder.start();
-        all.add(process);
+        processes.add(process);
         return process;
     }
 
@@ -146,13 +146,13 @@ final class Standalone implements Closeable {
 
     @Override
     public void close() {
-        for (Process process : all) {
-            ProcessHandle one = process.toHandle();
-            List<ProcessHandle> gone =
-                    Stream.concat(Stream.of(one), one.descendants()).toList();
-            gone.forEach(ProcessHandle::destroyForcibly);
+        for (Process process : processes) {
+            ProcessHandle parent = process.toHandle();
+            List<ProcessHandle> family =
+                    Stream.concat(Stream.of(parent), parent.descendants()).toList();
+            family.forEach(ProcessHandle::destroyForcibly);
             // They write to the directory up to their end.
-            gone.forEach(each -> each.onExit().join());
+            family.forEach(member -> member.onExit().join());
         }
     }
 }

@@ -47,9 +47,9 @@ class TwoWorkersTest {
         standalone.close();
     }
 
-    private static SearchCluster connect(Duration every) throws IOException {
+    private static SearchCluster connect(Duration checkpointInterval) throws IOException {
         ClusterOptions terms =
-                new ClusterOptions(standalone.master(), SHARDS, saved().toUri().toString(), every, Standalone.conf());
+                new ClusterOptions(standalone.master(), SHARDS, saved().toUri().toString(), checkpointInterval, Standalone.conf());
         return new SparkEngine().connect(terms);
     }
 
@@ -77,7 +77,7 @@ class TwoWorkersTest {
                     recipe("swap+fork", "cow-reuses-shared-page"))) {
                 SearchResult found = cluster.explore(recipe, ProgressListener.NONE);
                 assertThat(found).as(recipe.toString()).hasToString(here(recipe));
-                assertThat(found.violation() != null).isEqualTo(recipe.only() != null);
+                assertThat(found.violation() != null).isEqualTo(recipe.bugId() != null);
             }
             List<Cluster.Job<Integer>> jobs = List.of(() -> 1, () -> 2, () -> 3);
             assertThat(cluster.run(jobs)).containsExactly(1, 2, 3);
@@ -98,8 +98,8 @@ class TwoWorkersTest {
     void executorsKilledAtThreeLevelsChangeNothing() throws IOException {
         PairModelSource holds = recipe("mprotect+adi", null);
         PairModelSource fails = recipe("fork+swapoff", "unuse-forgets-restore");
-        for (Duration every : List.of(Duration.ZERO, Duration.ofHours(1))) {
-            try (SearchCluster cluster = connect(every)) {
+        for (Duration checkpointInterval : List.of(Duration.ZERO, Duration.ofHours(1))) {
+            try (SearchCluster cluster = connect(checkpointInterval)) {
                 assertThat(killing(cluster, holds, Set.of(4, 10, 16))).hasToString(here(holds));
                 assertThat(killing(cluster, fails, Set.of(2, 5, 8))).hasToString(here(fails));
             }

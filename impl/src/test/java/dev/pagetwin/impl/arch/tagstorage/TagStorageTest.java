@@ -236,14 +236,14 @@ class TagStorageTest {
     @Test
     void aSnapshotRestoresCountsClaimsAndParkedTags() {
         Frames frames = new Frames(PLAIN);
-        TagStorage one = storage(PLAIN, Claim.ON_DEMAND, frames);
+        TagStorage original = storage(PLAIN, Claim.ON_DEMAND, frames);
         allocate(frames, 0);
         allocate(frames, 1);
         allocate(frames, 4);
-        one.tryReserve(Ids.pfn(0));
-        one.claim(Ids.pfn(4));
-        one.park(Ids.pfn(1), new byte[] {0x35, 4});
-        Snapshot before = save(one, frames);
+        original.tryReserve(Ids.pfn(0));
+        original.claim(Ids.pfn(4));
+        original.park(Ids.pfn(1), new byte[] {0x35, 4});
+        Snapshot before = save(original, frames);
         TagStorage other = storage(PLAIN, Claim.ON_DEMAND, new Frames(PLAIN));
         other.park(Ids.pfn(5), new byte[] {1, 1});
         Frames otherFrames = new Frames(PLAIN);
@@ -253,8 +253,8 @@ class TagStorageTest {
         assertThat(other.parked(Ids.pfn(1))).containsExactly(0x35, 4);
         assertThat(other.isParked(Ids.pfn(5))).isFalse();
         assertThat(save(other, otherFrames)).isEqualTo(before);
-        one.park(Ids.pfn(1), new byte[] {0x35, 5});
-        assertThat(save(one, frames)).as("parked tags are in it").isNotEqualTo(before);
+        original.park(Ids.pfn(1), new byte[] {0x35, 5});
+        assertThat(save(original, frames)).as("parked tags are in it").isNotEqualTo(before);
     }
 
     private static Snapshot save(TagStorage storage, Frames frames) {
@@ -339,8 +339,8 @@ class TagStorageTest {
 
     @Test
     void withoutRegionsEveryPageHasStorage() {
-        Geometry none = geometry(8);
-        TagStorage storage = storage(none, Claim.ON_DEMAND, new Frames(none));
+        Geometry withoutRegions = geometry(8);
+        TagStorage storage = storage(withoutRegions, Claim.ON_DEMAND, new Frames(withoutRegions));
         assertThat(storage.managed()).isFalse();
         assertThat(storage.hasStorage(Ids.pfn(3))).isTrue();
         assertThat(storage.unavailableForData(Ids.pfn(3), true)).isFalse();

@@ -37,8 +37,8 @@ public final class ContpteTable {
                             .getPercentile(MEDIAN));
         }
         System.out.printf(ROW, "", "", "off", "on", "on", "per-page", "flushes", "entries written");
-        String each = String.join("/", TABLES);
-        System.out.printf(ROW, "operation", "order", "ns/page", "ns/page", "/off", "/off", each, each);
+        String tableNames = String.join("/", TABLES);
+        System.out.printf(ROW, "operation", "order", "ns/page", "ns/page", "/off", "/off", tableNames, tableNames);
         medians.keySet().stream()
                 .map(key -> key.substring(0, key.lastIndexOf(' ')))
                 .distinct()

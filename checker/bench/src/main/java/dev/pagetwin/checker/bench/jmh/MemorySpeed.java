@@ -17,9 +17,9 @@ final class MemorySpeed {
         Arrays.fill(from, 1);
         double best = 0;
         for (int i = 0; i < ROUNDS; i++) {
-            long begun = System.nanoTime();
+            long startNanos = System.nanoTime();
             System.arraycopy(from, 0, to, 0, from.length);
-            best = Math.max(best, 2.0 * BYTES / (System.nanoTime() - begun));
+            best = Math.max(best, 2.0 * BYTES / (System.nanoTime() - startNanos));
         }
         return best;
     }
@@ -33,19 +33,19 @@ final class MemorySpeed {
         RandomGenerator random = RandomGenerator.of("L64X128MixRandom");
         for (int i = next.length - 1; i > 0; i--) {
             int other = random.nextInt(i);
-            int one = next[i];
+            int swapped = next[i];
             next[i] = next[other];
-            next[other] = one;
+            next[other] = swapped;
         }
         int reads = 1 << 22;
         double best = Double.MAX_VALUE;
         int at = 0;
         for (int i = 0; i < ROUNDS; i++) {
-            long begun = System.nanoTime();
+            long startNanos = System.nanoTime();
             for (int j = 0; j < reads; j++) {
                 at = next[at];
             }
-            best = Math.min(best, (System.nanoTime() - begun) / (double) reads);
+            best = Math.min(best, (System.nanoTime() - startNanos) / (double) reads);
         }
         if (at < 0) {
             throw new IllegalStateException();

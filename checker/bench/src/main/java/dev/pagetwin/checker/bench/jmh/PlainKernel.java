@@ -120,10 +120,10 @@ final class PlainKernel implements Side {
         for (int i = 0; i < len; i++) {
             Vma vma = of(of(vmas, mm), va + i);
             require(vma.writable() && !vma.shared() && !of(tables, mm).containsKey(va + i));
-            Page one = allocate(page + i, vma.mte());
-            one.mappings = 1;
-            one.exclusive = true;
-            one.data = value;
+            Page allocated = allocate(page + i, vma.mte());
+            allocated.mappings = 1;
+            allocated.exclusive = true;
+            allocated.data = value;
             of(tables, mm).put(va + i, new Present(page + i, true, vma.mte(), true, true));
         }
     }
@@ -148,11 +148,11 @@ final class PlainKernel implements Side {
         of(vmas, mm)
                 .forEach((va, vma) -> of(vmas, child)
                         .put(va, new Vma(vma.readable(), vma.writable(), vma.mte(), false, vma.offset())));
-        for (Map.Entry<Integer, Entry> one : of(tables, mm).entrySet()) {
-            if (!of(of(vmas, mm), one.getKey()).shared()) {
-                Entry shared = forked(one.getValue());
-                one.setValue(shared);
-                of(tables, child).put(one.getKey(), shared);
+        for (Map.Entry<Integer, Entry> mapping : of(tables, mm).entrySet()) {
+            if (!of(of(vmas, mm), mapping.getKey()).shared()) {
+                Entry shared = forked(mapping.getValue());
+                mapping.setValue(shared);
+                of(tables, child).put(mapping.getKey(), shared);
             }
         }
     }

@@ -183,10 +183,10 @@ final class SpecSide implements Side {
     }
 
     private static String shown(Tags tags) {
-        byte[] all = new byte[tags.granules()];
-        for (int i = 0; i < all.length; i++) {
-            all[i] = (byte) tags.get(i);
+        byte[] values = new byte[tags.granules()];
+        for (int i = 0; i < values.length; i++) {
+            values[i] = (byte) tags.get(i);
         }
-        return Shown.tags(all);
+        return Shown.tags(values);
     }
 }

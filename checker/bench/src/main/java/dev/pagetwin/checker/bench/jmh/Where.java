@@ -54,14 +54,19 @@ public final class Where {
         } finally {
             Files.delete(file);
         }
-        int all = samples.values().stream().mapToInt(n -> n).sum();
+        int totalSamples = samples.values().stream().mapToInt(n -> n).sum();
         System.out.printf(
-                Locale.ROOT, "%s: %.1f ns a page, %d samples%n", path, nanos / (double) ROUNDS / FullSize.PAGES, all);
+                Locale.ROOT,
+                "%s: %.1f ns a page, %d samples%n",
+                path,
+                nanos / (double) ROUNDS / FullSize.PAGES,
+                totalSamples);
         samples.entrySet().stream()
                 .sorted(Map.Entry.<String, Integer>comparingByValue(Comparator.reverseOrder())
                         .thenComparing(Map.Entry.comparingByKey()))
                 .limit(SHOWN)
-                .forEach(e -> System.out.printf(Locale.ROOT, "  %3d %%  %s%n", 100 * e.getValue() / all, e.getKey()));
+                .forEach(e -> System.out.printf(
+                        Locale.ROOT, "  %3d %%  %s%n", 100 * e.getValue() / totalSamples, e.getKey()));
     }
 
     /** Counts a sample only if it is inside the measured operation. */
@@ -80,8 +85,8 @@ public final class Where {
     private static long once(String path) {
         Region1G region = new Region1G(FullSize.side("kernel", FullSize.PAGES), FullSize.PAGES, false);
         region.prepare(path);
-        long begun = System.nanoTime();
+        long startNanos = System.nanoTime();
         region.run(path);
-        return System.nanoTime() - begun;
+        return System.nanoTime() - startNanos;
     }
 }

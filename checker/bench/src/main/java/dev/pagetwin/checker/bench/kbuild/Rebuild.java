@@ -22,7 +22,8 @@ final class Rebuild {
         Toolchain tools = new Setup(cache, mirror, System.err::println, doing -> {}, Stop.NEVER).toolchain();
         Series series = SeriesReader.read(tree, arguments.length > 2 ? arguments[2] : null, System.in);
         long start = System.nanoTime();
-        Progress log = (what, done, all) -> System.err.printf("%.1f s: %s%n", (System.nanoTime() - start) / 1e9, what);
+        Progress log = (activity, done, total) ->
+                System.err.printf("%.1f s: %s%n", (System.nanoTime() - start) / 1e9, activity);
         KernelBuilder builder = new KernelBuilder(tree, null, DebugOptions.NONE, cache.root(), tools, log, Stop.NEVER);
         builder.compileChanged(series);
         Build base = builder.build(series, series.base());

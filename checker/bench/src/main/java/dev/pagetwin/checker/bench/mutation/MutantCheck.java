@@ -171,15 +171,15 @@ interface MutantCheck {
     /** Whether the implementation can restore an earlier snapshot and then the current one. */
     private static boolean goes(Kernel kernel, Snapshot earlier, Snapshot now) {
         kernel.restore(earlier);
-        boolean there = kernel.isAt(earlier);
+        boolean isAtEarlier = kernel.isAt(earlier);
         kernel.restore(now);
-        return there;
+        return isAtEarlier;
     }
 
     private static boolean rejects(StepChecker judge, Machine machine, List<List<Op>> alphabet, Random random) {
         for (List<Op> kind : alphabet) {
-            int every = kind.size() / MAX_OF_A_KIND + 1;
-            for (int i = random.nextInt(every); i < kind.size(); i += every) {
+            int stride = kind.size() / MAX_OF_A_KIND + 1;
+            for (int i = random.nextInt(stride); i < kind.size(); i += stride) {
                 Rejection reason = kind.get(i).guard(machine);
                 if (reason != null && !judge.isRejected(kind.get(i), reason)) {
                     return false;

@@ -20,7 +20,7 @@ public final class MutantWorker {
     /** The CPU limit per check in seconds, far above the slowest check. */
     private static final long MAX = 20;
 
-    private static volatile long begun = Long.MAX_VALUE;
+    private static volatile long startNanos = Long.MAX_VALUE;
 
     private MutantWorker() {}
 
@@ -65,19 +65,19 @@ public final class MutantWorker {
     }
 
     private static Killer killer(String type, byte[] code) throws ReflectiveOperationException {
-        Runnable next = () -> begun = processorTime();
+        Runnable next = () -> startNanos = processorTime();
         Object killer = new MutantLoader(type, code)
                 .loadClass(MutantChecks.class.getName())
                 .getMethod("killer", Runnable.class)
                 .invoke(null, next);
-        begun = Long.MAX_VALUE;
+        startNanos = Long.MAX_VALUE;
         return Killer.valueOf(String.valueOf(killer));
     }
 
     /** Exits the JVM if a check hangs. Uses CPU time, so host load does not matter. */
     private static void watch() {
         Thread watch = new Thread(() -> {
-            while (processorTime() - begun < TimeUnit.SECONDS.toNanos(MAX)) {
+            while (processorTime() - startNanos < TimeUnit.SECONDS.toNanos(MAX)) {
                 try {
                     TimeUnit.MILLISECONDS.sleep(200);
                 } catch (InterruptedException e) {

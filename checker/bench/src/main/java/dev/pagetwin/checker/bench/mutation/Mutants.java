@@ -48,20 +48,20 @@ final class Mutants {
 
     /** The mutants of a package (relative to {@code dev.pagetwin}) and its subpackages, deterministically shuffled. */
     List<MutationDetails> of(String name) throws IOException {
-        List<MutationDetails> all = new ArrayList<>();
+        List<MutationDetails> mutations = new ArrayList<>();
         for (String type : classes(name)) {
             filters.begin(ClassTree.fromBytes(source.getBytes(type).orElseThrow()));
             filters.intercept(mutater.findMutations(ClassName.fromString(type)), mutater).stream()
                     .filter(m -> !LEFT_OUT.contains(m.getMethod()))
                     .sorted(Comparator.comparing(MutationDetails::getId))
-                    .forEach(all::add);
+                    .forEach(mutations::add);
             filters.end();
         }
-        if (all.isEmpty()) {
+        if (mutations.isEmpty()) {
             throw new IOException("found no class in " + PREFIX + name + ", expected a package such as impl.path");
         }
-        Collections.shuffle(all, new Random(name.hashCode()));
-        return all;
+        Collections.shuffle(mutations, new Random(name.hashCode()));
+        return mutations;
     }
 
     /** The bytecode of the mutated class. */

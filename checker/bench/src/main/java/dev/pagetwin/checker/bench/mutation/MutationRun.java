@@ -40,14 +40,14 @@ public final class MutationRun {
             Files.writeString(results, Killer.ENDLESS + "\n", StandardOpenOption.APPEND);
         }
         Map<String, Map<Killer, Integer>> counts = counts(Files.readAllLines(results));
-        Map<Killer, Integer> all = new EnumMap<>(Killer.class);
+        Map<Killer, Integer> totals = new EnumMap<>(Killer.class);
         counts.forEach((name, killers) -> {
             System.out.println(row(name, killers));
-            killers.forEach((killer, count) -> all.merge(killer, count, Integer::sum));
+            killers.forEach((killer, count) -> totals.merge(killer, count, Integer::sum));
         });
-        System.out.println(row("all", all));
+        System.out.println(row("all", totals));
         System.out.println("each mutant, and who killed it: " + results.normalize());
-        if (score(all) < MIN) {
+        if (score(totals) < MIN) {
             System.out.printf(Locale.ROOT, "fails: below %.0f%%%n", 100 * MIN);
             System.exit(1);
         }

@@ -127,11 +127,11 @@ final class StoreCosts {
         long fileBytes = 0;
         for (int round = 0; round < rounds; round++) {
             SavedTagStore tagStore = store.maker().of((granules + 1) >> 1, pages);
-            long begun = System.nanoTime();
+            long startNanos = System.nanoTime();
             for (int page = 0; page < pages; page++) {
                 tagStore.put(page, tags[page]);
             }
-            nanos[0][round] = System.nanoTime() - begun;
+            nanos[0][round] = System.nanoTime() - startNanos;
             bytes = tagStore.bytes();
             fileBytes = tagStore instanceof SpillingTagStore spilled ? spilled.fileBytes() : 0;
             restore(tagStore, tags, nanos[1], nanos[2], round);

@@ -44,9 +44,9 @@ class TagDistributionTest {
         Set<Integer> seen = new HashSet<>();
         for (int page = 0; page < PAGES; page++) {
             assertThat(page(TagDistribution.ALL_ZERO, page, granules)).containsOnly(0);
-            int[] one = page(TagDistribution.ONE_TAG, page, granules);
-            assertThat(one).containsOnly(one[0]);
-            seen.add(one[0]);
+            int[] uniform = page(TagDistribution.ONE_TAG, page, granules);
+            assertThat(uniform).containsOnly(uniform[0]);
+            seen.add(uniform[0]);
         }
         assertThat(seen).hasSize(15).doesNotContain(0);
     }
@@ -69,8 +69,8 @@ class TagDistributionTest {
         for (int page = 0; page < PAGES; page++) {
             int[] tags = page(TagDistribution.SCUDO, page, 256);
             for (int granule = 1; granule < tags.length; granule++) {
-                boolean both = tags[granule] != 0 && tags[granule - 1] != 0;
-                assertThat(both && tags[granule] != tags[granule - 1])
+                boolean bothTagged = tags[granule] != 0 && tags[granule - 1] != 0;
+                assertThat(bothTagged && tags[granule] != tags[granule - 1])
                         .as("page %d, %d", page, granule)
                         .isFalse();
                 if (granule > 1 && tags[granule - 1] == 0 && tags[granule] != 0 && tags[granule - 2] != 0) {

@@ -128,7 +128,7 @@ public final class Converters {
                 return constant;
             }
         }
-        String all = Arrays.stream(constants).map(Output::lower).collect(Collectors.joining(", "));
-        throw new TypeConversionException("'" + text + "' is not one of " + all);
+        String choices = Arrays.stream(constants).map(Output::lower).collect(Collectors.joining(", "));
+        throw new TypeConversionException("'" + text + "' is not one of " + choices);
     }
 }

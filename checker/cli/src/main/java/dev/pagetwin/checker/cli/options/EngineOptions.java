@@ -63,7 +63,7 @@ public final class EngineOptions {
     }
 
     /** The cluster, or null for a local search. */
-    public @Nullable SearchCluster connect(@Nullable String checkpoint, @Nullable Duration every) {
+    public @Nullable SearchCluster connect(@Nullable String checkpoint, @Nullable Duration checkpointInterval) {
         if (isLocal()) {
             checkLocal();
             return null;
@@ -78,14 +78,24 @@ public final class EngineOptions {
         }
         Integer parts = shards;
         try {
-            return found.connect(new ClusterOptions(master, parts == null ? 0 : parts, checkpoint, every, settings()));
+            return found.connect(
+                    new ClusterOptions(master, parts == null ? 0 : parts, checkpoint, checkpointInterval, settings()));
         } catch (ClusterException e) {
             throw new BadInput(String.valueOf(e.getMessage()));
         }
     }
 
     private void checkLocal() {
-        String given = master != null ? "--master" : shards != null ? "--shards" : conf.isEmpty() ? null : "--conf";
+        String given;
+        if (master != null) {
+            given = "--master";
+        } else if (shards != null) {
+            given = "--shards";
+        } else if (conf.isEmpty()) {
+            given = null;
+        } else {
+            given = "--conf";
+        }
         if (given != null) {
             throw new BadInput(given + ": found --engine local, expected --engine spark");
         }
@@ -93,12 +103,12 @@ public final class EngineOptions {
 
     private Map<String, String> settings() {
         Map<String, String> settings = new LinkedHashMap<>();
-        for (String one : conf) {
-            int at = one.indexOf('=');
+        for (String setting : conf) {
+            int at = setting.indexOf('=');
             if (at < 1) {
-                throw new BadInput("--conf " + one + ": expected KEY=VALUE");
+                throw new BadInput("--conf " + setting + ": expected KEY=VALUE");
             }
-            settings.put(one.substring(0, at), one.substring(at + 1));
+            settings.put(setting.substring(0, at), setting.substring(at + 1));
         }
         return settings;
     }

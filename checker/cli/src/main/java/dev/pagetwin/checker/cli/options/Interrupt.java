@@ -81,8 +81,8 @@ public final class Interrupt implements Stop {
         announce("interrupted, stopping; repeat to exit at once");
     }
 
-    private void announce(String what) {
-        err.println("pagetwin: " + what);
+    private void announce(String message) {
+        err.println("pagetwin: " + message);
         err.flush();
     }
 }

@@ -18,15 +18,15 @@ public abstract class ProgressReporter implements Progress, AutoCloseable {
         NONE
     }
 
-    /** Reports the activity and {@code done} of {@code all} units; {@code all} is 0 if unknown. */
+    /** Reports the activity and {@code done} of {@code total} units; {@code total} is 0 if unknown. */
     @Override
-    public abstract void at(String what, long done, long all);
+    public abstract void at(String activity, long done, long total);
 
     @Override
     public void close() {}
 
-    private static long percent(long done, long all) {
-        return all == 0 ? 0 : Math.min(100, 100 * done / all);
+    private static long percent(long done, long total) {
+        return total == 0 ? 0 : Math.min(100, 100 * done / total);
     }
 
     /** A reporter labelled {@code work}. */
@@ -41,7 +41,7 @@ public abstract class ProgressReporter implements Progress, AutoCloseable {
 
     private static final class None extends ProgressReporter {
         @Override
-        public void at(String what, long done, long all) {}
+        public void at(String activity, long done, long total) {}
     }
 
     /** Prints a line every few seconds, for logs. */
@@ -54,7 +54,7 @@ public abstract class ProgressReporter implements Progress, AutoCloseable {
         private volatile @Nullable At at;
         private @Nullable Thread clock;
 
-        private record At(String what, long done, long all) {}
+        private record At(String activity, long done, long total) {}
 
         Plain(String work, PrintWriter err) {
             this.work = work;
@@ -62,8 +62,8 @@ public abstract class ProgressReporter implements Progress, AutoCloseable {
         }
 
         @Override
-        public void at(String what, long done, long all) {
-            at = new At(what, done, all);
+        public void at(String activity, long done, long total) {
+            at = new At(activity, done, total);
             if (clock == null) {
                 Thread thread = new Thread(this::report, "progress");
                 thread.setDaemon(true);
@@ -73,16 +73,16 @@ public abstract class ProgressReporter implements Progress, AutoCloseable {
         }
 
         private void report() {
-            long begun = System.nanoTime();
+            long startNanos = System.nanoTime();
             try {
                 for (long wait = FIRST_MS; ; wait = EVERY_MS) {
                     Thread.sleep(wait);
                     At now = at;
                     if (now != null) {
-                        String far = now.all() == 0
-                                ? (System.nanoTime() - begun) / 1_000_000_000L + " s, "
-                                : percent(now.done(), now.all()) + "%, ";
-                        err.println(work + ": " + far + now.what());
+                        String far = now.total() == 0
+                                ? (System.nanoTime() - startNanos) / 1_000_000_000L + " s, "
+                                : percent(now.done(), now.total()) + "%, ";
+                        err.println(work + ": " + far + now.activity());
                         err.flush();
                     }
                 }
@@ -109,15 +109,15 @@ public abstract class ProgressReporter implements Progress, AutoCloseable {
         }
 
         @Override
-        public void at(String what, long done, long all) {
+        public void at(String activity, long done, long total) {
             ProgressBar shown = bar;
             if (shown == null) {
                 shown = begun();
                 bar = shown;
             }
             shown.maxHint(100);
-            shown.stepTo(percent(done, all));
-            shown.setExtraMessage(" " + what);
+            shown.stepTo(percent(done, total));
+            shown.setExtraMessage(" " + activity);
         }
 
         private ProgressBar begun() {

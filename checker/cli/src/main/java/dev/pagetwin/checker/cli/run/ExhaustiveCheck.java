@@ -114,13 +114,13 @@ public record ExhaustiveCheck(
             Preset fitting = wanted == null
                     ? DesignPresets.forExhaustiveSearch(preset, design)
                     : DesignPresets.fitting(preset, design);
-            Question all = Question.all(fitting, specOnly ? null : design, symmetric())
+            Question unbounded = Question.all(fitting, specOnly ? null : design, symmetric())
                     .comparing(compare)
                     .within(depth)
                     .upTo(maxStates);
             // What only results show is preceded by a state that differs, and nothing is looked at beyond that.
             boolean stops = wanted == null || wanted.compare() == Compare.RESULTS;
-            questions.add(wanted == null || stops ? all : all.onlyMatching(wanted::shownBy));
+            questions.add(wanted == null || stops ? unbounded : unbounded.onlyMatching(wanted::shownBy));
         }
         if (!specOnly) {
             Explorer.checkSaves(design, questions.get(0).preset());
@@ -134,7 +134,7 @@ public record ExhaustiveCheck(
     /** A serializable description of the search, for cluster workers. */
     private PairModelSource modelSource(Question question, Remote remote) {
         DesignName name = wanted == null ? remote.design() : new DesignName(wanted.id(), "", List.of());
-        String only = wanted == null || wanted.compare() == Compare.RESULTS ? null : wanted.id();
+        String bugId = wanted == null || wanted.compare() == Compare.RESULTS ? null : wanted.id();
         return new PairModelSource(
                 question.preset().name(),
                 specOnly ? null : name,
@@ -142,7 +142,7 @@ public record ExhaustiveCheck(
                 question.symmetry(),
                 question.depth(),
                 question.maxStates(),
-                only);
+                bugId);
     }
 
     private boolean symmetric() {
@@ -150,8 +150,8 @@ public record ExhaustiveCheck(
     }
 
     private String subject() {
-        String what = "design " + design.name() + (wanted == null ? "" : " with bug " + wanted.id());
-        return (specOnly ? "the specification alone" : what) + ", symmetry " + (symmetric() ? "on" : "off");
+        String subject = "design " + design.name() + (wanted == null ? "" : " with bug " + wanted.id());
+        return (specOnly ? "the specification alone" : subject) + ", symmetry " + (symmetric() ? "on" : "off");
     }
 
     private List<String> notes(List<Question> questions, List<ExplorationResult> rows) {

@@ -86,7 +86,7 @@ public record Explorer(Options options) {
     /** Reports the progress of a search. */
     public static void show(String name, SearchProgress p, Progress reporter) {
         String left = p.left() < 0 ? "" : String.format(Locale.ROOT, ", about %,d left", p.left());
-        String what = String.format(
+        String status = String.format(
                 Locale.ROOT,
                 "%s, depth %d, %,d states, %,.0f/s%s",
                 name,
@@ -94,7 +94,7 @@ public record Explorer(Options options) {
                 p.distinct(),
                 p.statesPerSecond(),
                 left);
-        reporter.at(what, p.distinct(), p.left() < 0 ? 0 : p.distinct() + p.queue() + p.left());
+        reporter.at(status, p.distinct(), p.left() < 0 ? 0 : p.distinct() + p.queue() + p.left());
     }
 
     /** The shortest counterexample with the same failure, or null if a limit ended the search. */

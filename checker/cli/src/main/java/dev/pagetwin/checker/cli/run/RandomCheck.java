@@ -57,7 +57,7 @@ public final class RandomCheck {
     private final RunContext context;
     private final Throughput throughput = new Throughput();
     private final List<TestResult> tests = new ArrayList<>();
-    private final long begun = System.nanoTime();
+    private final long startNanos = System.nanoTime();
     private long extraSteps;
 
     /** The signatures of the known failures that the search met and continued past. */
@@ -111,7 +111,7 @@ public final class RandomCheck {
                 searched.rows(),
                 searched.coverage(),
                 diverged,
-                System.nanoTime() - begun,
+                System.nanoTime() - startNanos,
                 context.stop().requested(),
                 SourceNotes.untested(design));
         tests.addAll(report.tests());
@@ -153,10 +153,10 @@ public final class RandomCheck {
 
     private Searched onCluster(Remote remote, List<Preset> presets, long steps) throws IOException {
         ShardedSearch campaign = new ShardedSearch(remote.cluster(), remote.design(), presets, context.seed());
-        RandomSearch.Found found =
-                campaign.steps(steps, ThreadedSearch.STEPS_PER_TURN, RandomSearch::violatesProperty, (what, n, all) -> {
-                    throughput.at(what, n);
-                    context.progress().at(what, n, all);
+        RandomSearch.Found found = campaign.steps(
+                steps, ThreadedSearch.STEPS_PER_TURN, RandomSearch::violatesProperty, (activity, n, total) -> {
+                    throughput.at(activity, n);
+                    context.progress().at(activity, n, total);
                 });
         return new Searched(campaign.rows(), campaign.coverage(), found);
     }
@@ -170,9 +170,9 @@ public final class RandomCheck {
         if (!context.baseline().equals(Baseline.NONE)) {
             search.stopOnlyAt(this::isNew);
         }
-        Progress progress = (what, n, all) -> {
+        Progress progress = (activity, n, total) -> {
             throughput.at("all presets", search.coverage().steps());
-            context.progress().at(what, n, all);
+            context.progress().at(activity, n, total);
         };
         RandomSearch.Found found = steps == null ? search.time(left(), progress) : search.steps(steps, progress);
         extraSteps = search.extraSteps();
@@ -213,9 +213,9 @@ public final class RandomCheck {
 
     /** The remaining time, but at least half of the budget. */
     private Duration left() {
-        Duration all = time();
-        Duration left = all.minusNanos(System.nanoTime() - begun);
-        Duration half = all.dividedBy(2);
+        Duration budget = time();
+        Duration left = budget.minusNanos(System.nanoTime() - startNanos);
+        Duration half = budget.dividedBy(2);
         return left.compareTo(half) > 0 ? left : half;
     }
 

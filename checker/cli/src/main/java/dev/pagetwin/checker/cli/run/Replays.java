@@ -138,12 +138,12 @@ final class Replays {
         tests.stream()
                 .filter(test -> test.verdict() == Verdict.SKIP)
                 .forEach(test -> skips.merge(test.message(), 1, Integer::sum));
-        int ran = (int)
+        int testsRun = (int)
                 tests.stream().filter(test -> test.verdict() != Verdict.SKIP).count();
         Map<String, Boolean> bugs = new LinkedHashMap<>();
         if (target == null) {
             SeededBugs.ALL.forEach(bug -> bugs.put(bug.id(), reproduced.contains(bug.id())));
         }
-        return new Replayed(ran, ran - findings.size(), findings, bugs, target != null, skips);
+        return new Replayed(testsRun, testsRun - findings.size(), findings, bugs, target != null, skips);
     }
 }

@@ -34,8 +34,14 @@ record Shrinking(Path path, CexFile original, RunContext context) {
                     Counterexamples.print(shrunk).lines().toList());
         }
         boolean stopped = context.stop().requested();
-        String note =
-                stopped ? ", interrupted" : proven ? ", shortest possible" : same ? ", cannot be shrunk further" : "";
+        String note = "";
+        if (stopped) {
+            note = ", interrupted";
+        } else if (proven) {
+            note = ", shortest possible";
+        } else if (same) {
+            note = ", cannot be shrunk further";
+        }
         Document json = new Document(before.steps().size(), shrunk.steps().size(), CexJson.of(shrunk));
         String message = Phrases.count(shrunk.steps().size(), "step")
                 + note

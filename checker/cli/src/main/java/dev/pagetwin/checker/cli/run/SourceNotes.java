@@ -19,14 +19,14 @@ final class SourceNotes {
 
     /** The notes, followed by the design's and the functions of --source never called, unless a failure cut the run short. */
     static List<String> withCoverage(Design compiled, List<String> notes, boolean failed) {
-        List<String> all = new ArrayList<>(notes);
+        List<String> allNotes = new ArrayList<>(notes);
         if (!failed) {
-            all.addAll(compiled.notes());
+            allNotes.addAll(compiled.notes());
         }
         if (!failed && compiled instanceof SourceDesign files) {
-            all.addAll(files.coverageNotes());
+            allNotes.addAll(files.coverageNotes());
         }
-        return all;
+        return allNotes;
     }
 
     /** Why the patch to --source is not fully tested; empty if it is, or if there is none. */

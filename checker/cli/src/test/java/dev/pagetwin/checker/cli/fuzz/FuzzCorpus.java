@@ -41,8 +41,8 @@ public final class FuzzCorpus {
     }
 
     private static List<Path> files(Path directory) throws IOException {
-        try (Stream<Path> all = Files.list(directory)) {
-            return all.filter(Files::isRegularFile).sorted().toList();
+        try (Stream<Path> paths = Files.list(directory)) {
+            return paths.filter(Files::isRegularFile).sorted().toList();
         }
     }
 

@@ -69,11 +69,11 @@ class FuzzCorpusTest {
 
     @Test
     void bytesAreTheSameAfterTheyWereText() {
-        byte[] all = new byte[512];
-        for (int i = 0; i < all.length; i++) {
-            all[i] = (byte) i;
+        byte[] everyByte = new byte[512];
+        for (int i = 0; i < everyByte.length; i++) {
+            everyByte[i] = (byte) i;
         }
-        assertThat(Escaped.bytes(Escaped.of(all))).isEqualTo(all);
+        assertThat(Escaped.bytes(Escaped.of(everyByte))).isEqualTo(everyByte);
         assertThat(Escaped.of("a\\b\nc".getBytes(StandardCharsets.UTF_8))).isEqualTo("a\\x5cb\\n\nc\n");
     }
 

@@ -26,8 +26,8 @@ final class Stage {
     /** Some of the committed files, small ones of every kind. */
     static List<byte[]> seeds() throws IOException {
         List<byte[]> seeds = new ArrayList<>();
-        try (Stream<Path> all = Files.walk(COMMITTED)) {
-            List<Path> files = all.filter(file -> file.toString().endsWith(".cex"))
+        try (Stream<Path> paths = Files.walk(COMMITTED)) {
+            List<Path> files = paths.filter(file -> file.toString().endsWith(".cex"))
                     .filter(file -> !file.startsWith(COMMITTED.resolve("syscalls")))
                     .filter(file -> file.toFile().length() < SMALL)
                     .sorted()

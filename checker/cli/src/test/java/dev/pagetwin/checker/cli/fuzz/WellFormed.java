@@ -92,18 +92,18 @@ public final class WellFormed {
 
     /** XML; answers all that is text in it. */
     public static String xml(String text) {
-        StringBuilder all = new StringBuilder();
+        StringBuilder content = new StringBuilder();
         try {
             XMLStreamReader reader = XML.createXMLStreamReader(new StringReader(text));
             while (reader.hasNext()) {
                 int event = reader.next();
                 if (event == XMLStreamReader.CHARACTERS || event == XMLStreamReader.CDATA) {
-                    all.append(reader.getText());
+                    content.append(reader.getText());
                 } else if (event == XMLStreamReader.DTD || event == XMLStreamReader.PROCESSING_INSTRUCTION) {
                     throw new AssertionError("nobody wrote that:\n" + text);
                 }
             }
-            return all.toString();
+            return content.toString();
         } catch (XMLStreamException e) {
             throw new AssertionError(text, e);
         }

@@ -42,28 +42,33 @@ public final class WritersTarget implements FuzzTarget {
     public boolean take(byte[] input) {
         String text = text(input);
         int half = text.length() / 2;
-        String one = text.substring(0, half);
+        String firstHalf = text.substring(0, half);
         String other = text.substring(half);
-        String file = one.replace('\0', '0');
+        String file = firstHalf.replace('\0', '0');
         List<TestResult> tests = new ArrayList<>();
         for (Verdict verdict : Verdict.values()) {
             tests.add(TestResult.of(other, verdict, text).withDetail(text));
         }
-        tests.add(
-                TestResult.of(one, Verdict.FAIL, other).withLocation(new TestResult.Location(file, 1, one, List.of())));
-        WellFormed.xml(JunitXml.of(one, tests));
+        tests.add(TestResult.of(firstHalf, Verdict.FAIL, other)
+                .withLocation(new TestResult.Location(file, 1, firstHalf, List.of())));
+        WellFormed.xml(JunitXml.of(firstHalf, tests));
         WellFormed.json(Json.text(Sarif.of("pagetwin replay", tests)));
-        WellFormed.json(Templates.data(List.of(one, other)));
-        WellFormed.xml(new Svg(10, 10, one)
+        WellFormed.json(Templates.data(List.of(firstHalf, other)));
+        WellFormed.xml(new Svg(10, 10, firstHalf)
                 .rect("node", 1, 1, 2, 2, text)
                 .text("", 1, 1, "start", other)
                 .done());
         record Document(Map<String, String> members) {}
-        Document document = new Document(Map.of(one, other));
+        Document document = new Document(Map.of(firstHalf, other));
         RunPage.Section section = new RunPage.Section(
-                one, other, new Svg(9, 9, text).done(), List.of(text, ">" + one), List.of(List.of(other, text)));
-        WellFormed.page(new RunPage(one, text, List.of(other), List.of(), List.of(section), document).html(), null);
-        Wrap.words(one.length() < 20 ? one : "", text);
+                firstHalf,
+                other,
+                new Svg(9, 9, text).done(),
+                List.of(text, ">" + firstHalf),
+                List.of(List.of(other, text)));
+        WellFormed.page(
+                new RunPage(firstHalf, text, List.of(other), List.of(), List.of(section), document).html(), null);
+        Wrap.words(firstHalf.length() < 20 ? firstHalf : "", text);
         return true;
     }
 

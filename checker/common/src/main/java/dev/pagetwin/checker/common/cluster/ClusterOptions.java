@@ -10,12 +10,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param master the engine-specific master URL; null to use the engine's configuration
  * @param shards the number of shards, or 0 for the default; does not affect counts
  * @param checkpoint a checkpoint directory shared by all nodes, or null
- * @param every the minimum interval between checkpoints; null if only jobs will run, which need none
+ * @param checkpointInterval the minimum interval between checkpoints; null if only jobs will run, which need none
  * @param conf engine-specific settings
  */
 public record ClusterOptions(
         @Nullable String master,
         int shards,
         @Nullable String checkpoint,
-        @Nullable Duration every,
+        @Nullable Duration checkpointInterval,
         Map<String, String> conf) {}

@@ -62,11 +62,11 @@ public final class AtomicFile {
 
     /** Removes this file's temporary copies left by dead processes. */
     private static void removeLeft(Path directory, String prefix) {
-        try (DirectoryStream<Path> all = Files.newDirectoryStream(directory, entry -> {
+        try (DirectoryStream<Path> paths = Files.newDirectoryStream(directory, entry -> {
             String name = String.valueOf(entry.getFileName());
             return name.startsWith(prefix) && isLeft(name.substring(prefix.length()));
         })) {
-            all.forEach(AtomicFile::drop);
+            paths.forEach(AtomicFile::drop);
         } catch (IOException | DirectoryIteratorException e) {
             // Leftover files are harmless.
         }

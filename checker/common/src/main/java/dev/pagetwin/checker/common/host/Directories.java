@@ -149,8 +149,8 @@ public final class Directories {
         if (!Files.isDirectory(directory)) {
             return List.of();
         }
-        try (Stream<Path> all = Files.walk(directory)) {
-            return all.filter(Files::isRegularFile).sorted().toList();
+        try (Stream<Path> paths = Files.walk(directory)) {
+            return paths.filter(Files::isRegularFile).sorted().toList();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -161,9 +161,9 @@ public final class Directories {
         if (!Files.isDirectory(directory)) {
             return List.of();
         }
-        try (Stream<Path> all = Files.list(directory)) {
-            return all.filter(Files::isDirectory)
-                    .filter(one -> !name(one).startsWith("."))
+        try (Stream<Path> paths = Files.list(directory)) {
+            return paths.filter(Files::isDirectory)
+                    .filter(child -> !name(child).startsWith("."))
                     .sorted(Comparator.comparing(Directories::name))
                     .toList();
         } catch (IOException e) {
@@ -183,7 +183,7 @@ public final class Directories {
                 }
 
                 @Override
-                public FileVisitResult visitFileFailed(Path file, IOException gone) {
+                public FileVisitResult visitFileFailed(Path file, IOException vanished) {
                     return FileVisitResult.CONTINUE;
                 }
             });

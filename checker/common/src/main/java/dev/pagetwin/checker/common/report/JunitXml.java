@@ -40,8 +40,8 @@ public final class JunitXml {
         attribute("errors", count(cases, "error"));
         attribute("skipped", count(cases, "skipped"));
         out.writeCharacters("\n");
-        for (TestResult one : cases) {
-            write(suite.replace(' ', '.'), one);
+        for (TestResult test : cases) {
+            write(suite.replace(' ', '.'), test);
         }
         out.writeEndElement();
         out.writeCharacters("\n");
@@ -58,15 +58,15 @@ public final class JunitXml {
         StringBuilder legal = new StringBuilder();
         text.codePoints().forEach(c -> {
             boolean control = c < ' ' && c != '\n' && c != '\t';
-            boolean none = c >= 0xd800 && c <= 0xdfff || c == 0xfffe || c == 0xffff;
-            legal.appendCodePoint(control || none ? '?' : c);
+            boolean illegal = c >= 0xd800 && c <= 0xdfff || c == 0xfffe || c == 0xffff;
+            legal.appendCodePoint(control || illegal ? '?' : c);
         });
         return legal.toString();
     }
 
     private static String count(List<TestResult> cases, String element) {
         return String.valueOf(
-                cases.stream().filter(one -> element(one).equals(element)).count());
+                cases.stream().filter(test -> element(test).equals(element)).count());
     }
 
     private static String element(TestResult test) {

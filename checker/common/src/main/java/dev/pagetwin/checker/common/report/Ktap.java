@@ -12,18 +12,18 @@ public final class Ktap {
     public static String of(List<TestResult> cases) {
         StringBuilder text = new StringBuilder("KTAP version 1\n1.." + cases.size() + "\n");
         for (int i = 0; i < cases.size(); i++) {
-            TestResult one = cases.get(i);
-            boolean ok = !one.isNewFailure() && one.verdict() != Verdict.INCONCLUSIVE;
-            one.detail().lines().forEach(line -> text.append("# ").append(line).append('\n'));
-            text.append(ok ? "ok " : "not ok ").append(i + 1).append(' ').append(plain(one.name()));
-            String directive = switch (one.verdict()) {
+            TestResult test = cases.get(i);
+            boolean ok = !test.isNewFailure() && test.verdict() != Verdict.INCONCLUSIVE;
+            test.detail().lines().forEach(line -> text.append("# ").append(line).append('\n'));
+            text.append(ok ? "ok " : "not ok ").append(i + 1).append(' ').append(plain(test.name()));
+            String directive = switch (test.verdict()) {
                 case PASS, REPRODUCED -> "";
-                case FAIL -> one.known() ? " # SKIP known failure: " : " # ";
+                case FAIL -> test.known() ? " # SKIP known failure: " : " # ";
                 case SKIP -> " # SKIP ";
                 case INCONCLUSIVE -> " # ERROR ";
             };
             if (!directive.isEmpty()) {
-                text.append(directive).append(plain(one.message()));
+                text.append(directive).append(plain(test.message()));
             }
             text.append('\n');
         }

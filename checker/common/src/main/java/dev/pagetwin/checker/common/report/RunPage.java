@@ -50,8 +50,13 @@ public record RunPage(
         model.put("verdict", verdict);
         boolean good = word().equals("PASS");
         boolean inconclusive = word().equals("INCONCLUSIVE");
-        model.put("sign", good ? "✓" : inconclusive ? "?" : "✗");
-        model.put("style-of-verdict", good ? "good" : inconclusive ? "unsure" : "bad");
+        if (good) {
+            model.put("sign", "✓");
+            model.put("style-of-verdict", "good");
+        } else {
+            model.put("sign", inconclusive ? "?" : "✗");
+            model.put("style-of-verdict", inconclusive ? "unsure" : "bad");
+        }
         model.put("notes", notes);
         model.put("found", found);
         List<Map<String, Object>> parts = new ArrayList<>();

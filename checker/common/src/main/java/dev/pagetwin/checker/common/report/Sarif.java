@@ -152,9 +152,9 @@ public final class Sarif {
     }
 
     /** A hash of the failure's signature. */
-    private static Fingerprints fingerprint(String what) {
+    private static Fingerprints fingerprint(String identity) {
         try {
-            byte[] digest = MessageDigest.getInstance("SHA-256").digest(what.getBytes(StandardCharsets.UTF_8));
+            byte[] digest = MessageDigest.getInstance("SHA-256").digest(identity.getBytes(StandardCharsets.UTF_8));
             return new Fingerprints(HexFormat.of().formatHex(digest));
         } catch (NoSuchAlgorithmException e) {
             throw new IllegalStateException(e);

@@ -33,16 +33,16 @@ public final class Templates {
     public static String page(Class<?> owner, String template, Map<String, Object> model, String script) {
         String style = Resource.text(Templates.class, "page.css");
         String code = script.isEmpty() ? "" : Resource.text(owner, script);
-        Map<String, Object> all = new HashMap<String, Object>(model);
-        all.put("style", style);
-        all.put("script", code);
+        Map<String, Object> variables = new HashMap<String, Object>(model);
+        variables.put("style", style);
+        variables.put("script", code);
         // The Content Security Policy allows only this stylesheet and script.
-        all.put("styleHash", hash(style));
-        all.put("scriptHash", hash(code));
+        variables.put("styleHash", hash(style));
+        variables.put("scriptHash", hash(code));
         return COMPILER.withLoader(
                         partial -> template(partial.equals(SHARED_PARTIAL) ? Templates.class : owner, partial))
                 .compile(template(owner, template))
-                .execute(all);
+                .execute(variables);
     }
 
     /** One-line JSON, safe inside a script element. */

@@ -76,8 +76,8 @@ public record RunResult(
         if (count(Verdict.INCONCLUSIVE) > 0) {
             return this;
         }
-        List<TestResult> all = new ArrayList<>(tests);
-        all.add(TestResult.of("run", Verdict.INCONCLUSIVE, "interrupted"));
-        return new RunResult(all, summary, "", json, html, worstFirst);
+        List<TestResult> results = new ArrayList<>(tests);
+        results.add(TestResult.of("run", Verdict.INCONCLUSIVE, "interrupted"));
+        return new RunResult(results, summary, "", json, html, worstFirst);
     }
 }

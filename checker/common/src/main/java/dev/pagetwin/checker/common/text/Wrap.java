@@ -41,8 +41,8 @@ public final class Wrap {
         }
         lines.add(line.toString());
         List<String> out = new ArrayList<>();
-        for (String each : lines) {
-            out.add(((out.isEmpty() ? prefix : indent) + each).stripTrailing());
+        for (String wrapped : lines) {
+            out.add(((out.isEmpty() ? prefix : indent) + wrapped).stripTrailing());
         }
         return out;
     }
@@ -53,7 +53,14 @@ public final class Wrap {
         while (rest.length() > room) {
             int space = rest.lastIndexOf(' ', room);
             int separator = Math.max(rest.lastIndexOf('|', room - 1), rest.lastIndexOf(',', room - 1));
-            int end = space > 0 ? space : separator > 0 ? separator + 1 : room;
+            int end;
+            if (space > 0) {
+                end = space;
+            } else if (separator > 0) {
+                end = separator + 1;
+            } else {
+                end = room;
+            }
             parts.add(rest.substring(0, end));
             rest = rest.substring(end).strip();
         }

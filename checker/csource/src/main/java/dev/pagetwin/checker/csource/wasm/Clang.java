@@ -61,24 +61,25 @@ public record Clang(Path clang, Path linker) {
      */
     public void compile(Path source, Path named, List<String> options, @Nullable LineProbes lines, Path object)
             throws SourceException {
-        List<String> all = new ArrayList<>(options);
-        all.addAll(List.of("-g", "-c", source.toString(), "-o", object.toString()));
+        List<String> arguments = new ArrayList<>(options);
+        arguments.addAll(List.of("-g", "-c", source.toString(), "-o", object.toString()));
         if (lines == null) {
-            run(clang, all, object);
+            run(clang, arguments, object);
             return;
         }
         Path assembly = object.resolveSibling(object.getFileName() + ".s");
-        all.set(all.size() - 4, "-S");
-        all.set(all.size() - 1, assembly.toString());
-        run(clang, all, object);
+        arguments.set(arguments.size() - 4, "-S");
+        arguments.set(arguments.size() - 1, assembly.toString());
+        run(clang, arguments, object);
         try {
             int count = (int) Files.readString(named).lines().count();
             Files.writeString(assembly, lines.mark(Files.readString(assembly), named, count));
         } catch (IOException e) {
             throw new SourceException(assembly + ": " + e.getMessage());
         }
-        List<String> target =
-                options.stream().filter(one -> one.matches("--target=.*|-m.*")).toList();
+        List<String> target = options.stream()
+                .filter(option -> option.matches("--target=.*|-m.*"))
+                .toList();
         List<String> assemble = new ArrayList<>(target);
         assemble.addAll(List.of("-c", assembly.toString(), "-o", object.toString()));
         run(clang, assemble, object);
@@ -86,18 +87,18 @@ public record Clang(Path clang, Path linker) {
 
     /** Compiles a file to LLVM IR, preserving inline assembly for other architectures. */
     public void translate(Path source, List<String> options, Path text) throws SourceException {
-        List<String> all = new ArrayList<>(options);
-        all.addAll(List.of("-g", "-S", "-emit-llvm", source.toString(), "-o", text.toString()));
-        run(clang, all, text);
+        List<String> arguments = new ArrayList<>(options);
+        arguments.addAll(List.of("-g", "-S", "-emit-llvm", source.toString(), "-o", text.toString()));
+        run(clang, arguments, text);
     }
 
     /** The included headers that cannot be found, as spelled in the source. */
     public List<String> missing(Path source, List<String> options, Path scratch) throws SourceException {
-        List<String> all = new ArrayList<>(options);
+        List<String> arguments = new ArrayList<>(options);
         Path list = scratch.resolve("headers");
-        all.addAll(List.of(
+        arguments.addAll(List.of(
                 "-M", "-MG", "-MF", list.toString(), source.toAbsolutePath().toString()));
-        run(clang, all, list);
+        run(clang, arguments, list);
         try {
             return Stream.of(Files.readString(list).split("[\\s\\\\]+"))
                     .filter(name -> name.endsWith(".h") && !name.startsWith("/"))
@@ -109,19 +110,19 @@ public record Clang(Path clang, Path linker) {
 
     /** Links objects. Undefined functions become imports; undefined variables are errors. */
     public void link(List<Path> objects, List<String> options, Path module) throws SourceException {
-        List<String> all = new ArrayList<>(List.of(
+        List<String> arguments = new ArrayList<>(List.of(
                 "--no-entry", "--stack-first", "--import-undefined", "--fatal-warnings", "--export=__stack_pointer"));
-        all.addAll(options);
-        objects.forEach(object -> all.add(object.toString()));
-        all.addAll(List.of("-o", module.toString()));
-        run(linker, all, module);
+        arguments.addAll(options);
+        objects.forEach(object -> arguments.add(object.toString()));
+        arguments.addAll(List.of("-o", module.toString()));
+        run(linker, arguments, module);
     }
 
-    private static void run(Path program, List<String> options, Path made) throws SourceException {
+    private static void run(Path program, List<String> options, Path output) throws SourceException {
         List<String> command = new ArrayList<>(List.of(program.toString()));
         command.addAll(options);
         Subprocess.Result result = new Subprocess(command)
-                .run(Path.of(String.valueOf(made.toAbsolutePath().getParent())), LIMIT);
+                .run(Path.of(String.valueOf(output.toAbsolutePath().getParent())), LIMIT);
         if (!result.succeeded()) {
             List<String> lines = result.err().lines().toList();
             throw new SourceException(lines.isEmpty() ? List.of(program + ": " + result.errorLine()) : lines);

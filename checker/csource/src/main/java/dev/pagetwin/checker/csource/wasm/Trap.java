@@ -10,11 +10,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public final class Trap extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    public Trap(String what) {
-        this(what, null);
+    public Trap(String message) {
+        this(message, null);
     }
 
-    public Trap(String what, @Nullable Throwable cause) {
-        super(what, cause);
+    public Trap(String message, @Nullable Throwable cause) {
+        super(message, cause);
     }
 }

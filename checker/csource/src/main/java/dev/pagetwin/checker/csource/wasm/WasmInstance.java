@@ -66,12 +66,12 @@ public final class WasmInstance {
             WasmModule code, int pages, Map<String, ImportHandler> answers, Function<MemoryLimits, Memory> memory) {
         this.code = code;
         List<ImportFunction> host = new ArrayList<>();
-        for (WasmModule.Import one : code.asked()) {
-            ImportHandler answer = answers.getOrDefault(one.name(), UNKNOWN);
-            boolean returns = !one.type().returns().isEmpty();
-            host.add(new HostFunction(one.module(), one.name(), one.type(), (caller, arguments) -> {
+        for (WasmModule.Import imported : code.asked()) {
+            ImportHandler answer = answers.getOrDefault(imported.name(), UNKNOWN);
+            boolean returns = !imported.type().returns().isEmpty();
+            host.add(new HostFunction(imported.module(), imported.name(), imported.type(), (caller, arguments) -> {
                 if (answer == UNKNOWN) {
-                    throw new Trap("a call of " + one.name() + ", which is undefined");
+                    throw new Trap("a call of " + imported.name() + ", which is undefined");
                 }
                 long value = answer.to(arguments);
                 return returns ? new long[] {value} : NOTHING;
@@ -157,8 +157,8 @@ public final class WasmInstance {
     }
 
     private void clear() {
-        int ran = address("pt_ran");
-        memory().fill((byte) 0, ran, ran + lineCount());
+        int flagsAddress = address("pt_ran");
+        memory().fill((byte) 0, flagsAddress, flagsAddress + lineCount());
     }
 
     private int lineCount() {
@@ -169,9 +169,9 @@ public final class WasmInstance {
     private void note() {
         BitSet to = trace;
         if (to != null) {
-            byte[] ran = memory().readBytes(address("pt_ran"), lineCount());
-            for (int i = 1; i < ran.length; i++) {
-                if (ran[i] != 0) {
+            byte[] lineFlags = memory().readBytes(address("pt_ran"), lineCount());
+            for (int i = 1; i < lineFlags.length; i++) {
+                if (lineFlags[i] != 0) {
                     to.set(i);
                 }
             }
@@ -185,14 +185,14 @@ public final class WasmInstance {
         }
         LineProbes lines = code.lines();
         boolean endless = steps != 0 && memory().readInt(steps) == 0;
-        String what = endless
+        String reason = endless
                 ? "did not return after " + LineProbes.STEPS + " lines"
                 : String.valueOf(e.getMessage()).replaceFirst("^(out of bounds memory access):.*", "$1");
         String place = lines == null ? "" : lines.place(memory().readInt(line));
         List<String> functions = code.functions(e);
         return new Trap(
                 (place.isEmpty() ? "" : place + ": ")
-                        + what
+                        + reason
                         + (functions.isEmpty() ? "" : ", in " + String.join(" < ", functions)),
                 e);
     }

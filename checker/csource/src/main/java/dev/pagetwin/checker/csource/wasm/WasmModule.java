@@ -54,9 +54,9 @@ public final class WasmModule {
     List<Import> asked() {
         List<Import> asked = new ArrayList<>();
         for (int i = 0; i < module.importSection().importCount(); i++) {
-            if (module.importSection().getImport(i) instanceof FunctionImport one) {
+            if (module.importSection().getImport(i) instanceof FunctionImport imported) {
                 asked.add(new Import(
-                        one.module(), one.name(), module.typeSection().getType(one.typeIndex())));
+                        imported.module(), imported.name(), module.typeSection().getType(imported.typeIndex())));
             }
         }
         return asked;

@@ -42,7 +42,10 @@ public record Capabilities(String release, int pageSize, Map<Feature, Reason> mi
 
     /** A value of {@link Arg#SWAP} that works, if any does. */
     public String anySwapDevice() {
-        return has(Feature.ZRAM) ? "zram" : has(Feature.BRD) ? "brd" : "loop";
+        if (has(Feature.ZRAM)) {
+            return "zram";
+        }
+        return has(Feature.BRD) ? "brd" : "loop";
     }
 
     public boolean has(Feature feature) {

@@ -79,7 +79,7 @@ public record Change(
             return null;
         }
         try (Runner runner = new Runner(kernel)) {
-            Subject.Observed seen = new Subject(runner, any -> {}).observe(null, path, whole);
+            Subject.Observed seen = new Subject(runner, unused -> {}).observe(null, path, whole);
             return seen.outcome().failure() == null
                     ? seen.behaviour().value(counterexample.failure().subject())
                     : null;

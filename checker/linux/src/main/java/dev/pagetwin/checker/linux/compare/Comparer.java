@@ -48,10 +48,10 @@ record Comparer(Corpus corpus, Runner patched, Runner base, Worker worker, Stop 
                     || start.unusual().size() >= from.start().unusual().size()) {
                 continue;
             }
-            for (JobResult.Made made :
+            for (JobResult.Made tested :
                     compare(new State(start, from.moves()), simplest.move()).transitions()) {
-                if (Change.find(made.transition().differences(), observable).isPresent()) {
-                    simplest = made.transition();
+                if (Change.find(tested.transition().differences(), observable).isPresent()) {
+                    simplest = tested.transition();
                 }
             }
         }

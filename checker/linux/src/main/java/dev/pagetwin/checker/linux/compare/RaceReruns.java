@@ -107,7 +107,7 @@ final class RaceReruns {
         if (isFinished()) {
             return;
         }
-        Profile profile = base.profile(order.path(), order.calls().get(0), any -> {});
+        Profile profile = base.profile(order.path(), order.calls().get(0), unused -> {});
         if (profile == null) {
             undecided = true;
             return;
@@ -140,10 +140,10 @@ final class RaceReruns {
     private @Nullable Profile recordAccesses(Program path, Call call) {
         Vm.Image recording = base.runner().image().recording();
         if (recording == null) {
-            return base.profile(path, call, any -> {});
+            return base.profile(path, call, unused -> {});
         }
         try (Runner recorder = new Runner(recording)) {
-            return new Subject(recorder, any -> {}).profile(path, call, any -> {});
+            return new Subject(recorder, unused -> {}).profile(path, call, unused -> {});
         }
     }
 

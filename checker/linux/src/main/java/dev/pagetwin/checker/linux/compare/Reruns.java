@@ -147,6 +147,6 @@ final class Reruns {
         Program delayed = new Program(program.setup(), prelude)
                 .then(variant.delay(program).calls());
         Program beforeCall = ProgramSlice.through(delayed, callNumber() - 1);
-        return new Subject(runner, any -> {}).observe(variant.earlier(program.setup()), beforeCall, delayed);
+        return new Subject(runner, unused -> {}).observe(variant.earlier(program.setup()), beforeCall, delayed);
     }
 }

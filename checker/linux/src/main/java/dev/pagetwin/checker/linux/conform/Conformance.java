@@ -67,12 +67,12 @@ public final class Conformance {
                     vmas.add(memory.vma(mm, va));
                 }
             }
-            Machine any = model.states().iterator().next();
-            List<Boolean> holes = any.bounds().offsetIds().stream()
-                    .map(offset -> !any.file().entries().has(offset))
+            Machine sample = model.states().iterator().next();
+            List<Boolean> holes = sample.bounds().offsetIds().stream()
+                    .map(offset -> !sample.file().entries().has(offset))
                     .toList();
             return new Identity(
-                    pages, vmas, holes, any.mms().sum(mm -> mm.pins().size()));
+                    pages, vmas, holes, sample.mms().sum(mm -> mm.pins().size()));
         }
     }
 

@@ -87,8 +87,8 @@ public record ConformanceReport(Conformance search, List<ModelLimit> limits) {
     }
 
     private static <T extends Record> void addCounts(Table table, String name, Set<T> linux, Set<T> model) {
-        long both = linux.stream().filter(model::contains).count();
-        table.row(name, linux.size(), model.size(), linux.size() - both, model.size() - both);
+        long inBoth = linux.stream().filter(model::contains).count();
+        table.row(name, linux.size(), model.size(), linux.size() - inBoth, model.size() - inBoth);
     }
 
     private List<Mismatch> mismatches(String title) {

@@ -72,8 +72,8 @@ record FaultSteps(MmId mm, Va va, boolean write, boolean pmd) {
     }
 
     private Machines swapIn(Machines now) {
-        Machines looked = now.take(SwapIn.Lookup.class, mm, va);
-        Machines read = looked.attempt(SwapIn.Read.class, mm).or(looked.take(LargeSwapIn.Read.class, mm));
+        Machines lookedUp = now.take(SwapIn.Lookup.class, mm, va);
+        Machines read = lookedUp.attempt(SwapIn.Read.class, mm).or(lookedUp.take(LargeSwapIn.Read.class, mm));
         Machines slotFreed = read.take(SwapInFree.Slot.class, mm);
         return read.take(SwapIn.Map.class, mm)
                 .or(read.take(LargeSwapIn.Map.class, mm))

@@ -77,12 +77,13 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
     /** {@link #linesRan}, with the functions. */
     public String summary() {
         Collection<List<ChangedLine>> functions = functions(ChangedLine::counts);
-        long ran = functions.stream()
+        long functionsRun = functions.stream()
                 .filter(lines -> lines.stream().anyMatch(ChangedLine::ran))
                 .count();
         String text = linesRan();
         if (!functions.isEmpty()) {
-            text += String.format(Locale.ROOT, ", in %,d of %s", ran, Phrases.count(functions.size(), "function"));
+            text += String.format(
+                    Locale.ROOT, ", in %,d of %s", functionsRun, Phrases.count(functions.size(), "function"));
         }
         if (count(Status.EXEMPT) > 0) {
             text += "; " + count(Status.EXEMPT) + " more cannot run in this guest";
@@ -108,10 +109,13 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
 
     /** Where changed code ran. Empty if none did. */
     public String functionsThatRan() {
-        Collection<List<ChangedLine>> ran = group(ChangedLine::ran, line -> line.path() + ":" + line.function());
+        Collection<List<ChangedLine>> linesByFunction =
+                group(ChangedLine::ran, line -> line.path() + ":" + line.function());
         Collection<List<ChangedLine>> functions = functions(ChangedLine::ran);
-        if (ran.size() <= FEW_FUNCTIONS || functions.isEmpty()) {
-            return ran.stream().map(CoverageReport::locationInFunction).collect(Collectors.joining(", "));
+        if (linesByFunction.size() <= FEW_FUNCTIONS || functions.isEmpty()) {
+            return linesByFunction.stream()
+                    .map(CoverageReport::locationInFunction)
+                    .collect(Collectors.joining(", "));
         }
         return functions.stream().map(lines -> lines.get(0).function() + "()").collect(Collectors.joining(", "));
     }

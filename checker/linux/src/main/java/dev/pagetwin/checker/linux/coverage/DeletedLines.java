@@ -49,8 +49,8 @@ public final class DeletedLines {
     }
 
     /** The instructions of the deleted lines that have not run, given the instructions that the base has run. */
-    public BitSet missed(BitSet ran) {
-        return counted.isEmpty() ? new BitSet() : missedIn(reversed.measure(ran));
+    public BitSet missed(BitSet executed) {
+        return counted.isEmpty() ? new BitSet() : missedIn(reversed.measure(executed));
     }
 
     private BitSet missedIn(CoverageReport ofBase) {
@@ -60,12 +60,12 @@ public final class DeletedLines {
     }
 
     /**
-     * Runs programs on the base until every deleted line has run, and adds their instructions to {@code ran}.
+     * Runs programs on the base until every deleted line has run, and adds their instructions to {@code executed}.
      *
      * @throws GuestException if QEMU fails
      * @throws Runner.Crash if the base does not boot
      */
-    public void run(Runner base, List<Program> programs, BitSet ran, RunContext context) {
+    public void run(Runner base, List<Program> programs, BitSet executed, RunContext context) {
         if (counted.isEmpty()) {
             return;
         }
@@ -73,9 +73,9 @@ public final class DeletedLines {
             interrupted = true;
             return;
         }
-        base.vm().bootTrace().addCoverageTo(ran);
+        base.vm().bootTrace().addCoverageTo(executed);
         // To find out which lines cannot run takes longer than the first programs, which mostly run them all.
-        BitSet missed = missedIn(reversed.lines(ran));
+        BitSet missed = missedIn(reversed.lines(executed));
         // Each change of the boot settings may cost a boot.
         List<Program> ordered = programs.stream()
                 .distinct()
@@ -87,9 +87,9 @@ public final class DeletedLines {
                 i++) {
             context.progress().at("running the deleted lines on the base", i, ordered.size());
             base.run(List.of(), ordered.get(i), false);
-            ran.or(base.coverage());
-            if (missed.intersects(ran)) {
-                missed = missed(ran);
+            executed.or(base.coverage());
+            if (missed.intersects(executed)) {
+                missed = missed(executed);
             }
         }
         interrupted = context.stop().requested() && !missed.isEmpty();
@@ -99,11 +99,11 @@ public final class DeletedLines {
      * Puts the deleted lines in place of the code around them, given the instructions that the base has run. After an
      * interrupt the code around them stays, since the base has not had its turn.
      */
-    public CoverageReport addTo(CoverageReport report, BitSet ran) {
+    public CoverageReport addTo(CoverageReport report, BitSet executed) {
         if (counted.isEmpty() || interrupted) {
             return report;
         }
-        CoverageReport ofBase = reversed.measure(ran);
+        CoverageReport ofBase = reversed.measure(executed);
         List<HunkCoverage> hunks = new ArrayList<>();
         for (int i = 0; i < report.hunks().size(); i++) {
             HunkCoverage hunk = report.hunks().get(i);

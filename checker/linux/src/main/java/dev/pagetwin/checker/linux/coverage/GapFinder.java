@@ -30,10 +30,10 @@ final class GapFinder {
     private final LastConditions conditions;
     private final List<Knob> unsetKnobs;
 
-    GapFinder(PatchedTree tree, LineTable table, BitSet ran, List<Knob> unsetKnobs) {
+    GapFinder(PatchedTree tree, LineTable table, BitSet executed, List<Knob> unsetKnobs) {
         this.tree = tree;
         this.table = table;
-        this.conditions = new LastConditions(tree, table, ran);
+        this.conditions = new LastConditions(tree, table, executed);
         this.unsetKnobs = unsetKnobs;
     }
 

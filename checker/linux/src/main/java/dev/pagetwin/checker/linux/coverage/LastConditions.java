@@ -24,14 +24,14 @@ final class LastConditions {
 
     private final PatchedTree tree;
     private final LineTable table;
-    private final BitSet ran;
+    private final BitSet executed;
     private final Map<String, Optional<Condition>> beforeCalls = new HashMap<>();
     private int callDepth;
 
-    LastConditions(PatchedTree tree, LineTable table, BitSet ran) {
+    LastConditions(PatchedTree tree, LineTable table, BitSet executed) {
         this.tree = tree;
         this.table = table;
-        this.ran = ran;
+        this.executed = executed;
     }
 
     boolean entered(SourceFunction function) {
@@ -69,7 +69,7 @@ final class LastConditions {
     /** A condition that begins with an inlined call may have no instruction of its own. */
     private boolean mayHaveRun(SourceFunction function, Unit unit) {
         Set<Integer> own = table.instructions(function.path(), unit.first(), unit.last());
-        return own.isEmpty() ? entered(function) : own.stream().anyMatch(ran::get);
+        return own.isEmpty() ? entered(function) : own.stream().anyMatch(executed::get);
     }
 
     /** The line of the first operand that is evaluated only for some values of one of the names. */
@@ -233,6 +233,6 @@ final class LastConditions {
     }
 
     private boolean ran(String path, int first, int last) {
-        return table.instructions(path, first, last).stream().anyMatch(ran::get);
+        return table.instructions(path, first, last).stream().anyMatch(executed::get);
     }
 }

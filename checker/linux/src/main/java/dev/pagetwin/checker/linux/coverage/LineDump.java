@@ -151,7 +151,7 @@ final class LineDump {
     }
 
     private List<Long> file(String path) {
-        return files.computeIfAbsent(path, any -> new ArrayList<>());
+        return files.computeIfAbsent(path, unused -> new ArrayList<>());
     }
 
     private String path(String heading) {

@@ -179,18 +179,18 @@ public final class PatchCoverage {
     }
 
     /** The status of each line, given the instructions that ran. Faster than {@link #measure}, since it explains nothing. */
-    public CoverageReport lines(BitSet ran) {
+    public CoverageReport lines(BitSet executed) {
         List<HunkCoverage> measured = new ArrayList<>();
         for (HunkProbes hunk : hunks) {
             List<ChangedLine> lines = hunk.sites().stream()
-                    .map(site -> line(hunk.path(), site, ran))
+                    .map(site -> line(hunk.path(), site, executed))
                     .toList();
             measured.add(new HunkCoverage(hunk.file(), hunk.hunk(), lines, hunk.deletion()));
         }
         return new CoverageReport(measured, List.of(), knobs);
     }
 
-    private ChangedLine line(String path, Site site, BitSet ran) {
+    private ChangedLine line(String path, Site site, BitSet executed) {
         String function =
                 tree.functionAt(path, site.line()).map(SourceFunction::name).orElse("");
         Status ifReached = site.folded() ? Status.FOLDED : Status.RAN;
@@ -198,7 +198,7 @@ public final class PatchCoverage {
         if (!site.probe().built()) {
             return line.notRun(whyAbsent(path, site));
         }
-        return site.probe().ran(ran) ? line : line.notRun(Reason.NONE);
+        return site.probe().ran(executed) ? line : line.notRun(Reason.NONE);
     }
 
     private Reason whyAbsent(String path, Site site) {
@@ -211,11 +211,11 @@ public final class PatchCoverage {
     }
 
     /** The status of each line, given the instructions that ran, and what kept the other lines from running. */
-    public CoverageReport measure(BitSet ran) {
-        GapFinder gapFinder = new GapFinder(tree, table, ran, unsetKnobs());
-        Reachability reachability = new Reachability(tree, table, probes, ran, this::isOpened);
+    public CoverageReport measure(BitSet executed) {
+        GapFinder gapFinder = new GapFinder(tree, table, executed, unsetKnobs());
+        Reachability reachability = new Reachability(tree, table, probes, executed, this::isOpened);
         List<HunkCoverage> measured = new ArrayList<>();
-        for (HunkCoverage hunk : lines(ran).hunks()) {
+        for (HunkCoverage hunk : lines(executed).hunks()) {
             HunkCoverage guarded = hunk.map(line -> gapFinder.isBehindKnob(line) ? line.notRun(Reason.NONE) : line);
             measured.add(guarded.map(
                     line -> whyUnreachable(line, reachability).map(line::notRun).orElse(line)));

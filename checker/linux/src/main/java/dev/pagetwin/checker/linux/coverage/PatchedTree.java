@@ -126,7 +126,7 @@ final class PatchedTree {
     }
 
     SourceFile file(String path) {
-        return parsed.computeIfAbsent(path, any -> SourceFile.of(path, text(path)));
+        return parsed.computeIfAbsent(path, unused -> SourceFile.of(path, text(path)));
     }
 
     Optional<SourceFunction> functionAt(String path, int line) {
@@ -144,7 +144,7 @@ final class PatchedTree {
 
     /** A changed file as it is without the series. */
     SourceFile before(String path) {
-        return parsedBefore.computeIfAbsent(path, any -> SourceFile.of(path, textsBefore.getOrDefault(path, "")));
+        return parsedBefore.computeIfAbsent(path, unused -> SourceFile.of(path, textsBefore.getOrDefault(path, "")));
     }
 
     String textIfPresent(String path) {
@@ -152,6 +152,6 @@ final class PatchedTree {
     }
 
     String text(String path) {
-        return texts.computeIfAbsent(path, any -> Directories.text(root.resolve(path)));
+        return texts.computeIfAbsent(path, unused -> Directories.text(root.resolve(path)));
     }
 }

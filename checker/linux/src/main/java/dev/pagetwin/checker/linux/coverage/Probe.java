@@ -47,7 +47,7 @@ record Probe(Set<Integer> instructions, Reason.Kind missing, Formula guard) {
         return !instructions.isEmpty();
     }
 
-    boolean ran(BitSet ran) {
-        return instructions.stream().anyMatch(ran::get);
+    boolean ran(BitSet executed) {
+        return instructions.stream().anyMatch(executed::get);
     }
 }

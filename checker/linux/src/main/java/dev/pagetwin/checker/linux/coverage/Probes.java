@@ -318,6 +318,6 @@ final class Probes {
     }
 
     Conditionals conditionals(SourceFile file) {
-        return conditionals.computeIfAbsent(file.path(), any -> Conditionals.of(file, table, tree.options()));
+        return conditionals.computeIfAbsent(file.path(), unused -> Conditionals.of(file, table, tree.options()));
     }
 }

@@ -25,17 +25,17 @@ final class Reachability {
     private final PatchedTree tree;
     private final LineTable table;
     private final Probes probes;
-    private final BitSet ran;
+    private final BitSet executed;
     private final Predicate<KnobDeclaration> opened;
     private final Map<SourceLine, Optional<Reason>> byFunction = new HashMap<>();
     private final Map<Set<Integer>, Optional<Reason>> byInstructions = new HashMap<>();
 
     /** {@code opened} tells the files and parameters that the run uses besides those of the executor. */
-    Reachability(PatchedTree tree, LineTable table, Probes probes, BitSet ran, Predicate<KnobDeclaration> opened) {
+    Reachability(PatchedTree tree, LineTable table, Probes probes, BitSet executed, Predicate<KnobDeclaration> opened) {
         this.tree = tree;
         this.table = table;
         this.probes = probes;
-        this.ran = ran;
+        this.executed = executed;
         this.opened = opened;
     }
 
@@ -77,7 +77,7 @@ final class Reachability {
         }
 
         boolean reaches(Set<Integer> instructions) {
-            if (instructions.stream().anyMatch(ran::get)) {
+            if (instructions.stream().anyMatch(executed::get)) {
                 return true;
             }
             List<References.Node> queue = new ArrayList<>();
@@ -90,7 +90,7 @@ final class Reachability {
             }
             for (int i = 0; i < queue.size(); i++) {
                 References.Node function = queue.get(i);
-                if (!ran.get(function.first, function.end).isEmpty()) {
+                if (!executed.get(function.first, function.end).isEmpty()) {
                     return true;
                 }
                 function.callers.forEach(caller -> enqueue(caller, queue));

@@ -82,11 +82,11 @@ public final class Recorder {
     /** The first instructions of the functions that the last program runs after its setup. */
     public Set<Integer> functions(List<Program> programs) {
         Program last = last(programs);
-        BitSet ran = new BitSet();
+        BitSet executed = new BitSet();
         if (runEarlier(runner, programs) && runner.vm().runTo(last, 0, false).end() == Trace.End.PAUSED) {
-            runner.vm().run(last, false).addCoverageTo(ran);
+            runner.vm().run(last, false).addCoverageTo(executed);
         }
-        return names.keySet().stream().filter(ran::get).collect(Collectors.toSet());
+        return names.keySet().stream().filter(executed::get).collect(Collectors.toSet());
     }
 
     /** Runs all programs but the last, and returns whether the kernel can go on. */

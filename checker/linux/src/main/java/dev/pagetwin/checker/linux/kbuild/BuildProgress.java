@@ -65,13 +65,15 @@ final class BuildProgress {
 
     /** Reports the progress after some seconds, given each object's work and the objects that make has started. */
     void compiled(Map<String, Long> work, List<String> started, double seconds) {
-        List<String> begun =
+        List<String> startedTargets =
                 started.stream().filter(work::containsKey).distinct().toList();
         long total = work.values().stream().mapToLong(Long::longValue).sum() + LINK_WORK;
-        long done =
-                begun.stream().mapToLong(stem -> work.getOrDefault(stem, 0L)).sum();
-        String message =
-                begun.size() == work.size() ? "linking" : "compiling file " + begun.size() + " of " + work.size();
+        long done = startedTargets.stream()
+                .mapToLong(stem -> work.getOrDefault(stem, 0L))
+                .sum();
+        String message = startedTargets.size() == work.size()
+                ? "linking"
+                : "compiling file " + startedTargets.size() + " of " + work.size();
         if (seconds >= MEASURING_SECONDS && done > 0) {
             long left = (long) Math.ceil(seconds * (total - done) / done);
             message += ", about " + rounded(left) + " left";

@@ -74,8 +74,8 @@ public sealed interface Formula {
         if (this instanceof Literal literal) {
             return literals.apply(literal);
         }
-        if (this instanceof Any any) {
-            return any.parts.stream()
+        if (this instanceof Any disjunction) {
+            return disjunction.parts.stream()
                     .flatMap(part -> part.solve(literals).stream())
                     .min(Comparator.comparingInt(Set::size));
         }

@@ -178,11 +178,11 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
         command.addAll(files);
         Subprocess.Result result =
                 new Subprocess(sandbox.wrap(command)).in(work).run(Directories.parent(work), Duration.ofMinutes(15));
-        Path made = work.resolve("result");
+        Path output = work.resolve("result");
         if (result.succeeded()
-                && !Files.isSymbolicLink(made)
-                && (Files.isRegularFile(made) || Files.isDirectory(made))) {
-            return made;
+                && !Files.isSymbolicLink(output)
+                && (Files.isRegularFile(output) || Files.isDirectory(output))) {
+            return output;
         }
         boolean lacksAFile = step.equals("file") && result.err().contains("undefined reference");
         String advice = lacksAFile ? "; quote all C files of a program together, as in 'main.c util.c'" : "";

@@ -268,7 +268,7 @@ final class Snapshot {
             String time = String.format(Locale.ROOT, "%d.%09d0", changed.getEpochSecond(), changed.getNano());
             return (stat.get("ino") + ":" + stat.get("size") + ":" + time)
                     .equals(sourceStamps().get(path));
-        } catch (IOException gone) {
+        } catch (IOException vanished) {
             return false;
         }
     }

@@ -25,12 +25,12 @@ record Schedules(Variant variant, List<Integer> delays, NamedFacts facts) implem
         List<Program> programs = delays.isEmpty()
                 ? List.of(variant.program())
                 : delays.stream().map(variant::withDelay).toList();
-        BitSet ran = new BitSet();
+        BitSet executed = new BitSet();
         for (int i = 0; i < programs.size() && !worker.requested(); i++) {
             Outcome outcome = execute(worker, programs.get(i));
             worker.report(List.of(), outcome, null);
             count(worker, outcome.trace());
-            addAnswer(worker, programs.get(i), outcome, ran);
+            addAnswer(worker, programs.get(i), outcome, executed);
             // Each stall costs seconds, and the user hears of none until the job ends.
             if (outcome.trace().end() == Trace.End.STALLED
                     || worker.result().failures().size() >= MAX_FAILURES) {
@@ -49,8 +49,8 @@ record Schedules(Variant variant, List<Integer> delays, NamedFacts facts) implem
         return outcome;
     }
 
-    /** Adds a run to the job's result. Runs with the same outcome are merged, unless they reach code that is not in {@code ran}. */
-    private void addAnswer(Worker worker, Program program, Outcome outcome, BitSet ran) {
+    /** Adds a run to the job's result. Runs with the same outcome are merged, unless they reach code that is not in {@code executed}. */
+    private void addAnswer(Worker worker, Program program, Outcome outcome, BitSet executed) {
         List<JobResult.Answered> answers = worker.result().answers();
         Trace trace = outcome.trace();
         if (outcome.failure() != null || outcome.abandoned() != null) {
@@ -63,7 +63,7 @@ record Schedules(Variant variant, List<Integer> delays, NamedFacts facts) implem
             return;
         }
         Answer answer = facts.outcomeOf(worker, program, trace, variant.numbers());
-        boolean reachedNewCode = trace.addCoverageTo(ran);
+        boolean reachedNewCode = trace.addCoverageTo(executed);
         int earlier = answers.stream().map(JobResult.Answered::answer).toList().indexOf(answer);
         if (reachedNewCode || earlier < 0) {
             answers.add(new JobResult.Answered(program, answer, 1, codeOfCalls(trace)));

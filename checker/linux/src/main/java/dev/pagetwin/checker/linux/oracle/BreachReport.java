@@ -152,9 +152,9 @@ public final class BreachReport {
                 : "the thread returns to user space";
     }
 
-    private void event(@Nullable MmuEvent event, String what, String table, String tlb) {
+    private void event(@Nullable MmuEvent event, String description, String table, String tlb) {
         eventCount++;
-        lines.addAll(List.of(eventCount + ". " + what, TABLE + table, TLB + tlb));
+        lines.addAll(List.of(eventCount + ". " + description, TABLE + table, TLB + tlb));
         long[] stack = event == null ? new long[0] : origins.apply(event).stack();
         for (int i = 0; i < stack.length; i++) {
             // The link register names the caller only in a function that has no frame.

@@ -12,9 +12,9 @@ public final class KernelChecks {
      * How one invariant or monitor is checked.
      *
      * @param targets the options that check it; empty if none does
-     * @param how the way in which it is checked, or the reason why it is not
+     * @param method the way in which it is checked, or the reason why it is not
      */
-    public record Check(List<String> targets, String how) {}
+    public record Check(List<String> targets, String method) {}
 
     private static final List<String> ANY_KERNEL = List.of("--kernel", "--linux");
     private static final List<String> BUILT_KERNEL = List.of("--linux");
@@ -50,8 +50,8 @@ public final class KernelChecks {
     private KernelChecks() {}
 
     /** Records the check of each name in a list that is separated by spaces. */
-    private static void put(List<String> targets, String how, String names) {
-        Stream.of(names.split(" ")).forEach(name -> CHECKS.put(name, new Check(targets, how)));
+    private static void put(List<String> targets, String method, String names) {
+        Stream.of(names.split(" ")).forEach(name -> CHECKS.put(name, new Check(targets, method)));
     }
 
     /**

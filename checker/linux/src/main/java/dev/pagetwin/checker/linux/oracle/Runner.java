@@ -347,16 +347,16 @@ public final class Runner implements AutoCloseable {
      */
     public BitSet coverageOf(List<Program> programs) {
         reset(programs.get(0).setup());
-        BitSet ran = (BitSet) vm().bootTrace().coverage().clone();
+        BitSet executed = (BitSet) vm().bootTrace().coverage().clone();
         for (Program program : programs) {
             Outcome outcome = next(program, false);
-            ran.or(outcome.trace().coverage());
+            executed.or(outcome.trace().coverage());
             if (outcome.crashed()) {
-                return ran;
+                return executed;
             }
         }
-        ran.or(vm().settle().coverage());
-        return ran;
+        executed.or(vm().settle().coverage());
+        return executed;
     }
 
     /**

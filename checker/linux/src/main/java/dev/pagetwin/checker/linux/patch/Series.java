@@ -79,8 +79,8 @@ public record Series(
 
     /** One patch that takes the whole series back. */
     public Series reversed() {
-        List<FileChange> back = changes.stream().map(FileChange::reversed).toList();
-        return new Series(description, patched(), List.of(new Patch(description, base)), back);
+        List<FileChange> reversed = changes.stream().map(FileChange::reversed).toList();
+        return new Series(description, patched(), List.of(new Patch(description, base)), reversed);
     }
 
     /** The kernel after the last patch. */

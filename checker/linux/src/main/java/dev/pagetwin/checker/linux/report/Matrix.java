@@ -63,21 +63,21 @@ public final class Matrix {
         changes.forEach(matrix::addChange);
         shown.forEach(matrix::addTransition);
         Map<String, List<StateJson>> states = new TreeMap<>();
-        matrix.byState.forEach((state, made) -> {
+        matrix.byState.forEach((state, transitions) -> {
             String table = state.start().get("backing") + "," + state.start().get("folio");
-            states.computeIfAbsent(table, name -> new ArrayList<>()).add(matrix.state(state, made));
+            states.computeIfAbsent(table, name -> new ArrayList<>()).add(matrix.state(state, transitions));
         });
         List<TableJson> tables = new ArrayList<>();
         states.forEach((name, rows) -> tables.add(new TableJson(name, rows)));
         return new Document(tables, new ArrayList<String>(matrix.texts.keySet()));
     }
 
-    private StateJson state(State state, List<Transition> made) {
-        Program program = made.get(0).program();
+    private StateJson state(State state, List<Transition> transitions) {
+        Program program = transitions.get(0).program();
         List<String> path =
                 program.first(program.calls().size() - 1).toString().lines().toList();
         List<Integer> cells = new ArrayList<>();
-        for (Transition transition : made) {
+        for (Transition transition : transitions) {
             cells.add(index(transition.call().toString()));
             cells.add(mark(transition).ordinal());
             cells.add(index(changed.getOrDefault(keyOf(transition), "")));

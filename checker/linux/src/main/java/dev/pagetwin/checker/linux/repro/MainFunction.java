@@ -230,19 +230,19 @@ final class MainFunction {
         };
     }
 
-    private void expect(String code, String what, List<Long> allowed) {
+    private void expect(String code, String label, List<Long> allowed) {
         String values = allowed.stream().map(String::valueOf).collect(Collectors.joining(" or "));
-        conclude(code, what, values, "value == " + values.replace(" or ", " || value == "));
+        conclude(code, label, values, "value == " + values.replace(" or ", " || value == "));
     }
 
     /**
      * Adds the last statements: evaluate {@code code} as {@code value}, print it, and report whether {@code passes}
      * holds.
      */
-    private void conclude(String code, String what, String expected, String passes) {
+    private void conclude(String code, String label, String expected, String passes) {
         add("long value = " + code + ";");
         lines.add("");
-        add("printf(\"# " + what + ": found %ld, expected " + expected + "\\n\", value);");
+        add("printf(\"# " + label + ": found %ld, expected " + expected + "\\n\", value);");
         add("return report(" + passes + ");");
     }
 

@@ -174,8 +174,14 @@ record BuiltSeries(
 
     /** The memory of each node. Larger pages, debugging and a large image each need more. */
     private static int megabytes(String config, long imageBytes) {
-        int pages =
-                config.contains("CONFIG_ARM64_64K_PAGES=y") ? 4 : config.contains("CONFIG_ARM64_16K_PAGES=y") ? 2 : 1;
+        int pages;
+        if (config.contains("CONFIG_ARM64_64K_PAGES=y")) {
+            pages = 4;
+        } else if (config.contains("CONFIG_ARM64_16K_PAGES=y")) {
+            pages = 2;
+        } else {
+            pages = 1;
+        }
         boolean debug = hasSoftwareKasan(config) || config.contains("CONFIG_LOCKDEP=y");
         return NODE_MEGABYTES * (pages + (debug ? 2 : 0) + (int) (imageBytes / LARGE_IMAGE));
     }

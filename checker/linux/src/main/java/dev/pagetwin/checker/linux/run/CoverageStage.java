@@ -32,16 +32,16 @@ record CoverageStage(KernelPair pair) {
         if (base == null) {
             return results;
         }
-        BitSet ran = (BitSet) results.ranOnBase().clone();
+        BitSet executed = (BitSet) results.ranOnBase().clone();
         // What the base's own runner has run depends on whether the index was cached. A new one takes over its guests.
         base.runner().close();
         try (Runner runner = new Runner(base.runner().image())) {
             base.deletedLines()
-                    .run(runner, results.samples(), ran, pair.session().context());
+                    .run(runner, results.samples(), executed, pair.session().context());
         } catch (GuestException | Runner.Crash e) {
             pair.session().summary().line(Topic.BASE, "has stopped while it ran the deleted lines: " + e.getMessage());
         }
-        return results.plusRanOnBase(ran);
+        return results.plusRanOnBase(executed);
     }
 
     /**
@@ -75,7 +75,7 @@ record CoverageStage(KernelPair pair) {
     private SeriesResults searchBase(BaseKernel base, BitSet wanted, SeriesResults earlier, Budgets budgets) {
         Session further =
                 pair.session().further("for deleted lines", budgets.forNewCode(Budgets.Purpose.DELETED_LINES, 2));
-        Predicate<BitSet> incomplete = ran -> !passes(earlier.plusRanOnBase(ran));
+        Predicate<BitSet> incomplete = executed -> !passes(earlier.plusRanOnBase(executed));
         KernelSearch.Tree tree = new KernelSearch.Tree(
                 further.kernels(),
                 budgets.index(),

@@ -66,16 +66,16 @@ record KernelPair(
         KernelRun run = session.run(vm, patched, base, command);
         OverallProgress.stage(session.context(), 0.9);
         // What the blame runs is no test of the series.
-        BitSet ran = (BitSet) patched.coverage().clone();
-        List<TestResult> tests = new ArrayList<>(new Blame(this, ran).explain(run));
+        BitSet executed = (BitSet) patched.coverage().clone();
+        List<TestResult> tests = new ArrayList<>(new Blame(this, executed).explain(run));
         if (tests.stream().allMatch(test -> test.verdict() == Verdict.SKIP)) {
             tests.add(TestResult.of("run", Verdict.INCONCLUSIVE, "no test ran"));
         }
         return run == null
-                ? SeriesResults.NONE.withTests(tests).plusRan(ran)
+                ? SeriesResults.NONE.withTests(tests).plusRan(executed)
                 : new SeriesResults(
                         tests,
-                        ran,
+                        executed,
                         run.ranOnBase(),
                         run.samples(),
                         run.hits(),
@@ -92,8 +92,8 @@ record KernelPair(
      */
     void search(KernelRun run, KernelSearch.@Nullable Indexing index, SeriesResults earlier, List<State> seeds) {
         CoverageGate gate = session.request().gate();
-        Predicate<BitSet> incomplete = ran ->
-                gate.wantsMoreSearch(coverage.measure(earlier.plusRan(ran).ran()));
+        Predicate<BitSet> incomplete = executed ->
+                gate.wantsMoreSearch(coverage.measure(earlier.plusRan(executed).ran()));
         KernelSearch.Tree tree =
                 new KernelSearch.Tree(session.kernels(), index, this::baseFeatures, policy(), incomplete, seeds);
         run.hits().addAll(new KernelSearch(run).check(tree));

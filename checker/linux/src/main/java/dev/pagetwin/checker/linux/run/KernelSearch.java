@@ -121,9 +121,10 @@ final class KernelSearch {
     /** The budget that the user's options leave of a default one. */
     static SearchBudget budget(RunContext context, SearchBudget standard) {
         Long steps = context.budget().steps();
-        return steps != null
-                ? SearchBudget.of(steps)
-                : context.budget().time() == null ? standard : SearchBudget.UNLIMITED;
+        if (steps != null) {
+            return SearchBudget.of(steps);
+        }
+        return context.budget().time() == null ? standard : SearchBudget.UNLIMITED;
     }
 
     /**
@@ -136,7 +137,7 @@ final class KernelSearch {
         List<KernelInput> inputs =
                 target.regressions().stream().map(KernelInputs::read).toList();
         reportSkippedStrategies(target.search().strategies());
-        Triage triage = new Triage(run, target.failFast(), tree == null ? ran -> false : tree.incomplete);
+        Triage triage = new Triage(run, target.failFast(), tree == null ? executed -> false : tree.incomplete);
         Search search = chooseSearch(tree, inputs, triage);
         SearchBudget budget = budget(context, tree == null ? SearchBudget.FOR_KERNEL : SearchBudget.FOR_PATCH);
         finish(search, budget, triage, 0, tree == null ? SearchReport.Policy.LENIENT : tree.policy);
@@ -246,7 +247,7 @@ final class KernelSearch {
         List<StartState> starts = request.starts(valid, new Dice(seed));
         SearchPlan plan = new SearchPlan(new Corpus(kernels, false), starts, List.of(), List.of(), new Dice(seed));
         Search search = open(plan, plan.forExplore(request.depth()));
-        finish(search, SearchBudget.UNLIMITED, new Triage(run, true, ran -> false), request.depth(), policy);
+        finish(search, SearchBudget.UNLIMITED, new Triage(run, true, executed -> false), request.depth(), policy);
     }
 
     /** Runs a search to its end, and reports it. */

@@ -343,7 +343,7 @@ final class KernelSummary {
             }
             if (result.verdict() == Verdict.SKIP) {
                 unreplayed++;
-                skipped.computeIfAbsent(result.message(), any -> new ArrayList<>())
+                skipped.computeIfAbsent(result.message(), unused -> new ArrayList<>())
                         .add(Directories.name(Path.of(result.name())));
             }
         }
@@ -356,7 +356,7 @@ final class KernelSummary {
         Map<Judgement.Rule, Set<String>> titles = new EnumMap<>(Judgement.Rule.class);
         for (Bug bug : bugs) {
             if (bug.judgement() instanceof Judgement.Known known) {
-                titles.computeIfAbsent(known.rule(), any -> new LinkedHashSet<>())
+                titles.computeIfAbsent(known.rule(), unused -> new LinkedHashSet<>())
                         .add(bug.signature().title());
             }
         }
@@ -406,7 +406,7 @@ final class KernelSummary {
                 .forEach((feature, reason) -> skips.add(TestResult.of(feature.text(), Verdict.SKIP, reason.text())));
         tests.addAll(skips);
         Map<String, List<String>> byReason = new LinkedHashMap<>();
-        skips.forEach(skip -> byReason.computeIfAbsent(skip.message(), any -> new ArrayList<>())
+        skips.forEach(skip -> byReason.computeIfAbsent(skip.message(), unused -> new ArrayList<>())
                 .add(skip.name()));
         byReason.forEach((reason, names) -> line(Topic.SKIPPED, String.join(", ", names) + ": " + reason));
     }

@@ -52,7 +52,7 @@ final class KnobSurvey {
     /** How many settings a boot can take besides the user's. */
     private final int room;
 
-    private final BitSet ran = new BitSet();
+    private final BitSet executed = new BitSet();
     private final Map<Knob, List<String>> files = new LinkedHashMap<>();
 
     /** What the file of each knob holds after the boot. */
@@ -111,7 +111,7 @@ final class KnobSurvey {
     private String read(Runner runner, String path) {
         doing = "reading " + Output.oneLine(path);
         Trace trace = runner.read(path);
-        trace.addCoverageTo(ran);
+        trace.addCoverageTo(executed);
         return trace.text().strip();
     }
 
@@ -140,13 +140,13 @@ final class KnobSurvey {
             IntStream.range(0, settings.size())
                     .filter(i -> !refused.containsKey(Protocol.MAX_SETTINGS - room + i))
                     .forEach(i -> taken.add(settings.get(i)));
-            ran.or(runner.coverage());
+            executed.or(runner.coverage());
         }
     }
 
     /** The instructions that ran. */
     BitSet ran() {
-        return ran;
+        return executed;
     }
 
     List<String> files(Knob knob) {

@@ -192,7 +192,12 @@ final class LinuxRun {
     private void searchTree(KernelRun run) {
         new KernelSearch(run)
                 .check(new KernelSearch.Tree(
-                        kernels, null, UnaryOperator.identity(), SearchReport.Policy.LENIENT, ran -> false, List.of()));
+                        kernels,
+                        null,
+                        UnaryOperator.identity(),
+                        SearchReport.Policy.LENIENT,
+                        executed -> false,
+                        List.of()));
     }
 
     private UserTests.Built forUserTests(KernelRun run) {

@@ -127,7 +127,7 @@ public record LinuxTarget(Request request, Setup setup, SearchSettings search, L
     }
 
     private RunResult run(RunContext context, Function<LinuxRun, RunResult> command) {
-        return run(UserTests.NONE, false, context, (run, none) -> command.apply(run));
+        return run(UserTests.NONE, false, context, (run, noTests) -> command.apply(run));
     }
 
     private RunResult run(

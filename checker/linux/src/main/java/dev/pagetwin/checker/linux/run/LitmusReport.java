@@ -179,9 +179,10 @@ record LitmusReport(
         UserTests.Built tree = built;
         PatchCoverage coverage = tree == null ? null : tree.coverage();
         if (coverage != null) {
-            String ran = coverage.lines(table.tested().results().ranByCalls()).functionsThatRan();
-            if (!ran.isEmpty()) {
-                lines.add("the calls ran " + ran);
+            String functionsRun =
+                    coverage.lines(table.tested().results().ranByCalls()).functionsThatRan();
+            if (!functionsRun.isEmpty()) {
+                lines.add("the calls ran " + functionsRun);
             } else if (!triage.endedEarly()) {
                 lines.add("the calls ran no changed line");
             }

@@ -65,7 +65,7 @@ final class LitmusRun {
         this.run = run;
         this.built = built;
         this.debugger = debugger;
-        this.triage = new Triage(run, true, ran -> false);
+        this.triage = new Triage(run, true, executed -> false);
         this.test = written.withCases(runnable);
         this.skipped = skipCounts.entrySet().stream()
                 .map(skip -> Phrases.count(skip.getValue(), "case") + " skipped: " + skip.getKey())

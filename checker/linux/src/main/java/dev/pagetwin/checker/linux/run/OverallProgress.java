@@ -35,7 +35,7 @@ final class OverallProgress implements Progress {
     /** The progress of a search that was not planned. It has a name and a measure of its own, since the run's is used up. */
     static Progress further(RunContext context, String name) {
         Progress shown = context.progress() instanceof OverallProgress overall ? overall.shown : context.progress();
-        return new OverallProgress((what, done, total) -> shown.at(name + ", " + what, done, total));
+        return new OverallProgress((activity, done, total) -> shown.at(name + ", " + activity, done, total));
     }
 
     /** Begins a stage that takes about this share of the remaining time. */
@@ -51,8 +51,8 @@ final class OverallProgress implements Progress {
     }
 
     @Override
-    public synchronized void at(String what, long done, long total) {
+    public synchronized void at(String activity, long done, long total) {
         position = Math.max(position, from + (total == 0 ? 0 : length * Math.min(done, total) / total));
-        shown.at(what, (long) (SCALE * position), SCALE);
+        shown.at(activity, (long) (SCALE * position), SCALE);
     }
 }

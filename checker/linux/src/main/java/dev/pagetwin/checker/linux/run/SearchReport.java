@@ -152,7 +152,7 @@ record SearchReport(
                             row.strategy().unit() + "s",
                             possible == 0 ? "-" : number(possible),
                             number(row.cost())));
-            row.leftOut().forEach((what, count) -> leftOut(summary, count, what));
+            row.leftOut().forEach((category, count) -> leftOut(summary, count, category));
         }
     }
 
@@ -382,9 +382,9 @@ record SearchReport(
         return lines;
     }
 
-    private static void leftOut(KernelSummary summary, long count, String what) {
+    private static void leftOut(KernelSummary summary, long count, String category) {
         if (count > 0) {
-            summary.detail(Topic.LEFT_OUT, what + ": " + number(count));
+            summary.detail(Topic.LEFT_OUT, category + ": " + number(count));
         }
     }
 

@@ -48,7 +48,10 @@ public record SearchSettings(
     int threads(RunContext context) {
         Cluster remote = cluster;
         Integer given = context.threads();
-        return given != null ? given : remote == null ? Runtime.getRuntime().availableProcessors() : remote.cores();
+        if (given != null) {
+            return given;
+        }
+        return remote == null ? Runtime.getRuntime().availableProcessors() : remote.cores();
     }
 
     /** These settings without {@code --resume}. */

@@ -65,14 +65,14 @@ record SeriesResults(
     }
 
     private static <T> List<T> concat(List<T> first, List<T> second) {
-        List<T> both = new ArrayList<>(first);
-        both.addAll(second);
-        return both;
+        List<T> joined = new ArrayList<>(first);
+        joined.addAll(second);
+        return joined;
     }
 
     private static BitSet union(BitSet first, BitSet second) {
-        BitSet both = (BitSet) first.clone();
-        both.or(second);
-        return both;
+        BitSet union = (BitSet) first.clone();
+        union.or(second);
+        return union;
     }
 }

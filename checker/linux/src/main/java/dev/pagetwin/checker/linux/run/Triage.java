@@ -214,10 +214,10 @@ final class Triage implements Scheduler.Listener {
 
     @Override
     public boolean wantsMore(Corpus corpus) {
-        BitSet ran = (BitSet) corpus.total().coverage().clone();
-        ran.or(run.runner().coverage());
+        BitSet executed = (BitSet) corpus.total().coverage().clone();
+        executed.or(run.runner().coverage());
         boolean unconfirmed = bugs.all().stream().anyMatch(bug -> !bug.known() && !bug.isNew());
-        String reason = extension.reason(corpus, unconfirmed, incomplete.test(ran));
+        String reason = extension.reason(corpus, unconfirmed, incomplete.test(executed));
         if (failed || reason == null) {
             return false;
         }

@@ -88,9 +88,9 @@ public final class Corpus {
 
     /** The instructions that the calls of transitions have run. */
     public BitSet ranByCalls() {
-        BitSet ran = new BitSet();
-        codeByDistance.values().forEach(ran::or);
-        return ran;
+        BitSet executed = new BitSet();
+        codeByDistance.values().forEach(executed::or);
+        return executed;
     }
 
     public Kernels kernels() {
@@ -105,19 +105,19 @@ public final class Corpus {
         total.changedRaces().addAll(result.changedRaces());
         total.replayed().addAll(result.replayed());
         result.schedules().forEach(schedule -> racedStates.add(schedule.from()));
-        result.transitions().forEach(made -> add(made.transition(), made.code()));
+        result.transitions().forEach(tested -> add(tested.transition(), tested.code()));
     }
 
-    private void add(Transition transition, Code ran) {
+    private void add(Transition transition, Code executed) {
         keepForReport(transition);
         if (transition.failed()) {
             return;
         }
         Distance distance = distanceOf(transition);
-        recordReach(transition, distance, ran);
+        recordReach(transition, distance, executed);
         countValues(transition, distance);
-        boolean newCode = ran.addTo(codeByDistance.computeIfAbsent(distance, absent -> new BitSet()));
-        Set<Novelty> novelties = recordNovelties(transition, ran, newCode);
+        boolean newCode = executed.addTo(codeByDistance.computeIfAbsent(distance, absent -> new BitSet()));
+        Set<Novelty> novelties = recordNovelties(transition, executed, newCode);
         if (!novelties.isEmpty()) {
             int rank = Collections.min(novelties).ordinal() + (transition.idle() ? IDLE_RANK_PENALTY : 0);
             entries.add(new Entry(transition, distance, rank));
@@ -143,12 +143,12 @@ public final class Corpus {
         return transition.reach().context() != 0 ? Distance.NEAR : Distance.FAR;
     }
 
-    private void recordReach(Transition transition, Distance distance, Code ran) {
+    private void recordReach(Transition transition, Distance distance, Code executed) {
         if (!transition.hasDifferences()) {
             distances.merge(transition.move().kind(), distance, BinaryOperator.minBy(Comparator.naturalOrder()));
         }
         if (!transition.idle() && transition.plain()) {
-            ran.within(kernels.patch().changed()).addTo(ranPlainly);
+            executed.within(kernels.patch().changed()).addTo(ranPlainly);
         }
         hit |= transition.ranPatch() && transition.plain();
         enteredChangedFunction |= !transition.idle() && distance != Distance.FAR;
@@ -169,7 +169,7 @@ public final class Corpus {
     }
 
     /** Returns all that is new about a transition. Away from the patch, only new code counts. */
-    private Set<Novelty> recordNovelties(Transition transition, Code ran, boolean newCode) {
+    private Set<Novelty> recordNovelties(Transition transition, Code executed, boolean newCode) {
         Reach reach = transition.reach();
         if (reach.context() == 0 && !transition.ranPatch() && !transition.hasDifferences()) {
             return newCode ? Set.of(Novelty.NEW_PATH) : Set.of();
@@ -190,7 +190,7 @@ public final class Corpus {
             }
         }
         if (newCode) {
-            boolean nearPatch = ran.within(kernels.patch().functions()).addTo(inChangedFunctions);
+            boolean nearPatch = executed.within(kernels.patch().functions()).addTo(inChangedFunctions);
             found.add(nearPatch ? Novelty.NEW_PATH : Novelty.NEW_DETAIL);
         }
         return found;

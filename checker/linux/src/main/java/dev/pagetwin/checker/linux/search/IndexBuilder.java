@@ -113,10 +113,10 @@ public final class IndexBuilder implements Scheduler.Listener {
             Failure failure = failed.ours().get(0);
             failuresByTitle.putIfAbsent(failure.title(), new Finding(failed.earlier(), failed.program(), failure));
         }
-        for (JobResult.Made made : result.transitions()) {
-            if (!made.transition().failed()) {
-                Candidate candidate = Candidate.of(made.transition());
-                forEachFunction(made.code(), (visitors, code) -> add(visitors.paths, code, candidate));
+        for (JobResult.Made tested : result.transitions()) {
+            if (!tested.transition().failed()) {
+                Candidate candidate = Candidate.of(tested.transition());
+                forEachFunction(tested.code(), (visitors, code) -> add(visitors.paths, code, candidate));
             }
         }
         for (JobResult.Replayed file : result.replayed()) {

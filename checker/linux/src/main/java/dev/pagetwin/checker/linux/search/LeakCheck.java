@@ -74,10 +74,11 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
         Runner runner = worker.tested().runner();
         Set<LeakCounter> raised = Set.copyOf(growth.usage().counters().keySet());
         Failure crash = growth.crash();
-        List<Program> ran = growth.ran();
-        if (crash != null && !ran.isEmpty()) {
+        List<Program> programsRun = growth.ran();
+        if (crash != null && !programsRun.isEmpty()) {
             // These programs had passed, but races go differently in another state.
-            Finding finding = new Finding(ran.subList(0, ran.size() - 1), ran.get(ran.size() - 1), crash);
+            Finding finding = new Finding(
+                    programsRun.subList(0, programsRun.size() - 1), programsRun.get(programsRun.size() - 1), crash);
             worker.result().failures().add(new JobResult.Failed(finding));
         } else if ((crash != null || !raised.isEmpty()) && !worker.requested()) {
             List<Program> rest = new ArrayList<>(programs);

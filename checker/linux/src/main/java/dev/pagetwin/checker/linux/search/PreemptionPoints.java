@@ -44,8 +44,8 @@ public record PreemptionPoints(
         Call setup = program.setup();
         Call call = program.calls().get(index).with(Arg.KILL, 0);
         List<Call> earlier = program.calls().subList(0, index);
-        Subject subject = new Subject(runner, any -> {});
-        Profile real = subject.profile(new Program(setup, earlier), call, any -> {});
+        Subject subject = new Subject(runner, unused -> {});
+        Profile real = subject.profile(new Program(setup, earlier), call, unused -> {});
         if (real == null) {
             return null;
         }
@@ -89,7 +89,7 @@ public record PreemptionPoints(
             return null;
         }
         try (Runner recorder = new Runner(recording)) {
-            return new Subject(recorder, any -> {}).profile(path, call, any -> {});
+            return new Subject(recorder, unused -> {}).profile(path, call, unused -> {});
         }
     }
 
@@ -97,7 +97,7 @@ public record PreemptionPoints(
     private static NavigableMap<Integer, Integer> drift(Profile recorded, Profile real) {
         Map<Integer, Deque<Integer>> times = new HashMap<>();
         real.points()
-                .forEach(point -> times.computeIfAbsent(point.context(), any -> new ArrayDeque<>())
+                .forEach(point -> times.computeIfAbsent(point.context(), unused -> new ArrayDeque<>())
                         .add(point.delay()));
         NavigableMap<Integer, Integer> drift = new TreeMap<>(Map.of(0, 0));
         for (Trace.Point point : recorded.points()) {

@@ -18,9 +18,9 @@ import java.util.stream.Stream;
 public record Reach(int path, int context, List<Integer> sites, boolean differs) {
     public static final Reach NONE = new Reach(0, 0, List.of(), false);
 
-    public static Reach of(Patch patch, Code ran, List<Trace.Branch> branches) {
-        List<Integer> sites = sites(ran.within(patch.changed()), branches).toList();
-        return new Reach(hash(sites), ran.within(patch.functions()).path(), sites, false);
+    public static Reach of(Patch patch, Code executed, List<Trace.Branch> branches) {
+        List<Integer> sites = sites(executed.within(patch.changed()), branches).toList();
+        return new Reach(hash(sites), executed.within(patch.functions()).path(), sites, false);
     }
 
     /**

@@ -85,7 +85,7 @@ public final class Visit {
     private final State state;
     private final AddressSpace space;
     private final Program path;
-    private final Set<Call> made = new HashSet<>();
+    private final Set<Call> callsMade = new HashSet<>();
 
     private Visit(Worker worker, State state, AddressSpace space) {
         this.worker = worker;
@@ -153,7 +153,7 @@ public final class Visit {
     /** Runs a move on the kernel under test. An idle move includes the observation and the read-back. */
     private @Nullable MadeCall runCall(Move move) {
         Call call = space.place(move);
-        AddressSpace after = made.add(call) ? space.then(List.of(call)) : null;
+        AddressSpace after = callsMade.add(call) ? space.then(List.of(call)) : null;
         if (after == null) {
             return null;
         }

@@ -37,7 +37,7 @@ public final class Worker implements Stop {
         this.stop = stop;
         this.testedRunner = new Runner(kernels.tested());
         this.baseRunner = unpatched == null ? null : new Runner(unpatched);
-        this.tested = new Subject(testedRunner, any -> {});
+        this.tested = new Subject(testedRunner, unused -> {});
     }
 
     /**
@@ -103,7 +103,7 @@ public final class Worker implements Stop {
     /** The {@link Subject#latency} of the kernel under test, measured once for each number of CPUs. */
     public int latency(int cpus) {
         Call setup = Call.of(CallType.SETUP).with(Arg.SWAP, kernels.features().anySwapDevice());
-        return latencies.computeIfAbsent(cpus, any -> tested.latency(Race.onCpus(setup, cpus)));
+        return latencies.computeIfAbsent(cpus, unused -> tested.latency(Race.onCpus(setup, cpus)));
     }
 
     /** Whether the job has used {@code limit} steps, or a stop is requested. */

@@ -99,8 +99,9 @@ record KernelVersion(String version, String pages) {
             throw expired.values().iterator().next();
         }
         if (best == null) {
-            String looked = suites().stream().map(Suite::word).collect(Collectors.joining(", "));
-            throw new SetupException("kernel " + version + pages + ": found none in " + looked + ", " + EXPECTED);
+            String searchedSuites = suites().stream().map(Suite::word).collect(Collectors.joining(", "));
+            throw new SetupException(
+                    "kernel " + version + pages + ": found none in " + searchedSuites + ", " + EXPECTED);
         }
         for (Suite suite : expired.keySet()) {
             log.accept("kernel " + version + pages + ": passing over " + suite.word()

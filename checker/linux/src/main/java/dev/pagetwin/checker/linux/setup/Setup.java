@@ -503,8 +503,8 @@ public final class Setup {
         return cache.kernel(name);
     }
 
-    private void reportFetched(String what, Apt.Fetched download) {
+    private void reportFetched(String label, Apt.Fetched download) {
         fetched.add(download);
-        log.accept(what + ": " + download.line());
+        log.accept(label + ": " + download.line());
     }
 }

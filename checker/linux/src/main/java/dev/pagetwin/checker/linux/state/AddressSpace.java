@@ -117,11 +117,23 @@ public final class AddressSpace {
         Range range = range(move, folio);
         int index = range.va() - folio.va();
         Vma vma = memory.vma(call.mm(), range.va());
-        int offset = vma.fileBacked() ? vma.offset() : move.part() == Part.NEXT ? range.va() : index;
+        int offset;
+        if (vma.fileBacked()) {
+            offset = vma.offset();
+        } else if (move.part() == Part.NEXT) {
+            offset = range.va();
+        } else {
+            offset = index;
+        }
         int to = switch (move.to()) {
             case BESIDE -> window(1, folio) + index;
             case FAR -> window(2, folio) + index;
-            case WITHIN -> move.type() == CallType.MREMAP ? range.va() : index == 0 ? folio.end() - 1 : folio.va();
+            case WITHIN -> {
+                if (move.type() == CallType.MREMAP) {
+                    yield range.va();
+                }
+                yield index == 0 ? folio.end() - 1 : folio.va();
+            }
         };
         long migrations = calls.stream()
                 .filter(earlier -> earlier.type() == CallType.MIGRATE)

@@ -116,18 +116,18 @@ final class CoveringArray {
     }
 
     /** Passes on the number of each pair and triple that a value forms with others. */
-    private static void combinations(Value value, List<Value> others, IntConsumer each) {
+    private static void combinations(Value value, List<Value> others, IntConsumer action) {
         for (Value second : others) {
             if (second.dimension() == value.dimension()) {
                 continue;
             }
-            each.accept(number(value.id(), second.id(), Math.max(value.id(), second.id())));
+            action.accept(number(value.id(), second.id(), Math.max(value.id(), second.id())));
             if (!ofPage(value) || !ofPage(second)) {
                 continue;
             }
             for (Value third : others) {
                 if (third.dimension() > second.dimension() && third.dimension() != value.dimension() && ofPage(third)) {
-                    each.accept(number(value.id(), second.id(), third.id()));
+                    action.accept(number(value.id(), second.id(), third.id()));
                 }
             }
         }

@@ -78,7 +78,7 @@ public record Dimension(String name, boolean ofPage, boolean rare, List<Value> v
 
         /** Parses {@code place=swap,mapped} or {@code place!=swap}. */
         static Condition parse(String text) {
-            return PARSED.computeIfAbsent(text, any -> {
+            return PARSED.computeIfAbsent(text, unused -> {
                 String[] words = text.split("!?=|,");
                 long mask = Stream.of(words)
                         .skip(1)

@@ -103,10 +103,10 @@ public final class StartStates {
         if (value.settings().isEmpty() || other.settings().isEmpty()) {
             return true;
         }
-        Mapping both = Mapping.of(kernel, List.of(value, other));
-        return Limits.consistent(both.setup())
-                && kernel.fitsDisk(both.setup())
-                && kernel.lacks(both.setup(), both.mmap()) == null;
+        Mapping combined = Mapping.of(kernel, List.of(value, other));
+        return Limits.consistent(combined.setup())
+                && kernel.fitsDisk(combined.setup())
+                && kernel.lacks(combined.setup(), combined.mmap()) == null;
     }
 
     /** The values that no state has, each with the feature that the kernel lacks for it. */

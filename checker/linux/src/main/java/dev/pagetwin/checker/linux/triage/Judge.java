@@ -183,7 +183,7 @@ public final class Judge {
     }
 
     private Judgement againstBaseline(Finding found, boolean shrink) {
-        Finding shrunk = shrink ? shrink(found, any -> true, known::isListed) : found;
+        Finding shrunk = shrink ? shrink(found, unused -> true, known::isListed) : found;
         return known.isListed(shrunk) ? new Known(shrunk, Rule.BASELINE) : new New(shrunk);
     }
 
@@ -198,7 +198,7 @@ public final class Judge {
         if (!shrink) {
             return inquire(unpatched, found);
         }
-        Finding shrunk = shrink(found, any -> true, any -> false);
+        Finding shrunk = shrink(found, unused -> true, unused -> false);
         if (shrunk.failsAlikeOn(unpatched)) {
             if (shrunk.failure().source().inKernel() && !runsPatch(unpatched, shrunk)) {
                 // The crash needs none of the calls that run the patch. On the base, these only hide it.
@@ -207,7 +207,7 @@ public final class Judge {
             // Shrinking has slipped into a bug of the base. Asking the base at each step is slower, but cannot.
             known.confirm(shrunk.signature());
             known.addExample(shrunk);
-            shrunk = shrink(found, next -> !next.failsAlikeOn(unpatched), any -> false);
+            shrunk = shrink(found, next -> !next.failsAlikeOn(unpatched), unused -> false);
         }
         return inquire(unpatched, shrunk);
     }

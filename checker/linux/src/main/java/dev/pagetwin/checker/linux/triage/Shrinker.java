@@ -106,7 +106,7 @@ public final class Shrinker {
     /** Shrinks with a test of the caller's, which gives the failure as a candidate has it, or null. */
     static Finding shrink(
             Runner runner, Capabilities kernel, Stop stop, Finding start, Function<Finding, @Nullable Finding> test) {
-        return new Shrinker(runner, kernel, stop, start, test, any -> false).smallest(start);
+        return new Shrinker(runner, kernel, stop, start, test, unused -> false).smallest(start);
     }
 
     private Finding smallest(Finding start) {

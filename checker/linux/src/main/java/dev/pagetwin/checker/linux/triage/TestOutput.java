@@ -123,7 +123,10 @@ public record TestOutput(SortedMap<Integer, Case> cases, String ending, boolean 
     /** Such as {@code 3 passed, 0 failed, 1 skipped}, for a program that has ended. */
     public String summary() {
         if (cases.isEmpty()) {
-            return !ending.isEmpty() ? ending : skipped ? "skipped itself" : "exited with code 0";
+            if (!ending.isEmpty()) {
+                return ending;
+            }
+            return skipped ? "skipped itself" : "exited with code 0";
         }
         return count(Verdict.PASS) + " passed, " + count(Verdict.FAIL) + " failed, " + count(Verdict.SKIP) + " skipped"
                 + (ending.isEmpty() ? "" : "; " + ending);

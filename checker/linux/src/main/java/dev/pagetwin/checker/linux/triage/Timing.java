@@ -214,7 +214,7 @@ public final class Timing {
             return Stream.empty();
         }
         Program undisturbed =
-                finding.program().with(index, any -> call.with(Arg.RACE, 0).with(Arg.KILL, 0));
+                finding.program().with(index, unused -> call.with(Arg.RACE, 0).with(Arg.KILL, 0));
         Trace trace = runner.run(finding.earlier(), undisturbed.defined(), true).trace();
         Trace.Completion alone = trace.completion(index + 1);
         int recorded = call.get(Arg.DELAY);

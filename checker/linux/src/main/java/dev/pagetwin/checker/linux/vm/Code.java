@@ -48,20 +48,20 @@ public record Code(int[] bounds) {
 
     /** Returns the intersection of two sets, which is fast if {@code other} has few runs. */
     public Code within(Code other) {
-        int[] both = new int[8];
+        int[] intersection = new int[8];
         int count = 0;
         for (int j = 0; j < other.bounds.length; j += 2) {
             for (int i = firstRunEndingAfter(other.bounds[j]);
                     i < bounds.length && bounds[i] < other.bounds[j + 1];
                     i += 2) {
-                if (count == both.length) {
-                    both = Arrays.copyOf(both, 2 * count);
+                if (count == intersection.length) {
+                    intersection = Arrays.copyOf(intersection, 2 * count);
                 }
-                both[count++] = Math.max(bounds[i], other.bounds[j]);
-                both[count++] = Math.min(bounds[i + 1], other.bounds[j + 1]);
+                intersection[count++] = Math.max(bounds[i], other.bounds[j]);
+                intersection[count++] = Math.min(bounds[i + 1], other.bounds[j + 1]);
             }
         }
-        return new Code(Arrays.copyOf(both, count));
+        return new Code(Arrays.copyOf(intersection, count));
     }
 
     /** Returns the index in {@code bounds} of the start of the first run that has this instruction or a later one. */

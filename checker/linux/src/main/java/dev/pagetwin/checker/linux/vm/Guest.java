@@ -207,12 +207,12 @@ final class Guest implements AutoCloseable {
         if (!answered.getNow(true)) {
             return new GuestException("QEMU did not answer for " + limit.toMinutes() + " minutes");
         }
-        String how = code > KILLED_BY_SIGNAL
+        String ending = code > KILLED_BY_SIGNAL
                 ? "was killed by " + Signals.name(code - KILLED_BY_SIGNAL)
                 : "ended with exit code " + code;
         List<String> lines = text.strip().lines().toList();
         String lastLine = lines.isEmpty() ? "" : ": " + lines.get(lines.size() - 1);
-        return new GuestException("QEMU " + how + lastLine);
+        return new GuestException("QEMU " + ending + lastLine);
     }
 
     @Override

@@ -259,7 +259,7 @@ public final class MmuTrace {
         return bits >>> lowest & (1L << width) - 1;
     }
 
-    private static boolean bit(long bits, int which) {
-        return field(bits, which, 1) != 0;
+    private static boolean bit(long bits, int position) {
+        return field(bits, position, 1) != 0;
     }
 }

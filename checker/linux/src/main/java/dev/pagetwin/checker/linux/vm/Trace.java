@@ -202,26 +202,26 @@ public final class Trace {
 
     /** The kernel instructions that ran. */
     public BitSet coverage() {
-        BitSet ran = coverage;
-        if (ran == null) {
-            ran = new BitSet();
-            add(reached, ran);
-            coverage = ran;
+        BitSet executed = coverage;
+        if (executed == null) {
+            executed = new BitSet();
+            add(reached, executed);
+            coverage = executed;
         }
-        return ran;
+        return executed;
     }
 
     /** Adds the kernel instructions that ran since the last pause, and returns whether one was new there. */
-    public boolean addCoverageTo(BitSet ran) {
-        return add(sincePause(), ran);
+    public boolean addCoverageTo(BitSet executed) {
+        return add(sincePause(), executed);
     }
 
-    private static boolean add(List<Reached> batches, BitSet ran) {
+    private static boolean add(List<Reached> batches, BitSet executed) {
         boolean added = false;
         for (Reached batch : batches) {
             for (long block : batch.blocks()) {
-                if (ran.nextClearBit(start(block)) < end(block)) {
-                    ran.set(start(block), end(block));
+                if (executed.nextClearBit(start(block)) < end(block)) {
+                    executed.set(start(block), end(block));
                     added = true;
                 }
             }

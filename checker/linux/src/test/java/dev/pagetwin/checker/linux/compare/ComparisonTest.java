@@ -41,9 +41,9 @@ class ComparisonTest {
         FakeSearch search = FakeSearch.of(kernel, kernel).explore(1);
         assertThat(search.bugs()).isEmpty();
         assertThat(search.corpus.transitions())
-                .filteredOn(one -> one.result() == Result.COMPARED)
+                .filteredOn(transition -> transition.result() == Result.COMPARED)
                 .hasSizeGreaterThan(100)
-                .allMatch(one -> one.differences().isEmpty());
+                .allMatch(transition -> transition.differences().isEmpty());
     }
 
     @Test
@@ -162,7 +162,7 @@ class ComparisonTest {
     void aCrashThatThePatchFixesStaysPrivateAndIsNoChange() {
         FakeSearch search = search("", "warning made_up on mlock", "mlock");
         assertThat(search.results.get(0).failures())
-                .extracting(one -> one.theirs().failure().title())
+                .extracting(failed -> failed.theirs().failure().title())
                 .containsExactly("WARNING in made_up");
         assertThat(search.corpus.transitions()).extracting(Transition::result).containsExactly(Result.FAILED_PRIVATELY);
         assertThat(search.comparison().changes()).isEmpty();
@@ -202,7 +202,7 @@ class ComparisonTest {
                         "count made_up on mmap; small-folios on fork", "large-folios on fork", CallType.FORK)
                 .make(Checks.COMPARE, "default; mmap", "folio=contpte; fork; mmap");
         assertThat(search.comparison().changes())
-                .extracting(one -> one.difference().observable().category())
+                .extracting(change -> change.difference().observable().category())
                 .containsExactly(Observable.Category.COUNTER, Observable.Category.PAGE_STATE);
     }
 

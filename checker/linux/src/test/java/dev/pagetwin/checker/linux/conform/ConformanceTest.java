@@ -34,8 +34,8 @@ class ConformanceTest {
     private static Conformance afterStore(LinuxRelease release, String calls, AbstractPage... shown) {
         List<AbstractPage> states = new ArrayList<>(List.of(AbstractPage.EMPTY, WRITABLE));
         states.addAll(List.of(shown));
-        PageSource linux = (space, made) ->
-                List.of(states.get(made.size() - 1), AbstractPage.EMPTY, AbstractPage.EMPTY, AbstractPage.EMPTY);
+        PageSource linux = (space, callsSoFar) ->
+                List.of(states.get(callsSoFar.size() - 1), AbstractPage.EMPTY, AbstractPage.EMPTY, AbstractPage.EMPTY);
         Conformance conformance = new Conformance(linux, release::takes, Progress.NONE);
         conformance.search(new CallSpace(
                 "test", Program.parse("setup pages=2; mmap mte=yes; store data=1; " + calls), List.of(), 0));

@@ -125,12 +125,12 @@ class PatchCoverageTest {
             "config A\n\tbool\n\thelp\n\t  Prose.\n");
 
     private static ToyKernel kernel;
-    private static BitSet ran;
+    private static BitSet executed;
 
     @BeforeAll
     static void compile(@TempDir Path tree) throws IOException {
         kernel = ToyKernel.compile(tree, FILES, "a.c", "a.h", "b.S");
-        ran = kernel.ran("hot");
+        executed = kernel.ran("hot");
     }
 
     /** The series that put {@code now} in place of {@code was}; a tilde inserts a deleted line before it instead. */
@@ -192,7 +192,9 @@ class PatchCoverageTest {
             """)
     void classifies(String path, String now, String was, String expected) {
         PatchCoverage coverage = coverage(path, now, was);
-        assertThat(coverage.measure(ran).hunks()).extracting(HunkCoverage::text).containsOnly(expected);
+        assertThat(coverage.measure(executed).hunks())
+                .extracting(HunkCoverage::text)
+                .containsOnly(expected);
         assertThat(coverage.changesCode()).isTrue();
     }
 
@@ -224,7 +226,7 @@ class PatchCoverageTest {
     @Test
     void renders() {
         PatchCoverage coverage = coverage("b.S", "x0", "x1");
-        CoverageReport report = coverage.measure(ran);
+        CoverageReport report = coverage.measure(executed);
         assertThat(report.lcov()).isEqualTo("SF:b.S\nDA:3,1\nDA:6,0\nend_of_record\n");
         assertThat(Json.of(report.json()).getAsJsonObject().get("linesRan").getAsInt())
                 .isEqualTo(1);

@@ -73,15 +73,15 @@ record ToyKernel(Map<String, String> files, Build build, Toolchain tools) {
 
     /** The instructions of the lines whose comment has one of these words. */
     BitSet ran(String... marks) {
-        BitSet ran = new BitSet();
+        BitSet executed = new BitSet();
         LineTable table = LineTable.of(build, tools);
         files.forEach((path, text) -> {
             List<String> lines = text.lines().toList();
             IntStream.rangeClosed(1, lines.size())
                     .filter(line -> lines.get(line - 1).matches(".*//.*\\b(" + String.join("|", marks) + ")\\b.*"))
-                    .forEach(line -> table.instructions(path, line, line).forEach(ran::set));
+                    .forEach(line -> table.instructions(path, line, line).forEach(executed::set));
         });
-        return ran;
+        return executed;
     }
 
     PatchCoverage coverage(List<Series.FileChange> changes, String... settings) {

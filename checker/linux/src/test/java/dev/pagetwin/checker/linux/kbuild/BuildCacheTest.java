@@ -39,10 +39,10 @@ class BuildCacheTest {
         try (BuildCache cache = new BuildCache(directory)) {
             cache.use(BuildCache.Kind.KERNELS, "a");
         }
-        List<Path> all = List.of(oldLayout, log, usedAgain);
+        List<Path> entries = List.of(oldLayout, log, usedAgain);
         for (int left = 3; left >= 0; left--) {
             trim(1000L * left);
-            assertThat(all).filteredOn(Files::exists).isEqualTo(all.subList(3 - left, 3));
+            assertThat(entries).filteredOn(Files::exists).isEqualTo(entries.subList(3 - left, 3));
         }
         assertThat(foreign).allMatch(Files::exists);
     }

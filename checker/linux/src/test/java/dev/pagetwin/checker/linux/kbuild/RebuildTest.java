@@ -104,18 +104,18 @@ class RebuildTest {
     /** Each patch writes some files. */
     @SafeVarargs
     private static Series series(Map<String, String>... patches) {
-        List<Series.Patch> all = new ArrayList<>();
+        List<Series.Patch> series = new ArrayList<>();
         Overlay version = Overlay.NONE;
         for (Map<String, String> files : patches) {
             version = overlay(version, files);
-            all.add(new Series.Patch("patch", version));
+            series.add(new Series.Patch("patch", version));
         }
-        return new Series("series", Overlay.NONE, all, List.of());
+        return new Series("series", Overlay.NONE, series, List.of());
     }
 
     private <T> T with(Function<KernelBuilder, T> work) {
         Toolchain tools = new Toolchain("", Sandbox.NONE);
-        Progress shown = (what, done, all) -> progress.add(what);
+        Progress shown = (activity, done, total) -> progress.add(activity);
         try (KernelBuilder builder = new KernelBuilder(
                 directory.resolve("linux"), config, DebugOptions.NONE, directory, tools, shown, Stop.NEVER)) {
             return work.apply(builder);
@@ -290,7 +290,7 @@ class RebuildTest {
         progress.clear();
         build(series());
         assertThat(progress).noneMatch(line -> line.endsWith(" of 3"));
-        BuildProgress estimate = new BuildProgress((what, done, all) -> progress.add(what), Stop.NEVER);
+        BuildProgress estimate = new BuildProgress((activity, done, total) -> progress.add(activity), Stop.NEVER);
         estimate.compiled(Map.of("small", 10_000_000L, "large", 90_000_000L), List.of("small"), 60);
         assertThat(progress).endsWith("compiling file 1 of 2, about 9 min left");
     }

@@ -97,7 +97,7 @@ class LitmusTest {
                 parse("# Why?; #; # No question.; for to in 4..6; for n in 1, 2; mmap len=2; mremap len=$n to=$to");
         assertThat(test.question()).isEqualTo("Why?");
         assertThat(test.cases())
-                .extracting(one -> one.program().setup().get(Arg.PAGES))
+                .extracting(testCase -> testCase.program().setup().get(Arg.PAGES))
                 .containsExactly(5, 6, 6, 7, 7, 8);
         assertThat(test.describe(test.cases())).isEqualTo("to=4..6 n=1,2");
         assertThat(test.describe(test.cases().subList(1, 6))).isEqualTo("to=4 n=2; to=5,6 n=1,2");

@@ -40,8 +40,8 @@ class SweepTest {
             }
 
             @Override
-            public void at(String what, long done, long all) {
-                progress.add(what);
+            public void at(String activity, long done, long total) {
+                progress.add(activity);
             }
 
             @Override
@@ -158,10 +158,11 @@ class SweepTest {
     @Test
     void theTableDoesNotDependOnTheThreads() {
         Litmus test = LitmusTest.parse(RACE);
-        Sweep one = sweep(test, "", 1, false);
-        Sweep three = sweep(test, "", 3, false);
-        assertThat(new OutcomeTable(test, three, null).lines()).isEqualTo(new OutcomeTable(test, one, null).lines());
-        assertThat(three.extent()).isEqualTo(one.extent());
+        Sweep oneWorker = sweep(test, "", 1, false);
+        Sweep threeWorkers = sweep(test, "", 3, false);
+        assertThat(new OutcomeTable(test, threeWorkers, null).lines())
+                .isEqualTo(new OutcomeTable(test, oneWorker, null).lines());
+        assertThat(threeWorkers.extent()).isEqualTo(oneWorker.extent());
     }
 
     @ParameterizedTest

@@ -123,11 +123,11 @@ class CallEffectsTest {
     }
 
     private static Runner runner(String version) {
-        return RUNNERS.computeIfAbsent(version, any -> new Runner(SnapshotTest.stock(version)));
+        return RUNNERS.computeIfAbsent(version, unused -> new Runner(SnapshotTest.stock(version)));
     }
 
     private static Capabilities features(String version) {
-        return FEATURES.computeIfAbsent(version, any -> FeatureProbe.features(runner(version)));
+        return FEATURES.computeIfAbsent(version, unused -> FeatureProbe.features(runner(version)));
     }
 
     @AfterAll
@@ -196,8 +196,8 @@ class CallEffectsTest {
             Program program = Program.parse(String.join(";", row[0], row[1], row[2]));
             if (features(version).lacks(program) == null) {
                 Pattern line = Pattern.compile("^" + row[3] + "$", Pattern.MULTILINE);
-                String without =
-                        controls.computeIfAbsent(Program.parse(row[0] + ";" + row[2]), one -> evidence(version, one));
+                String without = controls.computeIfAbsent(
+                        Program.parse(row[0] + ";" + row[2]), control -> evidence(version, control));
                 softly.assertThat(Stream.of(without, evidence(version, program)).map(line.asPredicate()::test))
                         .as("%s without and with %s", row[3], row[1])
                         .containsExactly(false, true);

@@ -10,7 +10,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class ProgramMonitorTest {
     private static Execution run(String kernel, long budget) {
-        return ProgramMonitor.run(new Runner(FakeKernel.parse(kernel)), 0, true, budget, any -> true);
+        return ProgramMonitor.run(new Runner(FakeKernel.parse(kernel)), 0, true, budget, unused -> true);
     }
 
     @Test

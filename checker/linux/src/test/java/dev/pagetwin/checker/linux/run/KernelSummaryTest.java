@@ -129,7 +129,7 @@ class KernelSummaryTest {
     @Test
     void progressNeverGoesBackwards() {
         List<Long> percents = new ArrayList<>();
-        OverallProgress progress = new OverallProgress((what, done, all) -> percents.add(100 * done / all));
+        OverallProgress progress = new OverallProgress((activity, done, total) -> percents.add(100 * done / total));
         progress.stage(0.5);
         progress.at("building", 1, 2);
         progress.at("building, with more to do than expected", 1, 4);

@@ -44,11 +44,11 @@ class KnobSurveyTest {
                 .mapToObj(i -> parameter("k" + i, "never", "a", "b", "c", "d"))
                 .toList();
         List<List<String>> searches = searches(knobs.stream());
-        List<String> made = searches.stream().flatMap(List::stream).toList();
+        List<String> searched = searches.stream().flatMap(List::stream).toList();
 
         assertThat(searches).hasSize(5);
         assertThat(knobs)
-                .extracting(knob -> survey.describe(knob, made))
+                .extracting(knob -> survey.describe(knob, searched))
                 .containsOnly("default unknown, searched with a, searched with b, searched with c, not searched with d,"
                         + " searched with never");
     }

@@ -89,7 +89,7 @@ class BlameTest {
 
     @Property(seed = "1")
     void aCorrectKernelPasses(@ForAll int seed) {
-        FakeSearch result = search("", null, seed, SHORT, any -> false);
+        FakeSearch result = search("", null, seed, SHORT, unused -> false);
         assertThat(result.bugs()).isEmpty();
         assertThat(result.count(Counter.CALLS)).isPositive();
     }
@@ -97,7 +97,7 @@ class BlameTest {
     @Property(seed = "1")
     @StatisticsReport(onFailureOnly = true)
     void aKernelIsNeverBlamedAgainstItself(@ForAll("baseBugs") String kernel, @ForAll int seed) {
-        List<Bug> bugs = search(kernel, kernel, seed, SHORT, any -> false).bugs();
+        List<Bug> bugs = search(kernel, kernel, seed, SHORT, unused -> false).bugs();
         assertThat(bugs).allMatch(Bug::known);
         Statistics.collect(!bugs.isEmpty());
         Statistics.coverage(hit -> hit.check(true).percentage(percent -> percent > 50));
@@ -138,7 +138,7 @@ class BlameTest {
     @Example
     void aCacheThatFillsIsNoLeak() {
         String kernel = "cache 1 pages on mmap; cache 9 kmalloc-64 objects on mmap";
-        FakeSearch result = search(kernel, null, 1, SHORT, any -> false);
+        FakeSearch result = search(kernel, null, 1, SHORT, unused -> false);
         assertThat(result.bugs()).isEmpty();
         assertThat(result.count(Counter.LEAK_CHECKS)).isPositive();
     }

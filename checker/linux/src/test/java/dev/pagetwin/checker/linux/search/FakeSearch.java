@@ -221,7 +221,7 @@ public final class FakeSearch implements Scheduler.Listener {
     public long take(Strategy strategy, JobResult result) {
         results.add(result);
         result.failures().stream()
-                .takeWhile(any -> !requested())
+                .takeWhile(unused -> !requested())
                 .forEach(failed -> bugs.add(failed.earlier(), failed.program(), failed.ours()));
         return 0;
     }

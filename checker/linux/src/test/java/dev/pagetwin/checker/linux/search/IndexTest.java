@@ -25,7 +25,7 @@ public class IndexTest {
     private static Index build() {
         IndexBuilder builder = new IndexBuilder(FakeVm.functions(), Progress.NONE, Stop.NEVER);
         FakeSearch.of("warning made_up on mlock", null)
-                .until(any -> false)
+                .until(unused -> false)
                 .make(Checks.DIRECTED, "default; madvise.cold fail-nth=1", "default; fork; fork; madvise.cold")
                 .make(Checks.DIRECTED, "default; fork; madvise.cold", "default; mprotect fail-nth=1")
                 .make(Checks.DIRECTED, "default; munlock", "default; fork; munlock", "backing=shared; fork; munlock")
@@ -54,7 +54,9 @@ public class IndexTest {
 
     @Test
     void aFailureOfTheBaseIsKeptOnceAndIsNoSeed() {
-        assertThat(INDEX.failures()).extracting(one -> one.failure().title()).containsExactly("WARNING in made_up");
+        assertThat(INDEX.failures())
+                .extracting(finding -> finding.failure().title())
+                .containsExactly("WARNING in made_up");
         assertThat(INDEX.entering(named("mlock"))).isEmpty();
     }
 

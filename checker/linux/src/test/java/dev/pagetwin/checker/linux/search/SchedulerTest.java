@@ -78,8 +78,8 @@ class SchedulerTest {
                 .map(value -> search.corpus.valid().vary(StartState.DEFAULT, List.of(value)))
                 .forEach(start -> search.make(Checks.DIRECTED, start + "; madvise.cold"));
         search.make(Checks.DIRECTED, "default; mlock", "default; fork");
-        List<CallType> turns = new CorpusQueue(search.corpus, Integer.MAX_VALUE, any -> true)
-                .next(100).stream().map(one -> one.move().type()).toList();
+        List<CallType> turns = new CorpusQueue(search.corpus, Integer.MAX_VALUE, unused -> true)
+                .next(100).stream().map(transition -> transition.move().type()).toList();
         assertThat(turns).containsOnly(CallType.COLD, CallType.MLOCK);
         assertThat(Collections.frequency(turns, CallType.MLOCK)).isBetween(20, 80);
     }

@@ -42,12 +42,13 @@ public class StartStatesTest {
     @Test
     void everyValueEveryValidPairAndEveryValidTripleAboutThePageIsCovered() {
         assertThat(Dimension.VALUES).allMatch(value -> covered(List.of(value)));
-        List<List<Value>> pairs =
-                Dimension.VALUES.stream().flatMap(one -> extended(List.of(one))).toList();
+        List<List<Value>> pairs = Dimension.VALUES.stream()
+                .flatMap(value -> extended(List.of(value)))
+                .toList();
         Stream<List<Value>> triples = pairs.stream()
                 .flatMap(StartStatesTest::extended)
-                .filter(three -> three.stream()
-                        .allMatch(one -> Dimension.ALL.get(one.dimension()).ofPage()));
+                .filter(triple -> triple.stream()
+                        .allMatch(value -> Dimension.ALL.get(value.dimension()).ofPage()));
         assertThat(Stream.concat(pairs.stream(), triples))
                 .filteredOn(values -> !covered(values) && VALID.vary(StartState.DEFAULT, values) != null)
                 .isEmpty();
@@ -122,9 +123,9 @@ public class StartStatesTest {
     void aValueIsNotUsedWithASetupInWhichTheKernelLacksItsSteps() {
         StartStates valid =
                 new StartStates(FakeSearch.without(FEATURES, Feature.named("KVM guests on hugetlb"), "none"));
-        List<Value> both = StartState.valuesIn("folio=hugetlb-pmd,guest=tagging");
-        assertThat(VALID.vary(StartState.DEFAULT, both)).isNotNull();
-        assertThat(valid.vary(StartState.DEFAULT, both)).isNull();
+        List<Value> pair = StartState.valuesIn("folio=hugetlb-pmd,guest=tagging");
+        assertThat(VALID.vary(StartState.DEFAULT, pair)).isNotNull();
+        assertThat(valid.vary(StartState.DEFAULT, pair)).isNull();
         assertThat(valid.unsupported()).isEmpty();
     }
 

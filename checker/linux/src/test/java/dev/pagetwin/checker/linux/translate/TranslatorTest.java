@@ -22,8 +22,8 @@ class TranslatorTest {
     private static final Path FILES = Path.of(System.getProperty("pagetwin.root", ".."), "counterexamples");
 
     private static Capabilities kernel(int pageSize) {
-        Capabilities all = new Capabilities("test", pageSize, Map.of(), true);
-        return pageSize == 4096 ? all : FakeSearch.without(all, Feature.THP, "too large");
+        Capabilities complete = new Capabilities("test", pageSize, Map.of(), true);
+        return pageSize == 4096 ? complete : FakeSearch.without(complete, Feature.THP, "too large");
     }
 
     private static Counterexample load(String name) throws Exception {

@@ -35,9 +35,9 @@ class CounterDriftTest {
 
     @Test
     void aLeakThatMovesManyCountersIsOneFailure() {
-        String many = "leak filp objects on mmap; leak pid objects on mmap; leak anon in memory.stat on mmap";
-        assertThat(failures(many)).extracting(Failure::title).containsExactly("leaked filp objects");
-        assertThat(failures(many + "; leak pages on mmap"))
+        String manyLeaks = "leak filp objects on mmap; leak pid objects on mmap; leak anon in memory.stat on mmap";
+        assertThat(failures(manyLeaks)).extracting(Failure::title).containsExactly("leaked filp objects");
+        assertThat(failures(manyLeaks + "; leak pages on mmap"))
                 .extracting(Failure::title)
                 .containsExactly("leaked pages");
     }

@@ -38,7 +38,8 @@ class ShrinkerTest {
     private static final Program IDLE = Program.parse("setup; mmap; madvise.cold");
 
     private static Finding shrunk(String kernel, Finding start) {
-        return Shrinker.shrink(runner(kernel), JudgeTest.ALL_FEATURES, Stop.NEVER, start, any -> true, any -> false);
+        return Shrinker.shrink(
+                runner(kernel), JudgeTest.ALL_FEATURES, Stop.NEVER, start, unused -> true, unused -> false);
     }
 
     private static Finding after(String kernel, List<Program> earlier, Program program) {
@@ -103,7 +104,7 @@ class ShrinkerTest {
         String kernel = "leak pages on mlock";
         Capabilities withoutZram = FakeSearch.without(JudgeTest.ALL_FEATURES, Feature.ZRAM, "not configured");
         Finding shrunk = Shrinker.shrink(
-                runner(kernel), withoutZram, Stop.NEVER, finding(kernel, PROGRAM), any -> true, any -> false);
+                runner(kernel), withoutZram, Stop.NEVER, finding(kernel, PROGRAM), unused -> true, unused -> false);
         assertThat(shrunk.program()).isEqualTo(Program.parse("setup swap=loop; mmap; mlock"));
     }
 

@@ -55,7 +55,7 @@ class TimingTest {
 
     private static String titles(String kernel, Finding recorded) {
         return Timing.replay(runner(kernel), recorded).failures().stream()
-                .map(one -> one.failure().title())
+                .map(finding -> finding.failure().title())
                 .collect(Collectors.joining(", "));
     }
 }

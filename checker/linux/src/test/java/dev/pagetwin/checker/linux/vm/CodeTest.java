@@ -8,24 +8,24 @@ import org.junit.jupiter.api.Test;
 class CodeTest {
     @Test
     void itAgreesWithASetOfBits() {
-        for (long one = 0; one < 64; one++) {
+        for (long mask = 0; mask < 64; mask++) {
             for (long other = 0; other < 64; other++) {
-                Code code = Code.of(bits(one));
+                Code code = Code.of(bits(mask));
                 assertThat(code.within(Code.of(bits(other))).bounds())
-                        .isEqualTo(Code.of(bits(one & other)).bounds());
+                        .isEqualTo(Code.of(bits(mask & other)).bounds());
                 BitSet known = bits(other);
-                assertThat(code.missingIn(known) > 0).isEqualTo((one & ~other) != 0);
-                assertThat(code.addTo(known)).isEqualTo((one & ~other) != 0);
-                assertThat(known).isEqualTo(bits(one | other));
-                assertThat(code.path() == 0).isEqualTo(one == 0);
+                assertThat(code.missingIn(known) > 0).isEqualTo((mask & ~other) != 0);
+                assertThat(code.addTo(known)).isEqualTo((mask & ~other) != 0);
+                assertThat(known).isEqualTo(bits(mask | other));
+                assertThat(code.path() == 0).isEqualTo(mask == 0);
             }
         }
     }
 
     @Test
     void anIntersectionCanHaveManyRuns() {
-        Code many = Code.of(bits(0x55555555));
-        assertThat(many.within(Code.of(bits(-1))).bounds()).hasSize(32).isEqualTo(many.bounds());
+        Code alternating = Code.of(bits(0x55555555));
+        assertThat(alternating.within(Code.of(bits(-1))).bounds()).hasSize(32).isEqualTo(alternating.bounds());
     }
 
     @Test

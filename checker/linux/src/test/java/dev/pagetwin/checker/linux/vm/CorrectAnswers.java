@@ -64,7 +64,7 @@ final class CorrectAnswers {
         return memory.vma(call.mm(), call.va() + page).has(Vma.Flag.MTE)
                         || call.type().byGuest()
                 ? content
-                : content.with(Field.TAG, 0, Content.GRANULES, any -> 0);
+                : content.with(Field.TAG, 0, Content.GRANULES, unused -> 0);
     }
 
     private static Observation repaired(Observation seen, Violation.Mismatch wrong) {
@@ -79,7 +79,7 @@ final class CorrectAnswers {
                 wrong.page(),
                 wrong.kind() == Violation.Kind.WRONG_FAULT
                         ? new Access(Fault.values()[right], old.content())
-                        : new Access(old.fault(), old.content().with(field, wrong.granule(), 1, any -> right)));
+                        : new Access(old.fault(), old.content().with(field, wrong.granule(), 1, unused -> right)));
         return new Observation(seen.result(), pages);
     }
 }

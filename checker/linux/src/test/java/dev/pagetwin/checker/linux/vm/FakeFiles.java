@@ -38,8 +38,9 @@ final class FakeFiles {
     }
 
     FakeKernel kernel() {
-        return FakeKernel.parse(
-                clauses.stream().filter(one -> !one.matches("runs .*|warns")).collect(Collectors.joining(";")));
+        return FakeKernel.parse(clauses.stream()
+                .filter(clause -> !clause.matches("runs .*|warns"))
+                .collect(Collectors.joining(";")));
     }
 
     FakeVm.Answer boot(FakeVm vm) {

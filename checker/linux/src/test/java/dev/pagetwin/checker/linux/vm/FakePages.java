@@ -48,11 +48,11 @@ final class FakePages {
     }
 
     long[] descriptors(int pages) {
-        long[] all = new long[pages];
+        long[] descriptors = new long[pages];
         for (int page = 0; descriptor != 0 && page < Math.min(pages, BLOCK_PAGES); page++) {
-            all[page] = descriptor | (long) page * FakeVm.PAGE_SIZE;
+            descriptors[page] = descriptor | (long) page * FakeVm.PAGE_SIZE;
         }
-        return all;
+        return descriptors;
     }
 
     /** The words of {@code struct page_state} for each page that a call observes. */

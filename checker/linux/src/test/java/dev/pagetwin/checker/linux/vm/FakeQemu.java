@@ -103,7 +103,10 @@ public final class FakeQemu {
     }
 
     private Protocol.Message misbehave() throws IOException, InterruptedException {
-        String now = fault.equals("warn-then-kill") ? warned ? "kill" : "warn" : fault;
+        String now = fault;
+        if (fault.equals("warn-then-kill")) {
+            now = warned ? "kill" : "warn";
+        }
         warned = true;
         switch (now) {
             case "kill" ->

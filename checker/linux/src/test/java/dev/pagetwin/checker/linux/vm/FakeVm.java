@@ -243,7 +243,7 @@ public final class FakeVm implements Vm {
             if ((bug.after().isEmpty() || state.armed.contains(bug))
                     && kernel.completions(bug.unless(), calls).isEmpty()) {
                 kernel.completions(bug.trigger(), calls)
-                        .forEach(index -> striking.computeIfAbsent(index, any -> new ArrayList<>())
+                        .forEach(index -> striking.computeIfAbsent(index, unused -> new ArrayList<>())
                                 .add(bug));
             }
         }
@@ -290,7 +290,7 @@ public final class FakeVm implements Vm {
                 seen.pages().stream()
                         .map(page -> new Observation.Access(
                                 page.fault(),
-                                page.content().with(Content.Field.DATA, 0, Content.GRANULES, any -> data)))
+                                page.content().with(Content.Field.DATA, 0, Content.GRANULES, unused -> data)))
                         .toList());
     }
 

@@ -60,13 +60,13 @@ public class SnapshotTest {
     }
 
     private static List<Object> contents(Trace trace) {
-        List<Object> all =
+        List<Object> parts =
                 new ArrayList<>(List.of(trace.end(), trace.instructions(), trace.coverage(), trace.console()));
         for (int call = 0; call <= RACE.calls().size(); call++) {
-            all.addAll(
+            parts.addAll(
                     Arrays.asList(trace.completion(call), Arrays.toString(trace.pageTables(call)), trace.points(call)));
         }
-        return all;
+        return parts;
     }
 
     @Test
@@ -75,21 +75,21 @@ public class SnapshotTest {
                 + "; thp order=4; mmap len=16; store data=3; mprotect prot=ro");
         try (Vm watched = QemuVm.boot(stock());
                 Vm plain = QemuVm.boot(stock().withParameters(VmConfig.NO_MONITORS))) {
-            Trace with = watched.run(program, false);
+            Trace withWatch = watched.run(program, false);
             Trace without = plain.run(program, false);
             for (int call = 0; call <= program.calls().size(); call++) {
-                assertThat(with.completion(call).seen())
+                assertThat(withWatch.completion(call).seen())
                         .isEqualTo(without.completion(call).seen());
             }
             assertThat(without.mmu().events()).isEmpty();
-            MmuChecks checks = with.mmu().check(EnumSet.allOf(Exemption.class));
+            MmuChecks checks = withWatch.mmu().check(EnumSet.allOf(Exemption.class));
             assertThat(checks.breaches()).isEmpty();
             assertThat(MmuRule.values())
                     .filteredOn(rule -> checks.reached(rule) == 0)
                     .as("only a race reaches it")
                     .containsExactly(MmuRule.OWED_FLUSH_IS_AWAITED);
 
-            List<MmuEvent> noBarriers = with.mmu().events().stream()
+            List<MmuEvent> noBarriers = withWatch.mmu().events().stream()
                     .filter(event -> !(event instanceof MmuEvent.Barrier))
                     .toList();
             assertThat(MmuChecks.of(noBarriers, 0, EnumSet.allOf(Exemption.class))
@@ -97,7 +97,7 @@ public class SnapshotTest {
                     .isNotEmpty();
             watched.reset();
             assertThat(watched.run(program, false).mmu().events())
-                    .isEqualTo(with.mmu().events());
+                    .isEqualTo(withWatch.mmu().events());
         }
     }
 
@@ -114,8 +114,8 @@ public class SnapshotTest {
             assertThat(List.of(fast, slow))
                     .extracting(vm -> vm.bootTrace().fastPaths())
                     .containsExactly(true, false);
-            for (Program one : List.of(RACE, OTHER, guest, RACE)) {
-                Program program = new Program(one.setup().with(Arg.CPUS, cpus), one.calls());
+            for (Program original : List.of(RACE, OTHER, guest, RACE)) {
+                Program program = new Program(original.setup().with(Arg.CPUS, cpus), original.calls());
                 Trace ours = fast.run(program, true);
                 Trace theirs = slow.run(program, true);
                 assertThat(contents(ours)).isEqualTo(contents(theirs));
@@ -131,9 +131,9 @@ public class SnapshotTest {
 
     @Test
     void aBranchGoesWhereThePluginSays() {
-        BitSet all = new BitSet();
-        all.set(0, Protocol.TEXT_INSTRUCTIONS);
-        try (Vm vm = QemuVm.boot(stock().withChangedCode(all))) {
+        BitSet allInstructions = new BitSet();
+        allInstructions.set(0, Protocol.TEXT_INSTRUCTIONS);
+        try (Vm vm = QemuVm.boot(stock().withChangedCode(allInstructions))) {
             Trace trace = vm.run(RACE, false);
             // A branch ends its block, so the next instruction starts one if the branch is not taken.
             Map<Boolean, List<Boolean>> nextRan = trace.branches().stream()

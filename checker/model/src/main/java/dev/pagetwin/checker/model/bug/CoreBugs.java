@@ -121,8 +121,8 @@ final class CoreBugs {
             bug("readahead-ignores-cache", "tiny-sync", "SlotHasOnePage").in(Readahead.class, k -> new Readahead(k) {
                 @Override
                 protected @Nullable Rejection unreadable(int slot) {
-                    Rejection no = super.unreadable(slot);
-                    return no == Rejection.CACHED ? null : no;
+                    Rejection rejection = super.unreadable(slot);
+                    return rejection == Rejection.CACHED ? null : rejection;
                 }
             }),
             bug("drop-ignores-references", "tiny-sync", AGREEMENT).in(Reclaim.class, k -> new Reclaim(k) {

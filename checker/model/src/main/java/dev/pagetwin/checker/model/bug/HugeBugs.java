@@ -43,12 +43,12 @@ final class HugeBugs {
                         public void change(int mm, int va, long pte) {
                             int pages = k.mms.pages(mm, va);
                             for (int i = 0; i < pages; i++) {
-                                long one = PteCodec.present(
+                                long smallPte = PteCodec.present(
                                         PteCodec.pfn(pte) + i,
                                         PteCodec.prot(pte),
                                         PteCodec.isTagged(pte),
                                         PteCodec.isDirty(pte));
-                                k.mms.setPte(mm, va + i, one);
+                                k.mms.setPte(mm, va + i, smallPte);
                             }
                         }
                     }),

@@ -76,8 +76,8 @@ final class ShmemBugs {
                     .in(Pageout.class, k -> new Pageout(k) {
                         @Override
                         protected @Nullable Rejection canAllocSlot(int slot) {
-                            Rejection no = super.canAllocSlot(slot);
-                            return no == Rejection.SLOT_IN_USE ? null : no;
+                            Rejection rejection = super.canAllocSlot(slot);
+                            return rejection == Rejection.SLOT_IN_USE ? null : rejection;
                         }
                     }),
             bug("shmem-fork-copies-ptes", "swap+fork+shmem", AGREEMENT).in(Fork.class, k -> new Fork(k) {

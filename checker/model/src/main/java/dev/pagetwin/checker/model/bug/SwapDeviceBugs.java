@@ -50,8 +50,8 @@ final class SwapDeviceBugs {
             bug("allocation-ignores-priority", "tiny-devices", AGREEMENT).in(Reclaim.class, k -> new Reclaim(k) {
                 @Override
                 protected @Nullable Rejection canAllocSlots(int slot, int order) {
-                    Rejection no = super.canAllocSlots(slot, order);
-                    return no == Rejection.HIGHER_PRIORITY_DEVICE_HAS_ROOM ? null : no;
+                    Rejection rejection = super.canAllocSlots(slot, order);
+                    return rejection == Rejection.HIGHER_PRIORITY_DEVICE_HAS_ROOM ? null : rejection;
                 }
             }));
 }

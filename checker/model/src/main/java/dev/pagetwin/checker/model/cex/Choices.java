@@ -48,18 +48,18 @@ final class Choices {
         }
         boolean range = Id.class.isAssignableFrom(arg.type()) || arg.type() == int.class;
         int present = values.size() - (arg.nullable() ? 1 : 0);
-        String none = arg.nullable() ? " or none" : "";
+        String orNone = arg.nullable() ? " or none" : "";
         if (present == 0) {
             return "none of any kind: the bounds have no "
                     + arg.type().getSimpleName().toLowerCase(Locale.ROOT) + "s";
         }
         if (range) {
-            return text(0) + (present > 1 ? " to " + text(present - 1) : "") + none;
+            return text(0) + (present > 1 ? " to " + text(present - 1) : "") + orNone;
         }
-        StringBuilder all = new StringBuilder(text(0));
+        StringBuilder choices = new StringBuilder(text(0));
         for (int i = 1; i < present; i++) {
-            all.append(i == present - 1 ? " or " : ", ").append(text(i));
+            choices.append(i == present - 1 ? " or " : ", ").append(text(i));
         }
-        return all + none;
+        return choices + orNone;
     }
 }

@@ -39,9 +39,9 @@ final class Fields {
 
     /** Whether the next, optional field is present. Advances past it if absent. */
     boolean isThere() {
-        boolean there = lines.at(NAMES.get(read) + " ");
-        read += there ? 0 : 1;
-        return there;
+        boolean present = lines.at(NAMES.get(read) + " ");
+        read += present ? 0 : 1;
+        return present;
     }
 
     /** The next field, a name. */
@@ -96,20 +96,20 @@ final class Fields {
     }
 
     /** The next field, one of several words. */
-    <T> T choice(T[] all, Function<T, String> text) throws CexException {
+    <T> T choice(T[] choices, Function<T, String> text) throws CexException {
         Words words = next();
-        T value = choice(words.next(), all, text);
+        T value = choice(words.next(), choices, text);
         words.end();
         return value;
     }
 
     /** Parses a token as one of the given values. */
-    static <T> T choice(Word word, T[] all, Function<T, String> text) throws CexException {
-        for (T value : all) {
+    static <T> T choice(Word word, T[] choices, Function<T, String> text) throws CexException {
+        for (T value : choices) {
             if (word.is(text.apply(value))) {
                 return value;
             }
         }
-        throw word.not(Arrays.stream(all).map(text).collect(Collectors.joining(" or ")));
+        throw word.not(Arrays.stream(choices).map(text).collect(Collectors.joining(" or ")));
     }
 }

@@ -108,7 +108,12 @@ final class InferredBounds {
             case "granule" -> "granules";
             case "tag" -> "tags";
             case "data", "order" -> arg.name();
-            default -> arg.type() == Pfn.class ? "pages" : arg.type() == Va.class ? "vas" : "";
+            default -> {
+                if (arg.type() == Pfn.class) {
+                    yield "pages";
+                }
+                yield arg.type() == Va.class ? "vas" : "";
+            }
         };
     }
 

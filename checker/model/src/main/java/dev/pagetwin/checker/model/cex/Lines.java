@@ -69,7 +69,9 @@ final class Lines {
         do {
             Row row = row(expected);
             int from = pieces.isEmpty() ? 0 : Texts.indentation(row.text());
-            text.append(pieces.isEmpty() ? "" : from < Texts.FIELD ? "   " : " ");
+            if (!pieces.isEmpty()) {
+                text.append(from < Texts.FIELD ? "   " : " ");
+            }
             pieces.add(new Line.Piece(text.length(), row.number(), row.before() + from));
             text.append(row.text(), from, row.text().length());
         } while (at(Texts.COLUMN));

@@ -88,9 +88,9 @@ public final class Replay {
         return difference.path() + ": spec " + difference.spec() + ", impl " + difference.impl();
     }
 
-    private static void differ(String what, Object found, Object recorded, List<String> findings) {
+    private static void differ(String field, Object found, Object recorded, List<String> findings) {
         if (!Objects.equals(found, recorded)) {
-            findings.add(what + " is " + found + "; the file says " + recorded);
+            findings.add(field + " is " + found + "; the file says " + recorded);
         }
     }
 
@@ -104,8 +104,8 @@ public final class Replay {
     }
 
     private void reference(Counterexample cex, Design reference, List<String> findings) {
-        List<Op> all = cex.allSteps().stream().map(Step::op).toList();
-        Run run = runner.run(cex.bounds(), reference, Compare.STATE, all);
+        List<Op> ops = cex.allSteps().stream().map(Step::op).toList();
+        Run run = runner.run(cex.bounds(), reference, Compare.STATE, ops);
         Divergence divergence = run.divergence();
         if (divergence != null) {
             findings.add("on " + reference.name() + ", which should agree, it "

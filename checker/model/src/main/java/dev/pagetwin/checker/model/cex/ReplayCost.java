@@ -72,10 +72,10 @@ public final class ReplayCost {
         return tooMuch(operations(cex.bounds()), "operations to try", MAX_OPERATIONS, cex);
     }
 
-    private static @Nullable String tooMuch(long found, String what, long most, Counterexample cex) {
+    private static @Nullable String tooMuch(long found, String unit, long most, Counterexample cex) {
         return found <= most
                 ? null
-                : "found " + found + " " + what + " (steps " + cex.steps().size() + ", state elements "
+                : "found " + found + " " + unit + " (steps " + cex.steps().size() + ", state elements "
                         + places(cex.bounds()) + "), expected at most " + most;
     }
 

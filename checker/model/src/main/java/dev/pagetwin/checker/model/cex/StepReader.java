@@ -29,18 +29,18 @@ final class StepReader {
     }
 
     private static Map<String, Result> results() {
-        List<Result> all = new ArrayList<>(List.of(Result.OK));
+        List<Result> results = new ArrayList<>(List.of(Result.OK));
         for (int value = 0; value < 16; value++) {
-            all.add(new Result.Value(value));
+            results.add(new Result.Value(value));
         }
         for (Errno errno : Errno.values()) {
-            all.add(new Result.Failed(errno));
+            results.add(new Result.Failed(errno));
         }
         for (Rejection reason : Rejection.values()) {
-            all.add(new Result.Rejected(reason));
+            results.add(new Result.Rejected(reason));
         }
         Map<String, Result> byText = new HashMap<>();
-        all.forEach(result -> byText.put(result.text(), result));
+        results.forEach(result -> byText.put(result.text(), result));
         return byText;
     }
 

@@ -70,9 +70,9 @@ public final class UserDesign implements Design {
                     + ", PageTableHooks or TagStorageHooks");
         }
         try {
-            Constructor<? extends DesignHooks> made =
+            Constructor<? extends DesignHooks> constructor =
                     type.asSubclass(DesignHooks.class).getConstructor();
-            return new UserDesign(made, classpath, loader);
+            return new UserDesign(constructor, classpath, loader);
         } catch (NoSuchMethodException e) {
             throw new DesignException("design " + name + ": has no public constructor without arguments");
         }

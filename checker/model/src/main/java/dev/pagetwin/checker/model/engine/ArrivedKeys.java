@@ -66,10 +66,10 @@ final class ArrivedKeys {
         long[] table = slots;
         int most = capacity;
         int slot = home(hash, most);
-        long there = table[slot];
-        while (there != key && (there != 0 || numbers[slot] != 0)) {
+        long occupant = table[slot];
+        while (occupant != key && (occupant != 0 || numbers[slot] != 0)) {
             slot = slot + 1 == most ? 0 : slot + 1;
-            there = table[slot];
+            occupant = table[slot];
         }
         return slot;
     }
@@ -124,15 +124,15 @@ final class ArrivedKeys {
         return found;
     }
 
-    /** A sorted run of all keys whose arrival number is not in {@code gone}. */
-    long[] runWithout(BitSet gone) {
-        long[] run = new long[(size - gone.cardinality()) * width];
+    /** A sorted run of all keys whose arrival number is not in {@code duplicates}. */
+    long[] runWithout(BitSet duplicates) {
+        long[] run = new long[(size - duplicates.cardinality()) * width];
         int n = 0;
         for (int slot = 0; slot < capacity; slot++) {
-            n = isWrapped(slot) ? n : insert(run, n, slot, gone);
+            n = isWrapped(slot) ? n : insert(run, n, slot, duplicates);
         }
         for (int slot = 0; numbers[slot] != 0; slot++) {
-            n = isWrapped(slot) ? insert(run, n, slot, gone) : n;
+            n = isWrapped(slot) ? insert(run, n, slot, duplicates) : n;
         }
         return run;
     }
@@ -143,8 +143,8 @@ final class ArrivedKeys {
     }
 
     /** One step of insertion sort, which is cheap on almost sorted input. */
-    private int insert(long[] run, int n, int slot, BitSet gone) {
-        if (numbers[slot] == 0 || gone.get(numbers[slot] - 1)) {
+    private int insert(long[] run, int n, int slot, BitSet duplicates) {
+        if (numbers[slot] == 0 || duplicates.get(numbers[slot] - 1)) {
             return n;
         }
         int at = n;
@@ -168,19 +168,19 @@ final class ArrivedKeys {
 
     /** Merges two disjoint sorted runs. */
     static long[] merged(long[] a, long[] b, int width) {
-        long[] all = new long[a.length + b.length];
+        long[] merged = new long[a.length + b.length];
         int i = 0;
         int j = 0;
-        for (int at = 0; at < all.length; at += width) {
+        for (int at = 0; at < merged.length; at += width) {
             if (j == b.length || i < a.length && compare(a, i, b, j, width) < 0) {
-                System.arraycopy(a, i, all, at, width);
+                System.arraycopy(a, i, merged, at, width);
                 i += width;
             } else {
-                System.arraycopy(b, j, all, at, width);
+                System.arraycopy(b, j, merged, at, width);
                 j += width;
             }
         }
-        return all;
+        return merged;
     }
 
     /** Appends a sorted run, merging runs of similar size to keep their number low. */
@@ -193,9 +193,9 @@ final class ArrivedKeys {
         if (last.length == 0) {
             return runs;
         }
-        long[][] all = new long[n + 1][];
-        System.arraycopy(runs, 0, all, 0, n);
-        all[n] = last;
-        return all;
+        long[][] extended = new long[n + 1][];
+        System.arraycopy(runs, 0, extended, 0, n);
+        extended[n] = last;
+        return extended;
     }
 }

@@ -40,16 +40,16 @@ public final class Slice implements Serializable {
     /** Memory use in bytes. */
     long bytes() {
         long bytes = 0;
-        for (long[][] some : runs) {
-            for (long[] run : some) {
+        for (long[][] partitionRuns : runs) {
+            for (long[] run : partitionRuns) {
                 bytes += 8L * run.length;
             }
         }
         for (long[] chunk : words) {
             bytes += 8L * chunk.length;
         }
-        for (byte[] some : links) {
-            bytes += some.length;
+        for (byte[] linkChunk : links) {
+            bytes += linkChunk.length;
         }
         return bytes;
     }

@@ -273,8 +273,8 @@ public final class SliceWork {
 
         /** Adds the unvisited states to the slice, in arrival order. */
         private void into(Slice next, int p, long[][] runs, Frontier frontier) {
-            BitSet gone = arrivals.in(runs);
-            next.runs[p] = ArrivedKeys.with(runs, arrivals.runWithout(gone), width);
+            BitSet duplicates = arrivals.in(runs);
+            next.runs[p] = ArrivedKeys.with(runs, arrivals.runWithout(duplicates), width);
             Links links = new Links();
             Spool states = new Spool(payloadWords == 0 ? width : payloadWords, CHUNK_WORDS);
             Cursor payload = payloadWords == 0 ? null : new Cursor(payloads);
@@ -285,7 +285,7 @@ public final class SliceWork {
                     if (payload != null) {
                         payload.next();
                     }
-                    if (!gone.get(number)) {
+                    if (!duplicates.get(number)) {
                         keep(words, at, payload, states, links, next.fresh);
                     }
                 }
@@ -313,9 +313,9 @@ public final class SliceWork {
         private final List<Long> firsts = new ArrayList<>();
 
         private void add(int partition, Spool states) {
-            for (Spool.Segment some : states.segments()) {
-                chunks.add(some);
-                firsts.add(Links.position(partition, some.first()));
+            for (Spool.Segment segment : states.segments()) {
+                chunks.add(segment);
+                firsts.add(Links.position(partition, segment.first()));
             }
         }
 
@@ -340,9 +340,9 @@ public final class SliceWork {
 
         private void next() {
             if (left == 0) {
-                Spool.Segment some = spool.segments().get(++segment);
-                words = some.words();
-                left = some.records();
+                Spool.Segment nextSegment = spool.segments().get(++segment);
+                words = nextSegment.words();
+                left = nextSegment.records();
                 at = 0;
             } else {
                 at = spool.after(words, at);

@@ -63,7 +63,9 @@ public final class CexPage {
         model.put("cut", first > 1);
         model.put(
                 "history",
-                report.history().stream().filter(one -> one.step() >= first).toList());
+                report.history().stream()
+                        .filter(sentence -> sentence.step() >= first)
+                        .toList());
         model.put("involved", String.join(", ", History.involved(cex)));
         model.put("steps", steps());
         model.put("lanes", lanes());
@@ -83,9 +85,9 @@ public final class CexPage {
 
     private String verdict() {
         Divergence end = cex.divergence();
-        String what = end.failure() == FailureClass.INVARIANT ? " an invariant at step " : " at step ";
+        String atStep = end.failure() == FailureClass.INVARIANT ? " an invariant at step " : " at step ";
         String breaks = end.broken().isEmpty() ? "" : " and breaks " + String.join(", ", end.broken());
-        return "It " + end.failure().verdict() + what + end.step() + breaks;
+        return "It " + end.failure().verdict() + atStep + end.step() + breaks;
     }
 
     /** A warning if the replay differs from the recorded failure; otherwise empty. */
@@ -157,8 +159,8 @@ public final class CexPage {
             String impl = other == null ? "cannot be read" : other.get(path);
             boolean split = !Objects.equals(spec, impl);
             boolean moved = !Objects.equals(before.spec().get(path), spec);
-            boolean there = spec != null || (other != null && impl != null);
-            if (there && changed == (split || moved)) {
+            boolean present = spec != null || (other != null && impl != null);
+            if (present && changed == (split || moved)) {
                 Map<String, Object> row = new HashMap<>();
                 row.put("path", path);
                 row.put("before", orNone(before.spec().get(path)));

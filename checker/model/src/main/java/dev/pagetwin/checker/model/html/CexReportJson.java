@@ -174,7 +174,7 @@ final class CexReportJson {
         List<EnabledOps> first =
                 report.possible().isEmpty() ? List.of() : report.possible().get(0);
         return first.stream()
-                .map(kind -> List.of(text(kind.name()), kind.all()))
+                .map(kind -> List.of(text(kind.name()), kind.combinations()))
                 .toList();
     }
 

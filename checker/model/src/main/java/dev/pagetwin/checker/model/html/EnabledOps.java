@@ -20,12 +20,12 @@ import java.util.stream.Collectors;
  * The enabled argument combinations of one operation in a specification state.
  *
  * @param name the operation
- * @param all the total number of combinations
+ * @param combinations the total number of combinations
  * @param possible the number whose preconditions hold
  * @param examples the first few of those
  * @param stopped the number of rejected combinations, by reason
  */
-record EnabledOps(String name, int all, int possible, List<String> examples, Map<String, Integer> stopped) {
+record EnabledOps(String name, int combinations, int possible, List<String> examples, Map<String, Integer> stopped) {
     /** More combinations of arguments than this are not tried. */
     static final int MAX = 20_000;
 
@@ -64,9 +64,9 @@ record EnabledOps(String name, int all, int possible, List<String> examples, Map
         Map<Rejection, Integer> stopped = new TreeMap<>();
         int possible = 0;
         for (Op op : ops) {
-            Rejection no = op.guard(machine);
-            if (no != null) {
-                stopped.merge(no, 1, Integer::sum);
+            Rejection rejection = op.guard(machine);
+            if (rejection != null) {
+                stopped.merge(rejection, 1, Integer::sum);
             } else if (possible++ < EXAMPLES) {
                 examples.add(OpText.args(op));
             }
@@ -81,8 +81,8 @@ record EnabledOps(String name, int all, int possible, List<String> examples, Map
         if (possible == 0) {
             return "";
         }
-        String some = examples.stream().filter(args -> !args.isEmpty()).collect(Collectors.joining("; "));
-        return some + (possible > examples.size() ? "; and " + (possible - examples.size()) + " more" : "");
+        String exampleText = examples.stream().filter(args -> !args.isEmpty()).collect(Collectors.joining("; "));
+        return exampleText + (possible > examples.size() ? "; and " + (possible - examples.size()) + " more" : "");
     }
 
     /** The rejection reasons with their counts; empty if none. */

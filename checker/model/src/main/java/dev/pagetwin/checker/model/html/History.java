@@ -34,8 +34,8 @@ final class History {
         verbs.put("holds ", "holds ");
         verbs.put("does ", "does ");
         verbs.put("exists", "exists");
-        for (String has : List.of("no ", "tags ", "data ")) {
-            verbs.put(has, "has " + has);
+        for (String prefix : List.of("no ", "tags ", "data ")) {
+            verbs.put(prefix, "has " + prefix);
         }
         verbs.put("none", "holds nothing");
         verbs.put("present", "is present");
@@ -110,9 +110,9 @@ final class History {
             }
         }
         List<Sentence> sentences = new ArrayList<>();
-        parts.forEach((step, all) -> {
+        parts.forEach((step, phrases) -> {
             String op = Ops.kindOf(cex.ops().get(step - 1)).name();
-            sentences.add(new Sentence(step, op + ": " + String.join("; ", all) + "."));
+            sentences.add(new Sentence(step, op + ": " + String.join("; ", phrases) + "."));
         });
         sentences.add(new Sentence(cex.divergence().step(), end(cex.divergence())));
         return sentences;

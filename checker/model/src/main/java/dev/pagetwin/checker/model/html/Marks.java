@@ -40,18 +40,18 @@ record Marks(String name, String sentence, boolean monitor, List<Mark> marks) {
 
     /** Every property, in catalogue order. */
     static List<Marks> of(RecordedRun recording) {
-        List<Marks> all = new ArrayList<>();
+        List<Marks> rows = new ArrayList<>();
         for (Invariant invariant : Invariants.ALL) {
             List<Mark> marks = recording.frames().stream()
                     .map(frame -> mark(invariant, frame.impl()))
                     .toList();
-            all.add(new Marks(invariant.name(), invariant.sentence(), false, marks));
+            rows.add(new Marks(invariant.name(), invariant.sentence(), false, marks));
         }
         for (int i = 0; i < Monitors.ALL.size(); i++) {
             Monitor monitor = Monitors.ALL.get(i);
-            all.add(new Marks(monitor.name(), monitor.sentence(), true, watched(i, monitor.name(), recording)));
+            rows.add(new Marks(monitor.name(), monitor.sentence(), true, watched(i, monitor.name(), recording)));
         }
-        return all;
+        return rows;
     }
 
     private static Mark mark(Invariant invariant, RecordedRun.@Nullable Side side) {
@@ -60,7 +60,10 @@ record Marks(String name, String sentence, boolean monitor, List<Mark> marks) {
         }
         Checks checks = new Checks();
         invariant.judge(side.machine(), side.accounting(), checks);
-        return checks.reached() == 0 ? Mark.SILENT : checks.broken().isEmpty() ? Mark.HOLDS : Mark.BROKEN;
+        if (checks.reached() == 0) {
+            return Mark.SILENT;
+        }
+        return checks.broken().isEmpty() ? Mark.HOLDS : Mark.BROKEN;
     }
 
     /** A violation ends the run, so only the last step can have one. */

@@ -143,12 +143,13 @@ public final class RunPages {
                 RaceCoverage.Race race = new RaceCoverage.Race(InFlight.ALL.get(i), Ops.KINDS.get(j));
                 long n = races.taken(i, j);
                 String why = ImpossibleRaces.why(race);
-                String style = n > 0 ? "hit" : why == null ? "miss" : "never";
-                String status =
-                        n > 0 ? Plots.grouped(n) + " times" : why == null ? "not reached" : "impossible: " + why;
-                row.add(new Plots.Cell(style, n > 0 ? "" : why == null ? "!" : "-", race + ": " + status));
-                if (n == 0 && why == null) {
+                if (n > 0) {
+                    row.add(new Plots.Cell("hit", "", race + ": " + Plots.grouped(n) + " times"));
+                } else if (why == null) {
+                    row.add(new Plots.Cell("miss", "!", race + ": not reached"));
                     missed.add(List.of(rows.get(i), Ops.KINDS.get(j).name()));
+                } else {
+                    row.add(new Plots.Cell("never", "-", race + ": impossible: " + why));
                 }
             }
             cells.add(row);
@@ -221,7 +222,7 @@ public final class RunPages {
                     Plots.grouped(row.outcome().transitions()),
                     String.valueOf(row.depth()),
                     String.valueOf(row.stuck()),
-                    row.isExhausted() ? "exhausted" : row.failing() == null ? "limit" : "FAIL"));
+                    row.ending()));
         }
         return new Section(
                 "States",
@@ -259,8 +260,8 @@ public final class RunPages {
     }
 
     private static Section taken(ExploreReport report) {
-        Map<String, Long> all = new TreeMap<>();
-        report.rows().forEach(row -> row.taken().forEach((name, n) -> all.merge(name, n, Long::sum)));
+        Map<String, Long> totals = new TreeMap<>();
+        report.rows().forEach(row -> row.taken().forEach((name, n) -> totals.merge(name, n, Long::sum)));
         List<String> presets = report.rows().stream()
                 .map(row -> row.question().preset().name())
                 .toList();
@@ -268,7 +269,7 @@ public final class RunPages {
         for (ExplorationResult row : report.rows()) {
             Map<String, Long> own = row.taken();
             List<Plots.Cell> line = new ArrayList<>();
-            for (String op : all.keySet()) {
+            for (String op : totals.keySet()) {
                 line.add(cell(row.question().preset().name(), op, own.get(op)));
             }
             cells.add(line);
@@ -277,19 +278,19 @@ public final class RunPages {
                 "Operations in each preset",
                 "A column for each operation in the order of the table. Filled: taken; !: enabled but never taken; "
                         + "-: disabled.",
-                Plots.grid("Operations taken in each preset", presets, List.copyOf(all.keySet()), cells),
+                Plots.grid("Operations taken in each preset", presets, List.copyOf(totals.keySet()), cells),
                 List.of("operation", ">taken"),
-                numbers(all));
+                numbers(totals));
     }
 
     private static Plots.Cell cell(String preset, String op, @Nullable Long n) {
-        String what = op + " in " + preset + ": ";
+        String label = op + " in " + preset + ": ";
         if (n == null) {
-            return new Plots.Cell("never", "-", what + "disabled");
+            return new Plots.Cell("never", "-", label + "disabled");
         }
         return n == 0
-                ? new Plots.Cell("miss", "!", what + "never taken")
-                : new Plots.Cell("hit", "", what + Plots.grouped(n) + " times");
+                ? new Plots.Cell("miss", "!", label + "never taken")
+                : new Plots.Cell("hit", "", label + Plots.grouped(n) + " times");
     }
 
     // ---- shared

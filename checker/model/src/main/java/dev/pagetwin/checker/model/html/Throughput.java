@@ -10,13 +10,13 @@ public final class Throughput {
     /** The maximum number of samples; above it every second one is dropped. */
     private static final int POINTS = 120;
 
-    private final long begun = System.nanoTime();
+    private final long startNanos = System.nanoTime();
     private final Map<String, List<double[]>> done = new LinkedHashMap<>();
 
     /** Records the cumulative work done so far in this part of the search. */
-    public void at(String part, long all) {
+    public void at(String part, long total) {
         List<double[]> points = done.computeIfAbsent(part, name -> new ArrayList<>());
-        points.add(new double[] {(System.nanoTime() - begun) / 1e9, all});
+        points.add(new double[] {(System.nanoTime() - startNanos) / 1e9, total});
         if (points.size() > POINTS) {
             for (int i = points.size() - 2; i > 0; i -= 2) {
                 points.remove(i);

@@ -89,8 +89,8 @@ public final class CexFiles {
     /** Expands arguments to files; directories are searched recursively. */
     public static List<Path> files(List<Path> arguments) {
         List<Path> files = new ArrayList<>();
-        for (Path each : arguments) {
-            Path argument = named(each);
+        for (Path given : arguments) {
+            Path argument = named(given);
             if (Files.isDirectory(argument)) {
                 files.addAll(below(argument));
             } else {
@@ -107,15 +107,15 @@ public final class CexFiles {
         }
         SeededBug bug = SeededBugs.named(argument.toString());
         if (bug != null) {
-            Path here = Path.of("").toAbsolutePath();
-            return bug.file().startsWith(here) ? here.relativize(bug.file()) : bug.file();
+            Path workingDirectory = Path.of("").toAbsolutePath();
+            return bug.file().startsWith(workingDirectory) ? workingDirectory.relativize(bug.file()) : bug.file();
         }
         Path committed = Counterexamples.directory();
         boolean below = argument.getNameCount() > 1 && argument.startsWith("counterexamples");
-        Path there = below
+        Path inCorpus = below
                 ? committed.resolve(argument.subpath(1, argument.getNameCount()).toString())
                 : committed;
-        return (below || argument.equals(Path.of("counterexamples"))) && Files.exists(there) ? there : argument;
+        return (below || argument.equals(Path.of("counterexamples"))) && Files.exists(inCorpus) ? inCorpus : argument;
     }
 
     /** Every counterexample below a directory, in order; at least one. */
@@ -129,8 +129,8 @@ public final class CexFiles {
             String found = Files.exists(directory) ? "a file" : "nothing";
             throw new BadInput(directory + ": found " + found + ", expected a directory of counterexamples");
         }
-        try (Stream<Path> all = Files.walk(directory)) {
-            List<Path> files = all.filter(file -> file.toString().endsWith(ending))
+        try (Stream<Path> paths = Files.walk(directory)) {
+            List<Path> files = paths.filter(file -> file.toString().endsWith(ending))
                     .filter(Files::isRegularFile)
                     .sorted()
                     .toList();

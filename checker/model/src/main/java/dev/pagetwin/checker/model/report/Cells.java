@@ -81,8 +81,9 @@ final class Cells {
         if (vma == null) {
             return "no VMA";
         }
-        String of = vma.offset() == null ? "" : " of " + vma.offset();
-        return "VMA " + ValueText.text(vma.prot()) + (vma.mte() ? " mte" : "") + (vma.locked() ? " locked" : "") + of;
+        String offsetText = vma.offset() == null ? "" : " of " + vma.offset();
+        return "VMA " + ValueText.text(vma.prot()) + (vma.mte() ? " mte" : "") + (vma.locked() ? " locked" : "")
+                + offsetText;
     }
 
     private static String entry(@Nullable FileEntry entry) {
@@ -109,7 +110,14 @@ final class Cells {
             return "-> the zero page " + ValueText.text(z.prot()) + (z.tagged() ? " tagged" : "");
         }
         if (pte instanceof Pte.Migration e) {
-            String kind = e.writable() ? " rw" : e.exclusive() ? " ro exclusive" : " ro";
+            String kind;
+            if (e.writable()) {
+                kind = " rw";
+            } else if (e.exclusive()) {
+                kind = " ro exclusive";
+            } else {
+                kind = " ro";
+            }
             return "-> " + e.page() + " migrating" + kind + (e.dirty() ? " dirty" : "");
         }
         return pte instanceof Pte.Swap s ? "-> swap " + s.slot() + (s.exclusive() ? " exclusive" : "") : "no PTE";

@@ -144,13 +144,14 @@ public final class CexText {
         lines.addAll(Wrap.words("  ", String.join("; ", names)));
     }
 
-    private static void name(List<String> names, String steps, List<? extends Id> ids, String one, String several) {
+    private static void name(
+            List<String> names, String steps, List<? extends Id> ids, String singular, String several) {
         List<String> used = ids.stream()
                 .map(Id::symbol)
                 .filter(id -> steps.contains("=" + id + " "))
                 .toList();
         if (!used.isEmpty()) {
-            names.add(String.join(", ", used) + " " + (used.size() == 1 ? one : several));
+            names.add(String.join(", ", used) + " " + (used.size() == 1 ? singular : several));
         }
     }
 
@@ -167,9 +168,9 @@ public final class CexText {
     private void disagreement(@Nullable Divergence found) {
         Divergence divergence = cex.divergence();
         lines.add("");
-        String what = divergence.failure() == FailureClass.INVARIANT ? " an invariant at step " : " at step ";
+        String atStep = divergence.failure() == FailureClass.INVARIANT ? " an invariant at step " : " at step ";
         String breaks = divergence.broken().isEmpty() ? "" : ", and breaks " + String.join(", ", divergence.broken());
-        Wrap.words("", "It " + divergence.failure().verdict() + what + divergence.step() + breaks)
+        Wrap.words("", "It " + divergence.failure().verdict() + atStep + divergence.step() + breaks)
                 .forEach(line -> lines.add(paint.bad(line)));
         for (Difference difference : divergence.differences()) {
             Difference d = difference.brief();

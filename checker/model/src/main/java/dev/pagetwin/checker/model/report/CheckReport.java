@@ -56,9 +56,9 @@ public record CheckReport(
         if (divergence != null || !replayed.findings().isEmpty()) {
             return Verdict.FAIL;
         }
-        boolean all =
+        boolean complete =
                 !interrupted && neverReached().isEmpty() && replayed.uncaught().isEmpty();
-        return all && untested.isEmpty() ? Verdict.PASS : Verdict.INCONCLUSIVE;
+        return complete && untested.isEmpty() ? Verdict.PASS : Verdict.INCONCLUSIVE;
     }
 
     /** The last line: the verdict and why. */
@@ -135,11 +135,11 @@ public record CheckReport(
      * @param ofDesign whether to leave out what a design's choices can make unreachable
      */
     public static List<String> neverReached(List<PresetRow> presets, Coverage coverage, boolean ofDesign) {
-        boolean every = presets.size() == Presets.DEFAULT.size();
-        Set<String> leftIn = every ? Set.of() : leftIn(presets);
+        boolean allPresets = presets.size() == Presets.DEFAULT.size();
+        Set<String> leftIn = allPresets ? Set.of() : leftIn(presets);
         Stream<String> operations = Ops.KINDS.stream().map(OpKind::name).filter(name -> {
             Coverage.Counts counts = coverage.operations().getOrDefault(name, new Coverage.Counts());
-            return (every || leftIn.contains(name)) && counts.taken() + counts.failed() == 0;
+            return (allPresets || leftIn.contains(name)) && counts.taken() + counts.failed() == 0;
         });
         if (ofDesign) {
             // Only tiny and generated presets are known to reach every operation that they enable.
@@ -152,7 +152,7 @@ public record CheckReport(
                     .filter(name -> required.contains(name) && !Refinement.mayNeverRun(name))
                     .toList();
         }
-        return every ? Stream.concat(operations, neverMet(coverage)).toList() : operations.toList();
+        return allPresets ? Stream.concat(operations, neverMet(coverage)).toList() : operations.toList();
     }
 
     /** The operations that never ran, and that the design's choices or its presets may have made impossible. */

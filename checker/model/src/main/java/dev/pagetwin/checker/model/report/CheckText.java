@@ -127,10 +127,10 @@ public final class CheckText {
         add(table);
     }
 
-    private void races(boolean all) {
+    private void races(boolean verbose) {
         RaceCoverage races = report.coverage().races();
         lines.addAll(Wrap.words("races  ", RaceCoverageText.summary(races)));
-        if (all) {
+        if (verbose) {
             lines.addAll(RaceCoverageText.lines(races));
         }
         lines.add("");
@@ -150,8 +150,8 @@ public final class CheckText {
                 .forEach((reason, count) -> say("skipped", Phrases.count(count, "counterexample") + ": " + reason));
     }
 
-    private void say(String heading, List<String> what) {
-        lines.addAll(Wrap.words(heading + "  ", what.isEmpty() ? "none" : String.join(", ", what)));
+    private void say(String heading, List<String> items) {
+        lines.addAll(Wrap.words(heading + "  ", items.isEmpty() ? "none" : String.join(", ", items)));
     }
 
     private void say(String heading, String text) {

@@ -37,8 +37,8 @@ public record ExploreReport(
         if (rows.stream().anyMatch(row -> row.failing() != null)) {
             return Verdict.FAIL;
         }
-        boolean all = rows.stream().allMatch(row -> gaps(row).isEmpty());
-        return all
+        boolean complete = rows.stream().allMatch(row -> gaps(row).isEmpty());
+        return complete
                         && left.isEmpty()
                         && untested.isEmpty()
                         && unreachableConditions().isEmpty()

@@ -34,9 +34,9 @@ final class ExploreText {
             lines.addAll(missed());
             lines.add("");
             lines.addAll(Wrap.words("never reached  ", list(report.neverReached())));
-            int all = report.rejections();
-            int given = all - report.rejectionsNeverGiven().size();
-            lines.addAll(Wrap.words("rejections given  ", given + " of " + all));
+            int total = report.rejections();
+            int given = total - report.rejectionsNeverGiven().size();
+            lines.addAll(Wrap.words("rejections given  ", given + " of " + total));
             lines.addAll(Wrap.words("rejections never given  ", list(report.rejectionsNeverGiven())));
             lines.addAll(Wrap.words("arguments never taken  ", arguments()));
         }
@@ -64,7 +64,7 @@ final class ExploreText {
             SearchResult outcome = row.outcome();
             table.row(
                     row.question().preset().name(),
-                    row.isExhausted() ? "exhausted" : row.failing() != null ? "FAIL" : "limit",
+                    row.ending(),
                     outcome.distinct(),
                     outcome.transitions(),
                     row.depth(),
@@ -95,11 +95,11 @@ final class ExploreText {
     }
 
     private String arguments() {
-        String all = report.rows().stream()
+        String neverTaken = report.rows().stream()
                 .filter(row -> !row.argumentsNeverTaken().isEmpty())
                 .map(row -> row.question().preset().name() + ": " + String.join(", ", row.argumentsNeverTaken()))
                 .collect(Collectors.joining("; "));
-        return all.isEmpty() ? "none" : all;
+        return neverTaken.isEmpty() ? "none" : neverTaken;
     }
 
     /** The trace of a violation in the specification itself, which has no counterexample file. */

@@ -75,9 +75,9 @@ public record HuntReport(long seed, List<Row> rows, List<String> left) {
                 .filter(row -> row.caught().counterexample() != null)
                 .count();
         String verdict = all() ? "PASS: " : "INCONCLUSIVE: ";
-        String all = Phrases.count(rows.size() + left.size(), "bug");
+        String bugCount = Phrases.count(rows.size() + left.size(), "bug");
         String hunted = left.isEmpty() ? "" : ", interrupted before " + Phrases.count(left.size(), "bug");
-        return verdict + found + " of " + all + " found" + hunted;
+        return verdict + found + " of " + bugCount + " found" + hunted;
     }
 
     private static int before(Counterexample cex) {

@@ -90,14 +90,15 @@ public final class Itf {
             map.forEach((id, entry) -> pairs.add(List.of(id.symbol(), value(entry))));
             return Map.of("#map", pairs);
         }
-        if (value instanceof Collection<?> all) {
-            return all.stream().map(Itf::value).toList();
+        if (value instanceof Collection<?> collection) {
+            return collection.stream().map(Itf::value).toList();
         }
         if (!(value instanceof Record record) || value instanceof Id) {
             return ValueText.text(value);
         }
         Map<String, Object> fields = new LinkedHashMap<>();
-        Records.components(record).forEach(one -> fields.put(one.getName(), value(Records.get(record, one))));
+        Records.components(record)
+                .forEach(component -> fields.put(component.getName(), value(Records.get(record, component))));
         Class<?> outer = record.getClass().getEnclosingClass();
         return outer != null && outer.isSealed()
                 ? new Variant(OpKind.kebab(record.getClass().getSimpleName()), fields)

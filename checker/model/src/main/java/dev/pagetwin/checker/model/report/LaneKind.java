@@ -10,9 +10,9 @@ import java.util.function.BiPredicate;
  *
  * @param id a one-word identifier for JSON
  * @param words the display name
- * @param has whether an object name is of this type
+ * @param matches whether an object name is of this type
  */
-public record LaneKind(String id, String words, BiPredicate<Bounds, String> has) {
+public record LaneKind(String id, String words, BiPredicate<Bounds, String> matches) {
     /** All types in matching order; the last matches anything. */
     public static final List<LaneKind> ALL = List.of(
             new LaneKind("mm", "address space", (b, lane) -> isOne(b.mmIds(), lane)),
@@ -29,7 +29,7 @@ public record LaneKind(String id, String words, BiPredicate<Bounds, String> has)
 
     static LaneKind of(Bounds bounds, String lane) {
         return ALL.stream()
-                .filter(kind -> kind.has().test(bounds, lane))
+                .filter(kind -> kind.matches().test(bounds, lane))
                 .findFirst()
                 .orElseThrow();
     }

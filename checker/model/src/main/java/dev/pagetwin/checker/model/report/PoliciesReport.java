@@ -43,7 +43,7 @@ public record PoliciesReport(PolicyComparison comparison) {
         lines.addAll(Wrap.words("", COLUMNS));
         lines.add("");
         Table policies = new Table("policy", "description");
-        comparison.rows(Workload.SERVICES).forEach(row -> policies.row(row.policy(), row.how()));
+        comparison.rows(Workload.SERVICES).forEach(row -> policies.row(row.policy(), row.description()));
         lines.addAll(policies.lines(paint));
         return lines;
     }
@@ -172,7 +172,7 @@ public record PoliciesReport(PolicyComparison comparison) {
             return new RowJson(
                     row.workload().text(),
                     row.policy(),
-                    row.how(),
+                    row.description(),
                     row.steps(),
                     row.holds() ? "PASS" : "FAIL",
                     row.holds() ? null : wrong(row),

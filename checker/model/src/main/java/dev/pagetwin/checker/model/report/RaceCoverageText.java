@@ -28,19 +28,26 @@ final class RaceCoverageText {
     static List<String> lines(RaceCoverage races) {
         Table table = new Table("in flight", ">operations taken", ">impossible", ">never reached");
         for (int i = 0; i < InFlight.ALL.size(); i++) {
-            int[] cells = new int[3];
+            int taken = 0;
+            int impossible = 0;
+            int neverReached = 0;
             for (int j = 0; j < Ops.KINDS.size(); j++) {
                 Race race = new Race(InFlight.ALL.get(i), Ops.KINDS.get(j));
-                boolean impossible = ImpossibleRaces.why(race) != null;
-                cells[races.taken(i, j) > 0 ? 0 : impossible ? 1 : 2]++;
+                if (races.taken(i, j) > 0) {
+                    taken++;
+                } else if (ImpossibleRaces.why(race) != null) {
+                    impossible++;
+                } else {
+                    neverReached++;
+                }
             }
-            table.row(InFlight.ALL.get(i).name(), cells[0], cells[1], cells[2]);
+            table.row(InFlight.ALL.get(i).name(), taken, impossible, neverReached);
         }
         List<String> lines = new ArrayList<>(table.lines(Colours.PLAIN));
         lines.add("");
         lines.addAll(Wrap.words("never reached  ", words(races.neverReached())));
         lines.addAll(Wrap.words("reached but marked impossible  ", words(races.reachedThoughImpossible())));
-        reasons(races).forEach((why, what) -> lines.addAll(Wrap.words("impossible  ", why + ": " + what)));
+        reasons(races).forEach((why, pairs) -> lines.addAll(Wrap.words("impossible  ", why + ": " + pairs)));
         return lines;
     }
 

@@ -37,10 +37,10 @@ public record ReviewReport(
                 || others.stream().flatMap(List::stream).anyMatch(answer -> answer.counterexample() != null)) {
             return Verdict.FAIL;
         }
-        boolean all = !interrupted
+        boolean complete = !interrupted
                 && series.stream().allMatch(Answer::complete)
                 && others.stream().flatMap(List::stream).allMatch(Answer::complete);
-        return all ? Verdict.PASS : Verdict.INCONCLUSIVE;
+        return complete ? Verdict.PASS : Verdict.INCONCLUSIVE;
     }
 
     /** A row for each question, then one for each other design and preset. */
@@ -64,7 +64,7 @@ public record ReviewReport(
         }
         List<String> lines = new ArrayList<>(table.lines(paint));
         lines.add("");
-        Table looked = new Table("design", "preset", ">states explored", "");
+        Table explored = new Table("design", "preset", ">states explored", "");
         List<Answer> whole =
                 new ArrayList<>(series.stream().filter(Answer::complete).toList());
         others.forEach(whole::addAll);
@@ -72,8 +72,8 @@ public record ReviewReport(
                 .map(answer ->
                         List.<Object>of(answer.design().name(), answer.preset().name(), answer.looked(), word(answer)))
                 .distinct()
-                .forEach(row -> looked.row(row.toArray()));
-        lines.addAll(looked.lines(paint));
+                .forEach(row -> explored.row(row.toArray()));
+        lines.addAll(explored.lines(paint));
         lines.addAll(rest(review, "PASS"));
         return lines;
     }
@@ -91,11 +91,11 @@ public record ReviewReport(
         if (rest.isEmpty()) {
             return List.of();
         }
-        boolean all = whole.stream().noneMatch(Concern::asPosted);
+        boolean noneAsPosted = whole.stream().noneMatch(Concern::asPosted);
         List<String> lines = new ArrayList<>(List.of(""));
         lines.addAll(Wrap.words(
                 "",
-                "Each " + pass + (all ? "" : " in " + String.join(" and ", rest)) + " was obtained with "
+                "Each " + pass + (noneAsPosted ? "" : " in " + String.join(" and ", rest)) + " was obtained with "
                         + review.rest().name()
                         + ", the patch series with its bugs fixed, because a search stops at the first bug."));
         return lines;

@@ -104,10 +104,10 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
     }
 
     private static Table table(String... headings) {
-        List<String> all = new ArrayList<>(List.of(headings));
-        all.add(">needed");
-        BlockReservation.FORMULAS.forEach(way -> all.add(way.name()));
-        return new Table(all.toArray(String[]::new));
+        List<String> columns = new ArrayList<>(List.of(headings));
+        columns.add(">needed");
+        BlockReservation.FORMULAS.forEach(way -> columns.add(way.name()));
+        return new Table(columns.toArray(String[]::new));
     }
 
     private static boolean sameOutcome(Row row, Row next) {
@@ -123,10 +123,10 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
         return numbers.stream().map(String::valueOf).collect(Collectors.joining(", "));
     }
 
-    private static String marked(Reserved reserved, int each, String past) {
-        String number = String.valueOf(reserved.blocks() * each);
-        String missing = reserved.missing() == 0 ? "" : "-" + reserved.missing() * each;
-        String surplus = reserved.surplus() == 0 ? "" : "+" + reserved.surplus() * each;
+    private static String marked(Reserved reserved, int blockSize, String past) {
+        String number = String.valueOf(reserved.blocks() * blockSize);
+        String missing = reserved.missing() == 0 ? "" : "-" + reserved.missing() * blockSize;
+        String surplus = reserved.surplus() == 0 ? "" : "+" + reserved.surplus() * blockSize;
         String between = missing.isEmpty() || surplus.isEmpty() ? "" : ",";
         return reserved.right() ? number + past : number + " (" + missing + between + surplus + past + ")";
     }
@@ -136,15 +136,15 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
         List<String> parts = new ArrayList<>();
         for (int i = 0; i < BlockReservation.FORMULAS.size(); i++) {
             int way = i;
-            long few = grid.stream()
+            long tooFew = grid.stream()
                     .filter(row -> row.reserved().get(way).missing() > 0)
                     .count();
-            long many = grid.stream()
+            long tooMany = grid.stream()
                     .filter(row -> row.reserved().get(way).surplus() > 0)
                     .count();
-            String wrong = few + many == 0
+            String wrong = tooFew + tooMany == 0
                     ? "reserves what is needed in all " + grid.size() + " rows"
-                    : "reserves too many in " + many + ", too few in " + few + " of " + grid.size() + " rows";
+                    : "reserves too many in " + tooMany + ", too few in " + tooFew + " of " + grid.size() + " rows";
             parts.add(BlockReservation.FORMULAS.get(way).name() + " " + wrong);
         }
         return String.join("; ", parts);

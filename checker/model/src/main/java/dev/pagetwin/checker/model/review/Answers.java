@@ -60,8 +60,8 @@ public final class Answers {
         for (Concern concern : review.concerns()) {
             SeededBug hole = concern.hole();
             if (hole == null) {
-                Design all = concern.asPosted() ? design : review.rest();
-                answers.add(whole(all, concern.preset()));
+                Design subject = concern.asPosted() ? design : review.rest();
+                answers.add(whole(subject, concern.preset()));
                 continue;
             }
             SeededBug asked = design.equals(review.series()) ? hole : hole.of(design);

@@ -226,11 +226,11 @@ public final class Generator {
             for (int i = 0; i < tries && (!tells || left != 0); i++) {
                 Candidate c = any(choices);
                 if (suits(c, limit)) {
-                    Rejection no = c.op().guard(m);
-                    if (no == null) {
+                    Rejection rejection = c.op().guard(m);
+                    if (rejection == null) {
                         return c.op();
                     }
-                    if (tells && c.scoped().contains(no)) {
+                    if (tells && c.scoped().contains(rejection)) {
                         left &= ~(1L << c.subject());
                     }
                 }

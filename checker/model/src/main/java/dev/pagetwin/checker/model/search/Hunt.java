@@ -254,9 +254,10 @@ public final class Hunt {
                 ? List.of()
                 : old.steps().stream().map(Counterexample.Step::op).toList();
         End end = End.of(changed, design, ops);
-        Preset all = new Preset(changed.preset(), "counterexample bounds", changed.bounds(), Preset.MORE, Set.of());
+        Preset widened = new Preset(changed.preset(), "counterexample bounds", changed.bounds(), Preset.MORE, Set.of());
         return end == null
-                ? HarmSearch.withHarm(changed, design, all, Limit.ofSteps(MIN).or(stop))
+                ? HarmSearch.withHarm(
+                        changed, design, widened, Limit.ofSteps(MIN).or(stop))
                 : changed.withEnd(end);
     }
 

@@ -23,21 +23,21 @@ public record InFlight(String name, Predicate<Machine> test) {
     public static final List<InFlight> ALL = all();
 
     private static List<InFlight> all() {
-        List<InFlight> all = new ArrayList<>();
+        List<InFlight> kinds = new ArrayList<>();
         for (Class<?> call : Call.class.getPermittedSubclasses()) {
-            all.add(new InFlight(
+            kinds.add(new InFlight(
                     OpKind.kebab(call.getSimpleName()), m -> m.mms().any(mm -> call.isInstance(mm.call()))));
         }
         for (FolioLock lock : FolioLock.values()) {
             if (lock != FolioLock.NONE) {
                 String name = "folio-locked-" + lock.name().toLowerCase(Locale.ROOT);
-                all.add(new InFlight(name, m -> m.folios().any(folio -> folio.lock() == lock)));
+                kinds.add(new InFlight(name, m -> m.folios().any(folio -> folio.lock() == lock)));
             }
         }
-        all.add(new InFlight("writeback", m -> m.folios().any(Folio::writeback)));
-        all.add(new InFlight("in-slot-cache", m -> m.slots().any(slot -> slot.state() == SlotState.IN_SLOT_CACHE)));
-        all.add(new InFlight("pinned", m -> m.mms().any(mm -> !mm.pins().isEmpty())));
-        all.add(new InFlight("swapoff", Machine::swapoffRunning));
-        return List.copyOf(all);
+        kinds.add(new InFlight("writeback", m -> m.folios().any(Folio::writeback)));
+        kinds.add(new InFlight("in-slot-cache", m -> m.slots().any(slot -> slot.state() == SlotState.IN_SLOT_CACHE)));
+        kinds.add(new InFlight("pinned", m -> m.mms().any(mm -> !mm.pins().isEmpty())));
+        kinds.add(new InFlight("swapoff", Machine::swapoffRunning));
+        return List.copyOf(kinds);
     }
 }

@@ -52,12 +52,12 @@ public final class RandomSearch {
      * unless cancelled. Call again to continue.
      */
     public @Nullable Found run(long seed, Limit limit, Progress progress, Predicate<Found> wanted) {
-        long begun = coverage.steps();
+        long stepsBefore = coverage.steps();
         boolean first = limit.steps() > 0 && !limit.stop().requested();
-        while (first || !limit.reached(coverage.steps() - begun)) {
+        while (first || !limit.reached(coverage.steps() - stepsBefore)) {
             first = false;
-            Found found = oneRun(seed(seed, runs++), limit.steps() - (coverage.steps() - begun));
-            progress.at(variants.get(0).name(), coverage.steps() - begun, limit.steps());
+            Found found = oneRun(seed(seed, runs++), limit.steps() - (coverage.steps() - stepsBefore));
+            progress.at(variants.get(0).name(), coverage.steps() - stepsBefore, limit.steps());
             if (found != null && wanted.test(found)) {
                 return found;
             }

@@ -92,6 +92,9 @@ final class RejectionScope {
     /** The reasons that can depend on the first argument alone for this kind of operation. */
     static Set<Rejection> of(OpKind kind) {
         Class<?> first = kind.args().isEmpty() ? null : kind.args().get(0).type();
-        return first == MmId.class ? OF_MM : first == Pfn.class ? OF_PAGE : NONE;
+        if (first == MmId.class) {
+            return OF_MM;
+        }
+        return first == Pfn.class ? OF_PAGE : NONE;
     }
 }

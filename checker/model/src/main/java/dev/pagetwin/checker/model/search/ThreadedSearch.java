@@ -41,7 +41,7 @@ public final class ThreadedSearch {
     private final long seed;
     private final int threads;
     private final Stop stop;
-    private final long begun = System.nanoTime();
+    private final long startNanos = System.nanoTime();
 
     /** The time limit in nanoseconds, or 0 if the budget is in steps. */
     private long nanos;
@@ -128,7 +128,7 @@ public final class ThreadedSearch {
     }
 
     private long elapsed() {
-        return System.nanoTime() - begun;
+        return System.nanoTime() - startNanos;
     }
 
     private RandomSearch.@Nullable Found runThreads(Runnable progress) {
@@ -159,10 +159,10 @@ public final class ThreadedSearch {
         Limit limit = limit(turn).or(stop);
         // A timed turn fits only a few runs, so each preset gets its own seed to vary the operation weights.
         long presetSeed = nanos == 0 ? seed : seed + turn.index;
-        Predicate<RandomSearch.Found> only = wanted;
-        return only == null
+        Predicate<RandomSearch.Found> filter = wanted;
+        return filter == null
                 ? turn.search.findClearest(presetSeed, limit, STEPS_PER_TURN)
-                : turn.search.run(presetSeed, limit, Progress.NONE, only);
+                : turn.search.run(presetSeed, limit, Progress.NONE, filter);
     }
 
     private Limit limit(Turn turn) {

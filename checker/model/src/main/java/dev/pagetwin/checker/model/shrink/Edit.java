@@ -30,8 +30,8 @@ final class Edit {
     }
 
     /** The operation with one value replaced. */
-    static Op with(Op op, OpKind.Arg one, @Nullable Object value) {
-        return map(op, (arg, old) -> arg == one ? value : old);
+    static Op with(Op op, OpKind.Arg target, @Nullable Object value) {
+        return map(op, (arg, old) -> arg == target ? value : old);
     }
 
     /** The list with one operation replaced. */
@@ -51,7 +51,12 @@ final class Edit {
     /** The list with two ids exchanged. */
     static List<Op> swapped(List<Op> ops, Id a, Id b) {
         return ops.stream()
-                .map(op -> map(op, (arg, old) -> a.equals(old) ? b : b.equals(old) ? a : old))
+                .map(op -> map(op, (arg, old) -> {
+                    if (a.equals(old)) {
+                        return b;
+                    }
+                    return b.equals(old) ? a : old;
+                }))
                 .toList();
     }
 

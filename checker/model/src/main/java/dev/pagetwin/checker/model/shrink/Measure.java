@@ -39,11 +39,11 @@ record Measure(int length, int ids, long weight, List<Integer> order) implements
     }
 
     @Override
-    public int compareTo(Measure that) {
-        int first = Integer.compare(length, that.length);
-        int second = first != 0 ? first : Integer.compare(ids, that.ids);
-        int third = second != 0 ? second : Long.compare(weight, that.weight);
-        return third != 0 ? third : compare(order, that.order);
+    public int compareTo(Measure other) {
+        int first = Integer.compare(length, other.length);
+        int second = first != 0 ? first : Integer.compare(ids, other.ids);
+        int third = second != 0 ? second : Long.compare(weight, other.weight);
+        return third != 0 ? third : compare(order, other.order);
     }
 
     /** Lexicographic comparison. */

@@ -33,13 +33,13 @@ final class Values {
 
     /** The values to try, simplest first, excluding the current one. */
     List<@Nullable Object> alternatives(ShortestRun best, int place, OpKind.Arg arg) {
-        List<@Nullable Object> all = simplicity.values(arg);
+        List<@Nullable Object> candidates = simplicity.values(arg);
         if (!has(best, place, arg)) {
             return List.of();
         }
         int own = simplicity.rank(arg, best.ops().get(place));
         TreeSet<Integer> ranks = new TreeSet<>();
-        for (int rank = 0; rank < Math.min(all.size(), FEW); rank++) {
+        for (int rank = 0; rank < Math.min(candidates.size(), FEW); rank++) {
             ranks.add(rank);
         }
         ranks.add(own / 2);
@@ -47,7 +47,7 @@ final class Values {
         List<@Nullable Object> values = new ArrayList<>();
         for (int rank : ranks) {
             if (rank != own) {
-                values.add(all.get(rank));
+                values.add(candidates.get(rank));
             }
         }
         return values;
@@ -86,11 +86,11 @@ final class Values {
     private boolean two(ShortestRun best, int place, OpKind.Arg first, OpKind.Arg second) {
         boolean taken = false;
         List<Id> used = Edit.ids(best.ops());
-        for (@Nullable Object one : alternatives(best, place, first)) {
+        for (@Nullable Object firstValue : alternatives(best, place, first)) {
             for (@Nullable Object other : alternatives(best, place, second)) {
-                boolean known = known(one, used) && known(other, used);
+                boolean known = known(firstValue, used) && known(other, used);
                 if (known && has(best, place, first) && has(best, place, second) && !best.exhausted()) {
-                    Op op = Edit.with(Edit.with(best.ops().get(place), first, one), second, other);
+                    Op op = Edit.with(Edit.with(best.ops().get(place), first, firstValue), second, other);
                     taken |= best.offer(Edit.with(best.ops(), place, op));
                 }
             }
@@ -118,9 +118,9 @@ final class Values {
         return taken;
     }
 
-    private static List<Op> replaced(List<Op> ops, OpKind.Arg like, @Nullable Object from, @Nullable Object to) {
+    private static List<Op> replaced(List<Op> ops, OpKind.Arg sample, @Nullable Object from, @Nullable Object to) {
         return ops.stream()
-                .map(op -> Edit.map(op, (arg, old) -> sameDomain(arg, like) && Objects.equals(old, from) ? to : old))
+                .map(op -> Edit.map(op, (arg, old) -> sameDomain(arg, sample) && Objects.equals(old, from) ? to : old))
                 .toList();
     }
 

@@ -130,13 +130,13 @@ final class Abstraction {
         List<HardwareEvent.@Nullable Translation> entries = new ArrayList<>();
         Set<Pfn> folios = new HashSet<>();
         for (int va = first; va < first + size; va++) {
-            HardwareEvent.Translation one = va < bounds.vas() ? translation(bounds, view.rawPte(mm, va)) : null;
-            entries.add(one);
-            if (one != null) {
+            HardwareEvent.Translation translation = va < bounds.vas() ? translation(bounds, view.rawPte(mm, va)) : null;
+            entries.add(translation);
+            if (translation != null) {
                 folios.add(
-                        one.page().equals(zeroPage(bounds))
-                                ? one.page()
-                                : Pfn.of(view.head(one.page().index())));
+                        translation.page().equals(zeroPage(bounds))
+                                ? translation.page()
+                                : Pfn.of(view.head(translation.page().index())));
             }
         }
         return new HardwareEvent.BlockAfterStep(
@@ -547,8 +547,8 @@ final class Abstraction {
         for (MmId mm : spec.bounds().mmIds()) {
             for (Va va : spec.bounds().vaIds()) {
                 if (names(mm, va, id)) {
-                    boolean has = view.expectedTags(mm.index(), va.index(), id.index(), tags);
-                    Page answer = expected(has, id, expected);
+                    boolean hasTags = view.expectedTags(mm.index(), va.index(), id.index(), tags);
+                    Page answer = expected(hasTags, id, expected);
                     if (!answer.equals(expected)) {
                         return answer;
                     }
@@ -557,8 +557,8 @@ final class Abstraction {
         }
         for (Offset offset : spec.bounds().offsetIds()) {
             if (view.fileSlot(offset.index()) == id.index()) {
-                boolean has = view.expectedFileTags(offset.index(), id.index(), tags);
-                Page answer = expected(has, id, expected);
+                boolean hasTags = view.expectedFileTags(offset.index(), id.index(), tags);
+                Page answer = expected(hasTags, id, expected);
                 if (!answer.equals(expected)) {
                     return answer;
                 }
@@ -573,17 +573,17 @@ final class Abstraction {
                 && view.pteSlot(mm.index(), va.index()) == slot.index();
     }
 
-    /** The content that swap-in would return; {@code has} says whether saved tags were read into {@link #tags}. */
-    private Page expected(boolean has, SlotId slot, Page expected) {
+    /** The content that swap-in would return; {@code hasTags} says whether saved tags were read into {@link #tags}. */
+    private Page expected(boolean hasTags, SlotId slot, Page expected) {
         int cached = view.cachedAt(slot.index());
         Page data = expected.withData(cached < 0 ? view.slotData(slot.index()) : 0);
         if (cached >= 0 && view.tagState(cached) == TagState.TAGGED) {
             return data;
         }
-        if (has && expected.tagged() && expected.tags().are(tags)) {
+        if (hasTags && expected.tagged() && expected.tags().are(tags)) {
             return data.equals(expected) ? expected : data;
         }
-        return has ? data.withTags(Tags.of(tags)) : data.withoutTags(TagState.UNTAGGED);
+        return hasTags ? data.withTags(Tags.of(tags)) : data.withoutTags(TagState.UNTAGGED);
     }
 
     /** The raw values of all non-empty PTEs, keyed by mm and virtual page. */

@@ -25,17 +25,17 @@ public record Difference(String path, String spec, String impl) {
 
     private String sentence() {
         int gap = path.lastIndexOf(" / ");
-        String thing = gap < 0 ? "" : path.substring(0, gap).replace(" / ", ", ");
-        String what = gap < 0 ? path : path.substring(gap + 3);
-        return switch (what) {
-            case "tags" -> thing + " should read tag " + spec + ", reads " + impl;
-            case "data" -> thing + " should read value " + spec + ", reads " + impl;
+        String owner = gap < 0 ? "" : path.substring(0, gap).replace(" / ", ", ");
+        String field = gap < 0 ? path : path.substring(gap + 3);
+        return switch (field) {
+            case "tags" -> owner + " should read tag " + spec + ", reads " + impl;
+            case "data" -> owner + " should read value " + spec + ", reads " + impl;
             case "result" ->
                 spec.matches("[0-9a-f]")
                         ? "the program should read " + spec + ", reads " + impl
                         : "the call should return " + spec + ", returns " + impl;
             case "exception" -> "it should not throw, throws " + impl;
-            default -> (thing.isEmpty() ? "" : thing + ", ") + what + " should be " + spec + ", is " + impl;
+            default -> (owner.isEmpty() ? "" : owner + ", ") + field + " should be " + spec + ", is " + impl;
         };
     }
 }

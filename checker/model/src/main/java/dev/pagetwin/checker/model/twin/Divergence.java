@@ -20,9 +20,9 @@ public record Divergence(FailureClass failure, int step, List<Difference> differ
     public boolean leaksInformation() {
         return broken.contains("NoStaleTags")
                 || differences.stream()
-                        .anyMatch(one -> one.path().equals("result")
-                                && one.spec().matches("[0-9]+")
-                                && one.impl().matches("[1-9][0-9]*"));
+                        .anyMatch(difference -> difference.path().equals("result")
+                                && difference.spec().matches("[0-9]+")
+                                && difference.impl().matches("[1-9][0-9]*"));
     }
 
     /** Formats the differences as an indented tree, printing common path prefixes once. */
@@ -57,7 +57,7 @@ public record Divergence(FailureClass failure, int step, List<Difference> differ
     /** The implementation's result of the step if it differs from the specification's, otherwise {@code same}. */
     public String implResult(String same) {
         return differences.stream()
-                .filter(one -> one.path().equals("result"))
+                .filter(difference -> difference.path().equals("result"))
                 .map(Difference::impl)
                 .findFirst()
                 .orElse(same);
@@ -67,12 +67,15 @@ public record Divergence(FailureClass failure, int step, List<Difference> differ
     public String summary() {
         Difference first = differences.isEmpty() ? null : differences.get(0).brief();
         String where = Thrown.where(this);
-        String what = first == null
-                ? ""
-                : failure == FailureClass.CRASH
-                        ? ": " + (where == null ? first.impl() : where)
-                        : ": " + first.path() + ": spec " + first.spec() + ", impl " + first.impl();
+        String detail;
+        if (first == null) {
+            detail = "";
+        } else if (failure == FailureClass.CRASH) {
+            detail = ": " + (where == null ? first.impl() : where);
+        } else {
+            detail = ": " + first.path() + ": spec " + first.spec() + ", impl " + first.impl();
+        }
         String breaks = broken.isEmpty() ? "" : " (breaks " + String.join(", ", broken) + ")";
-        return failure.verdict() + " at step " + step + what + breaks;
+        return failure.verdict() + " at step " + step + detail + breaks;
     }
 }

@@ -53,7 +53,7 @@ public final class HangDetector {
      * deadlock.
      */
     public static void lock(Object lock) {
-        if (!(lock instanceof Lock one ? one.tryLock() : ((Semaphore) lock).tryAcquire())) {
+        if (!(lock instanceof Lock mutex ? mutex.tryLock() : ((Semaphore) lock).tryAcquire())) {
             throw new Hang(hook());
         }
     }

@@ -77,26 +77,29 @@ public record Harm(String property, String words) {
     /** Finds a mapping whose attributes differ from those requested. */
     private static @Nullable Harm device(Machine before, Machine expected, Machine after) {
         for (MmId id : after.mms().keys()) {
-            Mm is = after.mm(id);
-            Mm should = expected.mms().has(id) ? expected.mm(id) : is;
-            for (Va va : is.vmas().keys()) {
-                Vma vma = is.vmas().at(va);
+            Mm actual = after.mm(id);
+            Mm specified = expected.mms().has(id) ? expected.mm(id) : actual;
+            for (Va va : actual.vmas().keys()) {
+                Vma vma = actual.vmas().at(va);
                 boolean taken = vma.locked()
-                        && is.ptes().get(va) instanceof Pte.Swap
+                        && actual.ptes().get(va) instanceof Pte.Swap
                         && before.mms().has(id)
                         && before.mm(id).present(va) != null;
                 boolean open = !after.mmapLocked(id)
-                        && is.ptes().get(va) instanceof Pte.Mapped entry
+                        && actual.ptes().get(va) instanceof Pte.Mapped entry
                         && entry.prot().compareTo(vma.prot()) > 0;
-                String what = !should.vmas().has(va)
-                        ? id + " has a VMA at " + va + " that it did not request"
-                        : should.vmas().at(va).mte() && !vma.mte()
-                                ? "accesses by " + id + " to " + va + " are no longer tag-checked"
-                                : taken
-                                        ? id + " has mlocked " + va + ", but it is swapped out"
-                                        : open ? id + " has a PTE at " + va + " that permits more than its VMA" : "";
-                if (!what.isEmpty()) {
-                    return new Harm("Agreement", what);
+                String harm = "";
+                if (!specified.vmas().has(va)) {
+                    harm = id + " has a VMA at " + va + " that it did not request";
+                } else if (specified.vmas().at(va).mte() && !vma.mte()) {
+                    harm = "accesses by " + id + " to " + va + " are no longer tag-checked";
+                } else if (taken) {
+                    harm = id + " has mlocked " + va + ", but it is swapped out";
+                } else if (open) {
+                    harm = id + " has a PTE at " + va + " that permits more than its VMA";
+                }
+                if (!harm.isEmpty()) {
+                    return new Harm("Agreement", harm);
                 }
             }
         }
@@ -111,10 +114,11 @@ public record Harm(String property, String words) {
     private static @Nullable Harm unwritten(Machine expected, Machine after) {
         for (MmId id : after.mms().keys()) {
             for (Va va : expected.mms().has(id) ? after.mm(id).ptes().keys() : List.<Va>of()) {
-                Pfn should = place(expected, expected.mm(id).ptes().get(va));
-                Pfn is = place(after, after.mm(id).ptes().at(va));
-                boolean newer = should != null && isDirty(expected, should);
-                boolean passes = is == null ? after.mm(id).ptes().at(va) instanceof Pte.Swap : !isDirty(after, is);
+                Pfn specified = place(expected, expected.mm(id).ptes().get(va));
+                Pfn actual = place(after, after.mm(id).ptes().at(va));
+                boolean newer = specified != null && isDirty(expected, specified);
+                boolean passes =
+                        actual == null ? after.mm(id).ptes().at(va) instanceof Pte.Swap : !isDirty(after, actual);
                 if (newer && passes) {
                     return new Harm(
                             "Agreement",
@@ -128,11 +132,14 @@ public record Harm(String property, String words) {
 
     /** The folio that holds a PTE's content, or null. */
     private static @Nullable Pfn place(Machine m, @Nullable Pte pte) {
-        Pfn page = pte instanceof Pte.Present entry
-                ? entry.page()
-                : pte instanceof Pte.Swap nonPresent
-                        ? m.cachedAt(nonPresent.slot())
-                        : pte instanceof Pte.Migration moving ? m.migrationTarget(moving.page()) : null;
+        Pfn page = null;
+        if (pte instanceof Pte.Present entry) {
+            page = entry.page();
+        } else if (pte instanceof Pte.Swap nonPresent) {
+            page = m.cachedAt(nonPresent.slot());
+        } else if (pte instanceof Pte.Migration moving) {
+            page = m.migrationTarget(moving.page());
+        }
         return page == null || m.free(page) ? null : m.head(page);
     }
 
@@ -148,17 +155,20 @@ public record Harm(String property, String words) {
     private static @Nullable Harm frame(Machine expected, Machine after) {
         boolean quiet = !after.mms().any(mm -> mm.call() != null);
         for (Pfn page : expected.folios().keys()) {
-            Folio should = expected.folio(page);
-            Folio is = after.folios().get(page);
-            String what = is == null
-                    ? after.free(page) ? " is freed while still in use" : ""
-                    : quiet && is.locked() && !should.locked()
-                            ? " is never unlocked, so its waiters hang"
-                            : isDirty(expected, page) && !isDirty(after, page)
-                                    ? " is wrongly marked clean, so reclaim may discard its content"
-                                    : "";
-            if (!what.isEmpty()) {
-                return new Harm("Agreement", "page frame " + page + what);
+            Folio specified = expected.folio(page);
+            Folio actual = after.folios().get(page);
+            String harm = "";
+            if (actual == null) {
+                if (after.free(page)) {
+                    harm = " is freed while still in use";
+                }
+            } else if (quiet && actual.locked() && !specified.locked()) {
+                harm = " is never unlocked, so its waiters hang";
+            } else if (isDirty(expected, page) && !isDirty(after, page)) {
+                harm = " is wrongly marked clean, so reclaim may discard its content";
+            }
+            if (!harm.isEmpty()) {
+                return new Harm("Agreement", "page frame " + page + harm);
             }
         }
         return null;

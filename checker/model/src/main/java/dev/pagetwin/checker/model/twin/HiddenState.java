@@ -52,8 +52,8 @@ public final class HiddenState {
     /** The number of swap slots with saved tags. */
     public int savedTagsCount() {
         int n = 0;
-        for (boolean one : kept) {
-            n += one ? 1 : 0;
+        for (boolean isKept : kept) {
+            n += isKept ? 1 : 0;
         }
         return n;
     }

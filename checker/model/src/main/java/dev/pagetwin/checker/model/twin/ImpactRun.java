@@ -125,7 +125,8 @@ public final class ImpactRun {
             // Retrying from an earlier state is a livelock.
             if (answer.equals(AGAIN)
                     && !expected.equals(AGAIN)
-                    && seen.stream().anyMatch(then -> other.implMachine(then).equals(then))) {
+                    && seen.stream()
+                            .anyMatch(earlier -> other.implMachine(earlier).equals(earlier))) {
                 return Harm.endless(Ops.kindOf(ops.get(ops.size() - 1)).name());
             }
             boolean sameResult =

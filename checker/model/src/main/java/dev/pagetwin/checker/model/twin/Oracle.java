@@ -36,10 +36,10 @@ public final class Oracle {
 
     /** The names of the violated invariants, assuming correct reference counts. */
     public List<String> judge(Machine m) {
-        ReferenceCounts all = counted == null ? new ReferenceCounts(m.bounds()) : counted;
-        counted = all;
-        all.count(m);
-        return judge(m, all.accounting());
+        ReferenceCounts counts = counted == null ? new ReferenceCounts(m.bounds()) : counted;
+        counted = counts;
+        counts.count(m);
+        return judge(m, counts.accounting());
     }
 
     /** The names of the violated invariants, in catalogue order. */

@@ -74,7 +74,11 @@ public final class Remaining {
         int steps = 0;
         for (int slot = 0; slot < m.bounds().slots(); slot++) {
             SlotState state = m.slot(SlotId.of(slot)).state();
-            steps += state == SlotState.FREE ? 0 : state == SlotState.IN_SLOT_CACHE ? 1 : 2;
+            steps += switch (state) {
+                case FREE -> 0;
+                case IN_SLOT_CACHE -> 1;
+                default -> 2;
+            };
         }
         return steps;
     }

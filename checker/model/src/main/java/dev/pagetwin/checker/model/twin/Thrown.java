@@ -43,12 +43,12 @@ public final class Thrown {
             }
             if (isForeign(frame)) {
                 String place = frame.getFileName() + ":" + frame.getLineNumber();
-                String what = thrownByJvm(e) && e.getMessage() != null
+                String typePrefix = thrownByJvm(e) && e.getMessage() != null
                         ? ""
                         : e.getClass().getSimpleName() + ": ";
                 return e instanceof HangDetector.Hang
                         ? place + ": " + message(e)
-                        : place + ", in " + frame.getMethodName() + ": " + what + message(e);
+                        : place + ", in " + frame.getMethodName() + ": " + typePrefix + message(e);
             }
         }
         return null;

@@ -66,19 +66,19 @@ final class TreeDiff {
             maps(path, ONE.getOrDefault(name, name), s, i);
             return;
         }
-        String here = path.isEmpty() ? name : path + " / " + name;
+        String childPath = path.isEmpty() ? name : path + " / " + name;
         boolean leaf = spec instanceof Id || spec == null || impl == null || spec.getClass() != impl.getClass();
         if (!leaf && spec instanceof Record s && impl instanceof Record i) {
-            records(here, s, i);
+            records(childPath, s, i);
         } else {
-            found.add(new Difference(here, ValueText.text(spec), ValueText.text(impl)));
+            found.add(new Difference(childPath, ValueText.text(spec), ValueText.text(impl)));
         }
     }
 
-    private void maps(String path, String one, IdMap<?, ?> spec, IdMap<?, ?> impl) {
+    private void maps(String path, String singular, IdMap<?, ?> spec, IdMap<?, ?> impl) {
         for (int i = 0; i < spec.universe().size(); i++) {
             String symbol = spec.universe().get(i).symbol();
-            values(path, one + " " + symbol, value(spec, i), value(impl, i));
+            values(path, singular + " " + symbol, value(spec, i), value(impl, i));
         }
     }
 

@@ -26,8 +26,8 @@ public final class ValueReader {
             Object value = Records.get(record, component);
             String name = TreeDiff.label(component);
             if (value instanceof IdMap<?, ?> map) {
-                String one = TreeDiff.ONE.getOrDefault(name, name);
-                entries(path.isEmpty() ? one : path + " / " + one, map, parts);
+                String singular = TreeDiff.ONE.getOrDefault(name, name);
+                entries(path.isEmpty() ? singular : path + " / " + singular, map, parts);
             } else {
                 part(path.isEmpty() ? name : path + " / " + name, value, parts);
             }

@@ -42,8 +42,10 @@ public final class ValueText {
         if (value instanceof Enum<?> constant) {
             return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
         }
-        if (value instanceof Collection<?> all) {
-            return all.isEmpty() ? "none" : all.stream().map(ValueText::text).collect(Collectors.joining("; "));
+        if (value instanceof Collection<?> collection) {
+            return collection.isEmpty()
+                    ? "none"
+                    : collection.stream().map(ValueText::text).collect(Collectors.joining("; "));
         }
         return value instanceof Record r ? record(r) : value.toString();
     }

@@ -16,10 +16,10 @@ import org.junit.jupiter.api.TestFactory;
 /** The exact message for each kind of parse error. */
 class ErrorTest {
     /** A substitution in the sample, and the expected message after {@code f.cex:}. */
-    private record Row(String what, String from, String to, String message) {}
+    private record Row(String name, String from, String to, String message) {}
 
-    private static Row row(String what, String from, String to, String message) {
-        return new Row(what, from, to, message);
+    private static Row row(String name, String from, String to, String message) {
+        return new Row(name, from, to, message);
     }
 
     private static final String REGIONS =
@@ -372,7 +372,7 @@ class ErrorTest {
 
     private static List<DynamicTest> tests(List<Row> rows) {
         return rows.stream()
-                .map(row -> DynamicTest.dynamicTest(row.what(), () -> {
+                .map(row -> DynamicTest.dynamicTest(row.name(), () -> {
                     assertThat(Samples.TEXT).contains(row.from());
                     int at = Samples.TEXT.indexOf(row.from());
                     String text = Samples.TEXT.substring(0, at)

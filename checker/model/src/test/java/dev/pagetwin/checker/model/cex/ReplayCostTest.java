@@ -22,7 +22,7 @@ class ReplayCostTest {
 
     private static Counterexample cex(Bounds bounds, int steps) throws CexException {
         Counterexample sample = Counterexamples.parse("sample", Samples.TEXT);
-        List<Step> all = Collections.nCopies(steps, sample.steps().get(0));
+        List<Step> repeated = Collections.nCopies(steps, sample.steps().get(0));
         return new Counterexample(
                 sample.id(),
                 sample.title(),
@@ -34,7 +34,7 @@ class ReplayCostTest {
                 new Minimal(steps, null, Minimal.Claim.UNFINISHED),
                 sample.source(),
                 sample.description(),
-                all,
+                repeated,
                 new Divergence(FailureClass.DIVERGENCE, steps, List.of(), List.of()),
                 null,
                 sample.why());

@@ -218,7 +218,7 @@ final class Samples {
         return random.nextBoolean() ? 1 + random.nextInt(Math.min(4, most)) : 1 + random.nextInt(most);
     }
 
-    private <T> T one(T[] all) {
-        return all[random.nextInt(all.length)];
+    private <T> T one(T[] choices) {
+        return choices[random.nextInt(choices.length)];
     }
 }

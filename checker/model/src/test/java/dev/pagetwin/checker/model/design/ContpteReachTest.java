@@ -70,14 +70,14 @@ class ContpteReachTest {
     }
 
     /** The contpte folds and unfolds after a whole folio is mapped as one block. */
-    private List<String> folded(String preset, int order, Op... then) {
+    private List<String> folded(String preset, int order, Op... laterOps) {
         Preset found = Objects.requireNonNull(Presets.named(preset));
         List<Op> alphabet = found.alphabet().stream().flatMap(List::stream).toList();
         Op tagged = new Mmap(A, V0, 1 << order, Prot.RW, true);
         Op untagged = new Mmap(A, V0, 1 << order, Prot.RW, false);
         List<Op> ops = new ArrayList<>(
                 List.of(alphabet.contains(tagged) ? tagged : untagged, new Large.Fault(A, V0, order, P0)));
-        ops.addAll(List.of(then));
+        ops.addAll(List.of(laterOps));
         assertThat(alphabet).containsAll(ops);
         Machine m = Machine.boot(found.bounds());
         for (Op op : ops) {

@@ -21,8 +21,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("slow")
 class TagStorageDesignTest {
     private static @Nullable Integer divergesAfter(Design design, String preset) throws IOException {
-        Question all = Question.all(Objects.requireNonNull(Presets.named(preset)), design, true);
-        ExplorationResult explored = Exploration.of(all, Options.defaults());
+        Question question = Question.all(Objects.requireNonNull(Presets.named(preset)), design, true);
+        ExplorationResult explored = Exploration.of(question, Options.defaults());
         List<?> failing = explored.failing();
         return failing == null ? null : failing.size();
     }

@@ -51,13 +51,13 @@ class SlicesTest {
         SliceWork work = new SliceWork(model, PARTITIONS, slices);
         SlicedSearch course = new SlicedSearch(model, ProgressListener.NONE);
         List<List<Slice>> levels = new ArrayList<>();
-        List<Slice> all = IntStream.range(0, slices).mapToObj(work::empty).toList();
+        List<Slice> allSlices = IntStream.range(0, slices).mapToObj(work::empty).toList();
         List<ShuffleMessage> messages = work.initial();
         List<SentKeys> known =
                 new ArrayList<>(IntStream.range(0, slices).mapToObj(work::sent).toList());
         do {
             List<Slice> next = new ArrayList<>();
-            for (Slice slice : all) {
+            for (Slice slice : allSlices) {
                 next.add(work.accept(
                         slice,
                         messages.stream()
@@ -65,11 +65,11 @@ class SlicesTest {
                                 .sorted(Comparator.comparingLong(ShuffleMessage::address))
                                 .iterator()));
             }
-            all = next.stream().map(SlicesTest::carried).toList();
-            levels.add(all);
-            course.take(all.stream().map(Slice::summary).toList());
+            allSlices = next.stream().map(SlicesTest::carried).toList();
+            levels.add(allSlices);
+            course.take(allSlices.stream().map(Slice::summary).toList());
             List<ShuffleMessage> sent = new ArrayList<>();
-            all.forEach(slice -> sent.addAll(way.sent(work, slice, levels.size(), known)));
+            allSlices.forEach(slice -> sent.addAll(way.sent(work, slice, levels.size(), known)));
             messages = sent;
         } while (course.hasMore());
         return course.outcome((level, position) -> Slice.origin(
@@ -232,16 +232,16 @@ class SlicesTest {
             runs = ArrivedKeys.with(runs, arrivals.runWithout(arrivals.in(runs)), width);
             assertThat(runs.length).isLessThan(12);
         }
-        ArrivedKeys all = new ArrivedKeys(width, 10);
+        ArrivedKeys arrived = new ArrivedKeys(width, 10);
         int keys = 0;
         for (long[] run : runs) {
             for (int at = 0; at < run.length; at += width) {
-                assertThat(all.add(run, at, Hash.at(run, at, width))).isTrue();
+                assertThat(arrived.add(run, at, Hash.at(run, at, width))).isTrue();
                 keys++;
             }
         }
-        assertThat(keys).isEqualTo(all.size()).isBetween(28_000, 30_000);
-        long[] inOrder = all.runWithout(new BitSet());
+        assertThat(keys).isEqualTo(arrived.size()).isBetween(28_000, 30_000);
+        long[] inOrder = arrived.runWithout(new BitSet());
         long[] merged = {};
         for (long[] run : runs) {
             merged = ArrivedKeys.merged(merged, run, width);

@@ -29,13 +29,13 @@ record Tangle(int nodes, int degree, long seed) implements Model {
 
     List<Integer> successors(int node) {
         Random random = new Random(seed * 31 + node * 1_000_003L);
-        List<Integer> all = new ArrayList<>();
+        List<Integer> successors = new ArrayList<>();
         if (random.nextInt(20) > 0) {
             for (int i = random.nextInt(2 * degree); i >= 0; i--) {
-                all.add(random.nextInt(nodes));
+                successors.add(random.nextInt(nodes));
             }
         }
-        return all;
+        return successors;
     }
 
     @Override

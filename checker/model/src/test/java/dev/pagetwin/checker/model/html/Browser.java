@@ -196,11 +196,11 @@ final class Browser implements AutoCloseable {
 
     /** The errors that the page reported. */
     List<String> errors() {
-        List<String> all = new ArrayList<>();
-        events("Runtime.exceptionThrown").forEach(e -> all.add(e.toString()));
-        events("Runtime.consoleAPICalled").forEach(e -> all.add(e.toString()));
-        events("Log.entryAdded").forEach(e -> all.add(e.toString()));
-        return all;
+        List<String> errors = new ArrayList<>();
+        events("Runtime.exceptionThrown").forEach(e -> errors.add(e.toString()));
+        events("Runtime.consoleAPICalled").forEach(e -> errors.add(e.toString()));
+        events("Log.entryAdded").forEach(e -> errors.add(e.toString()));
+        return errors;
     }
 
     private List<JsonObject> events(String method) {

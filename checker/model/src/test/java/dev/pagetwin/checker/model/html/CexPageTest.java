@@ -85,7 +85,7 @@ class CexPageTest {
         Set<Integer> split = new TreeSet<>();
         report.lanes()
                 .forEach(lane -> lane.changes().stream()
-                        .filter(change -> change.attributes().stream().anyMatch(one -> one.impl() != null))
+                        .filter(change -> change.attributes().stream().anyMatch(attribute -> attribute.impl() != null))
                         .forEach(change -> split.add(change.step())));
         // Where states are compared, the first difference ends the run.
         if (cex.compare() == Compare.STATE) {
@@ -111,7 +111,7 @@ class CexPageTest {
         for (List<EnabledOps> kinds : report.possible()) {
             assertThat(kinds).isNotEmpty().allSatisfy(kind -> {
                 int stopped = kind.stopped().values().stream().mapToInt(n -> n).sum();
-                assertThat(kind.possible() + stopped).as(kind.name()).isEqualTo(kind.all());
+                assertThat(kind.possible() + stopped).as(kind.name()).isEqualTo(kind.combinations());
             });
         }
         assertThat(report.possible().get(9))

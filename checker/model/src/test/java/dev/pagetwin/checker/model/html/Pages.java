@@ -40,16 +40,16 @@ public final class Pages {
 
     /** The committed counterexamples of all seeded bugs. */
     static List<Counterexample> committed() throws Exception {
-        List<Counterexample> all = new ArrayList<>();
+        List<Counterexample> counterexamples = new ArrayList<>();
         try (Stream<Path> files = Files.walk(COMMITTED)) {
             for (Path file : files.filter(f -> f.toString().endsWith(Counterexamples.ENDING))
                     .filter(f -> !f.startsWith(COMMITTED.resolve("syscalls")))
                     .sorted()
                     .toList()) {
-                all.add(Counterexamples.load(file));
+                counterexamples.add(Counterexamples.load(file));
             }
         }
-        return all;
+        return counterexamples;
     }
 
     /** A committed counterexample. */

@@ -35,11 +35,11 @@ final class Schema {
                             .forEach(name ->
                                     expect(value.getAsJsonObject().has(name.getAsString()), at, "lacks " + name));
                 case "properties" ->
-                    constraint.getAsJsonObject().asMap().forEach((name, of) -> {
+                    constraint.getAsJsonObject().asMap().forEach((name, propertySchema) -> {
                         if (value.getAsJsonObject().has(name)) {
                             check(
                                     at + "/" + name,
-                                    of.getAsJsonObject(),
+                                    propertySchema.getAsJsonObject(),
                                     value.getAsJsonObject().get(name));
                         }
                     });
@@ -79,12 +79,15 @@ final class Schema {
             return "object";
         }
         JsonPrimitive primitive = value.getAsJsonPrimitive();
-        return primitive.isBoolean() ? "boolean" : primitive.isNumber() ? "integer" : "string";
+        if (primitive.isBoolean()) {
+            return "boolean";
+        }
+        return primitive.isNumber() ? "integer" : "string";
     }
 
-    private void expect(boolean good, String at, String what) {
+    private void expect(boolean good, String at, String problem) {
         if (!good && errors.size() < 20) {
-            errors.add(at + ": " + what);
+            errors.add(at + ": " + problem);
         }
     }
 }

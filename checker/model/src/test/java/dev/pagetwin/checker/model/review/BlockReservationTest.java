@@ -85,16 +85,16 @@ class BlockReservationTest {
             boolean power = Integer.bitCount(block) == 1;
             for (int order = 0; order < ORDERS; order++) {
                 int tagPages = Math.max((1 << order) / Region.RATIO, 1);
-                int few = 0;
+                int tooFew = 0;
                 for (int first : aligned(0, block, 1 << order)) {
                     Reserved reserved = reserved(V3, 0, block, order, first);
-                    few += reserved.missing() > 0 ? 1 : 0;
+                    tooFew += reserved.missing() > 0 ? 1 : 0;
                     assertThat(reserved.surplus()).isZero();
                 }
                 if (power) {
-                    assertThat(few > 0).isEqualTo(block >= 2 && tagPages / block >= 2);
+                    assertThat(tooFew > 0).isEqualTo(block >= 2 && tagPages / block >= 2);
                 } else if (order < 6) {
-                    assertThat(few).isZero();
+                    assertThat(tooFew).isZero();
                 }
             }
         }
@@ -158,8 +158,9 @@ class BlockReservationTest {
     void inARegionThatStartsElsewhereAllThatWasPostedReservesTooFewOfOnePage(int start, int order, double share) {
         for (Formula way : List.of(V2, REPLY, V3)) {
             List<Integer> firsts = aligned(start, 1, 1 << order);
-            IntPredicate few = first -> reserved(way, start, 1, order, first).missing() > 0;
-            long wrong = firsts.stream().filter(few::test).count();
+            IntPredicate reservesTooFew =
+                    first -> reserved(way, start, 1, order, first).missing() > 0;
+            long wrong = firsts.stream().filter(reservesTooFew::test).count();
             assertThat(wrong).isEqualTo(Math.round(share * firsts.size()));
         }
     }
@@ -205,7 +206,7 @@ class BlockReservationTest {
     void inScaledBoundsEachHoleIsThereToo(
             String name, int start, int block, int order, int first, int reserved, int missing, int surplus) {
         Formula way = BlockReservation.FORMULAS.stream()
-                .filter(each -> each.name().equals(name))
+                .filter(candidate -> candidate.name().equals(name))
                 .findFirst()
                 .orElseThrow();
         Region region = new Region(start, 48, start + 48, 12, block, 4);

@@ -136,7 +136,7 @@ class TagStorageCountsTest {
         void at(int block, int order, int first);
     }
 
-    private static void everywhere(List<Integer> sizes, Each each) {
+    private static void everywhere(List<Integer> sizes, Each check) {
         for (int block : sizes) {
             for (int order = 0; order < ORDERS; order++) {
                 int pages = 1 << order;
@@ -144,7 +144,7 @@ class TagStorageCountsTest {
                     if (first >= pages * block || first >= 8 * Math.max(pages, Region.RATIO)) {
                         break;
                     }
-                    each.at(block, order, first);
+                    check.at(block, order, first);
                 }
             }
         }
@@ -265,13 +265,13 @@ class TagStorageCountsTest {
 
     @Test
     void oneUserForEachReservationReleasesABlockWithTheFirstPageThatIsFreed() {
-        Formula each = new Formula("pre-rfc", region -> new BlockRange(region) {
+        Formula perPage = new Formula("pre-rfc", region -> new BlockRange(region) {
             @Override
             public int users(int pfn, int pages, int block) {
                 return Math.min(super.users(pfn, pages, block), 1);
             }
         });
-        Storage storage = reserved(each, 0, 16, 9, 512);
+        Storage storage = reserved(perPage, 0, 16, 9, 512);
         storage.free(512, 1);
         assertThat(storage.outcome()).isEqualTo(new Outcome(0, 0, 1));
         assertThat(storage.users.values())

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class HarmSearchTest {
     private static Counterexample withHarm(String id, long steps) throws IOException, CexException {
         SeededBug bug = SeededBugs.ALL.stream()
-                .filter(one -> one.id().equals(id))
+                .filter(candidate -> candidate.id().equals(id))
                 .findFirst()
                 .orElseThrow();
         Preset preset = Objects.requireNonNull(Presets.named(bug.preset()));

@@ -38,10 +38,10 @@ class RaceCoverageTest {
 
     @Test
     void nothingIsReachedBeforeAnythingIsCounted() {
-        RaceCoverage none = new RaceCoverage();
-        assertThat(none.reached()).isZero();
-        assertThat(none.reachedThoughImpossible()).isEmpty();
-        assertThat(none.neverReached()).isNotEmpty().allMatch(race -> ImpossibleRaces.why(race) == null);
+        RaceCoverage empty = new RaceCoverage();
+        assertThat(empty.reached()).isZero();
+        assertThat(empty.reachedThoughImpossible()).isEmpty();
+        assertThat(empty.neverReached()).isNotEmpty().allMatch(race -> ImpossibleRaces.why(race) == null);
     }
 
     @Test
@@ -72,14 +72,14 @@ class RaceCoverageTest {
 
     @Test
     void countsOfTwoSearchesAddUp() {
-        RaceCoverage one = new RaceCoverage();
+        RaceCoverage first = new RaceCoverage();
         RaceCoverage other = new RaceCoverage();
-        one.count(inSwapoff(), kind("unuse"));
+        first.count(inSwapoff(), kind("unuse"));
         other.count(inSwapoff(), kind("unuse"));
         other.count(inSwapoff(), kind("load"));
-        one.add(other);
+        first.add(other);
         int swapoff = InFlight.ALL.indexOf(inFlight("swapoff"));
-        assertThat(one.taken(swapoff, Ops.KINDS.indexOf(kind("unuse")))).isEqualTo(2);
-        assertThat(one.reached()).isEqualTo(2);
+        assertThat(first.taken(swapoff, Ops.KINDS.indexOf(kind("unuse")))).isEqualTo(2);
+        assertThat(first.reached()).isEqualTo(2);
     }
 }

@@ -29,17 +29,17 @@ class RandomSearchTest {
     /** The presets together cover every operation and every property's precondition, so no check is vacuous. */
     @Test
     void everyOperationAndEveryPreconditionIsReachedOverThePresets() {
-        Coverage all = new Coverage();
+        Coverage total = new Coverage();
         for (Preset preset : Presets.DEFAULT) {
             RandomSearch search = new RandomSearch(preset, Designs.reference(), Compare.STATE);
             assertThat(search.run(2, Limit.ofSteps(STEPS), Progress.NONE)).isNull();
             assertThat(search.coverage().steps()).isEqualTo(STEPS);
-            all.add(search.coverage());
+            total.add(search.coverage());
         }
-        assertThat(all.operations())
+        assertThat(total.operations())
                 .allSatisfy((name, counts) ->
                         assertThat(counts.taken() + counts.failed()).as(name).isPositive());
-        assertThat(all.preconditions())
+        assertThat(total.preconditions())
                 .allSatisfy((name, reached) -> assertThat(reached).as(name).isPositive());
     }
 

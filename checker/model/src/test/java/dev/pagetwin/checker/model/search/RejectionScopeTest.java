@@ -62,11 +62,11 @@ class RejectionScopeTest {
             Set<Integer> enabled = new TreeSet<>();
             for (Op op : alphabet.get(i)) {
                 int subject = RejectionScope.subject(kind, op);
-                Rejection no = op.guard(m);
-                if (no == null) {
+                Rejection rejection = op.guard(m);
+                if (rejection == null) {
                     enabled.add(subject);
-                } else if (subject >= 0 && RejectionScope.of(kind, op).contains(no)) {
-                    hopeless.put(subject, no);
+                } else if (subject >= 0 && RejectionScope.of(kind, op).contains(rejection)) {
+                    hopeless.put(subject, rejection);
                 }
             }
             hopeless.keySet().retainAll(enabled);

@@ -60,11 +60,11 @@ class RoomTest {
     @CsvSource({"fork, fork.copy-pte", "mremap, mremap.move-pte"})
     @Tag("slow")
     void aCallThatGoesPteByPteFailsHalfWayWhileAPageIsInSwap(String path, String step) {
-        Predicate<Preset> has = preset -> preset.bounds().vas() > 1
+        Predicate<Preset> hasRoom = preset -> preset.bounds().vas() > 1
                 && !preset.frozen().contains(path)
                 && (Preset.CORE.contains(path) || preset.paths().contains(path));
         assertThat(happens(
-                        has,
+                        hasRoom,
                         (before, op, outcome) -> outcome.result() instanceof Result.Failed
                                 && Ops.kindOf(op).name().equals(step)
                                 && before.slots().any(slot -> slot.state() == SlotState.IN_USE)
@@ -75,10 +75,10 @@ class RoomTest {
     @ParameterizedTest
     @EnumSource(SaveAt.class)
     void whereverTagsAreSavedThoseOfTwoPagesAreAwayAtOnce(SaveAt save) {
-        Predicate<Preset> has = preset ->
+        Predicate<Preset> hasRoom = preset ->
                 preset.bounds().slots() > 1 && preset.bounds().profile().save() == save;
         assertThat(happens(
-                        has,
+                        hasRoom,
                         (before, op, outcome) -> before.slots().keys().stream()
                                         .filter(id -> before.slot(id).expected().tagged())
                                         .count()

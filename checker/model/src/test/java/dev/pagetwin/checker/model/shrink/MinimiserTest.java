@@ -118,27 +118,29 @@ class MinimiserTest {
         assertShortest(Case.of(WIDE, SHARED), shortest);
     }
 
-    private static void assertShortest(Case of, String... expected) {
+    private static void assertShortest(Case testCase, String... expected) {
         for (int seed = 1; seed <= SEEDS; seed++) {
-            List<Op> ops = of.walk(DIVERGENCE, seed);
-            MinimisedRun minimised = of.minimise(ops, DIVERGENCE);
+            List<Op> ops = testCase.walk(DIVERGENCE, seed);
+            MinimisedRun minimised = testCase.minimise(ops, DIVERGENCE);
             assertThat(minimised.ops())
                     .as("seed " + seed)
                     .extracting(OpText::of)
                     .containsExactly(expected);
             assertThat(minimised.from()).isEqualTo(ops.size());
             assertThat(minimised.exhausted()).isFalse();
-            assertThat(minimised.run()).isEqualTo(of.toy.run(minimised.ops()));
+            assertThat(minimised.run()).isEqualTo(testCase.toy.run(minimised.ops()));
         }
     }
 
     @Test
     void neverSlipsToAnotherFailureClass() {
-        Case of = Case.of("swap+fork", SHARED, CRASH);
+        Case testCase = Case.of("swap+fork", SHARED, CRASH);
         FailureIdentity crash = new FailureIdentity(FailureClass.CRASH, List.of());
         for (int seed = 1; seed <= SEEDS; seed++) {
-            assertThat(of.minimise(of.walk(DIVERGENCE, seed), DIVERGENCE).ops()).hasSize(12);
-            MinimisedRun crashing = of.minimise(of.walk(crash, seed), crash);
+            assertThat(testCase.minimise(testCase.walk(DIVERGENCE, seed), DIVERGENCE)
+                            .ops())
+                    .hasSize(12);
+            MinimisedRun crashing = testCase.minimise(testCase.walk(crash, seed), crash);
             assertThat(crash.keeps(crashing.run().divergence())).isTrue();
             assertThat(crashing.ops())
                     .extracting(OpText::of)
@@ -153,13 +155,13 @@ class MinimiserTest {
 
     @Test
     void keepsTheFirstViolatedPropertyUnlessOnlyTheClassMatters() {
-        Case of = Case.of("swap+fork", SHARED, ALONE);
-        List<Op> ops = of.walk(new FailureIdentity(FailureClass.DIVERGENCE, SHARED.breaks()), 1);
-        var target = Objects.requireNonNull(of.toy.run(ops).divergence());
+        Case testCase = Case.of("swap+fork", SHARED, ALONE);
+        List<Op> ops = testCase.walk(new FailureIdentity(FailureClass.DIVERGENCE, SHARED.breaks()), 1);
+        var target = Objects.requireNonNull(testCase.toy.run(ops).divergence());
         assertThat(FailureIdentity.of(target))
                 .isEqualTo(new FailureIdentity(FailureClass.DIVERGENCE, List.of("NoLostTags")));
-        assertThat(of.minimise(ops, FailureIdentity.of(target)).ops()).hasSize(12);
-        assertThat(of.minimise(ops, new FailureIdentity(target.failure(), List.of()))
+        assertThat(testCase.minimise(ops, FailureIdentity.of(target)).ops()).hasSize(12);
+        assertThat(testCase.minimise(ops, new FailureIdentity(target.failure(), List.of()))
                         .ops())
                 .hasSize(10);
     }
@@ -167,12 +169,12 @@ class MinimiserTest {
     @Test
     @Tag("slow")
     void sameInSameOutAndASecondTimeChangesNothing() {
-        for (Case of : List.of(Case.of("tiny-swap", ALONE), Case.of("fork+swapoff", SHARED))) {
+        for (Case testCase : List.of(Case.of("tiny-swap", ALONE), Case.of("fork+swapoff", SHARED))) {
             for (int seed = 1; seed <= 3; seed++) {
-                List<Op> ops = of.walk(DIVERGENCE, 100 + seed);
-                MinimisedRun once = of.minimise(ops, DIVERGENCE);
-                assertThat(of.minimise(ops, DIVERGENCE)).isEqualTo(once);
-                MinimisedRun twice = of.minimise(once.ops(), DIVERGENCE);
+                List<Op> ops = testCase.walk(DIVERGENCE, 100 + seed);
+                MinimisedRun once = testCase.minimise(ops, DIVERGENCE);
+                assertThat(testCase.minimise(ops, DIVERGENCE)).isEqualTo(once);
+                MinimisedRun twice = testCase.minimise(once.ops(), DIVERGENCE);
                 assertThat(twice.ops()).isEqualTo(once.ops());
                 assertThat(twice.run()).isEqualTo(once.run());
             }
@@ -181,27 +183,28 @@ class MinimiserTest {
 
     @Test
     void stopsWhenTheBudgetIsUsedUpAndStillFails() {
-        Case of = Case.of("tiny-swap", ALONE);
-        List<Op> ops = of.walk(DIVERGENCE, 1);
+        Case testCase = Case.of("tiny-swap", ALONE);
+        List<Op> ops = testCase.walk(DIVERGENCE, 1);
         for (int trials : new int[] {1, 2, 10, 50}) {
             int[] runs = {0};
             Trial counted = candidate -> {
                 runs[0]++;
-                return of.toy.run(candidate);
+                return testCase.toy.run(candidate);
             };
-            MinimisedRun some =
-                    Minimiser.minimise(of.preset.bounds(), ops, DIVERGENCE, counted, new ShrinkBudget(trials));
-            assertThat(some.exhausted()).isTrue();
-            assertThat(some.trials()).isEqualTo(trials).isEqualTo(runs[0]);
-            assertThat(DIVERGENCE.keeps(of.toy.run(some.ops()).divergence())).isTrue();
-            assertThat(some.ops().size()).isBetween(12, 200);
+            MinimisedRun partial =
+                    Minimiser.minimise(testCase.preset.bounds(), ops, DIVERGENCE, counted, new ShrinkBudget(trials));
+            assertThat(partial.exhausted()).isTrue();
+            assertThat(partial.trials()).isEqualTo(trials).isEqualTo(runs[0]);
+            assertThat(DIVERGENCE.keeps(testCase.toy.run(partial.ops()).divergence()))
+                    .isTrue();
+            assertThat(partial.ops().size()).isBetween(12, 200);
         }
     }
 
     @Test
     void refusesOperationsThatDoNotFail() {
-        Case of = Case.of("tiny-swap", ALONE);
-        assertThatIllegalArgumentException().isThrownBy(() -> of.minimise(List.of(), DIVERGENCE));
+        Case testCase = Case.of("tiny-swap", ALONE);
+        assertThatIllegalArgumentException().isThrownBy(() -> testCase.minimise(List.of(), DIVERGENCE));
     }
 
     /** The specification rejects a tag load through an untagged PTE; this fake does not. */
@@ -214,9 +217,9 @@ class MinimiserTest {
 
     @Test
     void aRejectedStepStaysIfTheFailureIsThere() {
-        Case of = Case.of("small-mix", new AnswersTheRejected());
+        Case testCase = Case.of("small-mix", new AnswersTheRejected());
         for (int seed = 1; seed <= 2; seed++) {
-            MinimisedRun minimised = of.minimise(of.walk(DIVERGENCE, seed), DIVERGENCE);
+            MinimisedRun minimised = testCase.minimise(testCase.walk(DIVERGENCE, seed), DIVERGENCE);
             assertThat(minimised.ops())
                     .extracting(OpText::of)
                     .containsExactly(
@@ -236,7 +239,7 @@ class MinimiserTest {
 
     @Test
     void valuesThatHaveToAgreeGetPlainTogether() {
-        Case of = Case.of("real", new ReadsZero());
+        Case testCase = Case.of("real", new ReadsZero());
         MmId mm = MmId.of(0);
         Va va = Va.of(3);
         List<Op> ops = new ArrayList<>(List.of(
@@ -245,7 +248,7 @@ class MinimiserTest {
                 new Stg(mm, va, 201, 13),
                 new Ldg(mm, va, 201)));
         ops.addAll(1, Collections.nCopies(60, new Fault(mm, Va.of(2), false, null)));
-        assertThat(of.minimise(ops, DIVERGENCE).ops())
+        assertThat(testCase.minimise(ops, DIVERGENCE).ops())
                 .extracting(OpText::of)
                 .containsExactly(
                         "mmap mm=A va=v0 len=1 prot=rw mte=yes",

@@ -76,11 +76,11 @@ class StepCheckerTest {
 
     /** A design with a bad array index. */
     public static final class Beyond extends MteSwapTags {
-        private final int[] one = new int[1];
+        private final int[] singleElement = new int[1];
 
         @Override
         public void prepNewPage(int pfn, boolean zero, boolean zeroTags) {
-            one[one.length]++;
+            singleElement[singleElement.length]++;
         }
     }
 

@@ -30,15 +30,15 @@ class SlotIndexTest {
         for (int i = 0; i < STEPS; i++) {
             long key = key(random);
             long old = expected.getOrDefault(key, 0L);
-            int what = random.nextInt(3 * STEPS);
-            if (what == 0) {
+            int choice = random.nextInt(3 * STEPS);
+            if (choice == 0) {
                 index.clear();
                 expected.clear();
-            } else if (what % 3 == 0) {
+            } else if (choice % 3 == 0) {
                 long value = 1 + random.nextInt(9);
                 assertThat(index.put(key, value)).isEqualTo(old);
                 expected.put(key, value);
-            } else if (what % 3 == 1) {
+            } else if (choice % 3 == 1) {
                 assertThat(index.remove(key)).isEqualTo(old);
                 expected.remove(key);
             } else {

@@ -28,14 +28,14 @@ class TagRunsTest {
         private final int granules;
         private final TagRuns runs;
         private final byte[] packed;
-        private final byte[] back;
+        private final byte[] decoded;
         private final byte[] code;
 
         Trip(int granules) {
             this.granules = granules;
             this.runs = new TagRuns(granules);
             this.packed = new byte[(granules + 1) >> 1];
-            this.back = new byte[packed.length];
+            this.decoded = new byte[packed.length];
             this.code = new byte[4 * granules + 32];
         }
 
@@ -54,27 +54,27 @@ class TagRunsTest {
             assertThat(code[3 + size]).as("what lies behind the code").isEqualTo((byte) 0xff);
             Arrays.fill(code, 3 + size, 3 + size + 9, (byte) 0);
             dirty();
-            runs.decode(code, 3, size + 9, back);
+            runs.decode(code, 3, size + 9, decoded);
             same();
             if (bits <= Long.SIZE) {
                 long inline = runs.inline();
                 dirty();
-                runs.decode(inline, back);
+                runs.decode(inline, decoded);
                 same();
             }
             return bits;
         }
 
         private void dirty() {
-            Arrays.fill(back, (byte) 0x5a);
+            Arrays.fill(decoded, (byte) 0x5a);
         }
 
         private void same() {
             if ((granules & 1) != 0) {
-                back[granules >> 1] &= 0xf;
+                decoded[granules >> 1] &= 0xf;
             }
-            if (!Arrays.equals(back, packed)) {
-                assertThat(back).containsExactly(packed);
+            if (!Arrays.equals(decoded, packed)) {
+                assertThat(decoded).containsExactly(packed);
             }
         }
     }

@@ -41,7 +41,7 @@ public final class ClusterEngine implements Engine {
                 UUID.randomUUID(),
                 Codec.encode(new Shipment.Origin(campaign, Shipment.PROCESS, cache.root(), mirror)),
                 files);
-        this.driver = cluster.callback(any -> String.valueOf(stop.requested()));
+        this.driver = cluster.callback(unused -> String.valueOf(stop.requested()));
     }
 
     @Override

@@ -57,12 +57,12 @@ final class Codec {
 
         @Override
         public Job deserialize(JsonElement json, Type type, JsonDeserializationContext context) {
-            Map.Entry<String, JsonElement> only =
+            Map.Entry<String, JsonElement> soleEntry =
                     json.getAsJsonObject().entrySet().iterator().next();
             try {
                 return context.deserialize(
-                        only.getValue(),
-                        Class.forName(only.getKey(), false, Job.class.getClassLoader())
+                        soleEntry.getValue(),
+                        Class.forName(soleEntry.getKey(), false, Job.class.getClassLoader())
                                 .asSubclass(Job.class));
             } catch (ClassNotFoundException | ClassCastException e) {
                 throw new JsonParseException(e);

@@ -77,11 +77,12 @@ public final class Journal implements Engine {
     private void dropKnownCode(JobResult result) {
         result.coverage().andNot(coverage);
         coverage.or(result.coverage());
-        result.transitions().replaceAll(made -> {
-            Transition transition = made.transition();
+        result.transitions().replaceAll(tested -> {
+            Transition transition = tested.transition();
 
-            boolean isNew = made.code().addTo(codeByKind.computeIfAbsent(Kind.of(transition), absent -> new BitSet()));
-            return isNew ? made : new JobResult.Made(transition, Code.NONE, made.key());
+            boolean isNew =
+                    tested.code().addTo(codeByKind.computeIfAbsent(Kind.of(transition), absent -> new BitSet()));
+            return isNew ? tested : new JobResult.Made(transition, Code.NONE, tested.key());
         });
     }
 

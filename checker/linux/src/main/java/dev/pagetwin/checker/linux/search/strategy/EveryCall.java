@@ -62,10 +62,10 @@ final class EveryCall extends VisitSource {
     @Override
     public void learn(Job job, JobResult result) {
         super.learn(job, result);
-        for (JobResult.Made made : result.transitions()) {
-            Transition transition = made.transition();
+        for (JobResult.Made tested : result.transitions()) {
+            Transition transition = tested.transition();
             if (buildsState(transition)) {
-                boolean isNew = reached.add(new StateKey(transition.from().start(), made.key()));
+                boolean isNew = reached.add(new StateKey(transition.from().start(), tested.key()));
                 if (isNew && !transition.idle()) {
                     frontier.add(transition.after());
                 }

@@ -448,7 +448,12 @@ final class ProgramGenerator {
                 int left = Content.GRANULES - call.get(Arg.GRANULE);
                 yield fewValues ? 1 : dice.of(1, 1, left, dice.logarithmic(left));
             }
-            case DATA, TAG -> fewValues ? dice.below(2) : dice.oneIn(10) ? 0 : dice.below(arg.max() + 1);
+            case DATA, TAG -> {
+                if (fewValues) {
+                    yield dice.below(2);
+                }
+                yield dice.oneIn(10) ? 0 : dice.below(arg.max() + 1);
+            }
             case VARY -> fewValues ? 0 : dice.of(1, 1, 2);
             case WP -> dice.below(4) < (type == CallType.UFFD_PROTECT ? 3 : 1) ? 1 : 0;
             case ORDER ->

@@ -52,7 +52,7 @@ public final class RandomPrograms implements Source {
     private final List<StartState> starts;
     private final Dice dice;
     private final CorpusQueue states;
-    private final BitSet ran = new BitSet();
+    private final BitSet executed = new BitSet();
     private final Set<CallType> typesThatRanPatch = EnumSet.noneOf(CallType.class);
     private final Deque<State> promisingCalls = new ArrayDeque<>();
     private int batches;
@@ -173,16 +173,16 @@ public final class RandomPrograms implements Source {
 
     @Override
     public void learn(Job job, JobResult result) {
-        ran.or(corpus.ranByCalls());
+        executed.or(corpus.ranByCalls());
         List<JobResult.RandomCall> byNewCode = result.randomCalls().stream()
-                .sorted(Comparator.comparingInt(call -> -call.code().missingIn(ran)))
+                .sorted(Comparator.comparingInt(call -> -call.code().missingIn(executed)))
                 .toList();
         for (int i = 0; i < byNewCode.size() && promisingCalls.size() < PROGRAMS; i++) {
             JobResult.RandomCall call = byNewCode.get(i);
             Move move = call.after().last();
             boolean hit =
                     !call.code().within(corpus.kernels().patch().changed()).isEmpty();
-            boolean newCode = call.code().addTo(ran);
+            boolean newCode = call.code().addTo(executed);
             boolean newCallInPatch = hit && typesThatRanPatch.add(move.type());
             if (newCode || newCallInPatch) {
                 promisingCalls.add(call.after());

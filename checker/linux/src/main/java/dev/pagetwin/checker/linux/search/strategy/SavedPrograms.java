@@ -53,15 +53,15 @@ public final class SavedPrograms implements Source {
                     worker.tested().runner(),
                     base == null ? null : base.runner(),
                     worker.kernels().features());
-            BitSet ran = replayer.runner().coverage();
+            BitSet executed = replayer.runner().coverage();
             // The code of the boot belongs to no file.
             replayer.runner().reset(Call.of(CallType.SETUP));
             for (int i = 0; i < inputs.size() && !worker.requested(); i++) {
-                worker.result().coverage().or(ran);
-                ran.clear();
+                worker.result().coverage().or(executed);
+                executed.clear();
                 Replayer.Result result =
                         replayer.replay(inputs.get(i), worker.kernels().patch().functions());
-                Code code = worker.kernels().directed() ? Code.NONE : Code.of(ran);
+                Code code = worker.kernels().directed() ? Code.NONE : Code.of(executed);
                 String name = inputs.get(i).name();
                 worker.result().replayed().add(new JobResult.Replayed(name, result.verdict(), result.message(), code));
                 result.failures().forEach(finding -> worker.result().failures().add(new JobResult.Failed(finding)));

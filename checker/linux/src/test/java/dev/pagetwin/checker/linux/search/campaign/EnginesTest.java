@@ -158,7 +158,7 @@ class EnginesTest {
     private static FakeSearch search(Engine engine, long steps) {
         return new FakeSearch(KERNELS)
                 .on(engine)
-                .until(any -> false)
+                .until(unused -> false)
                 .replaying(FakeSearch.input("one", "setup; mmap; store data=1; madvise.cold; read"))
                 .make(Checks.COMPARE, "default; madvise.cold", "default; mlock", "default; migrate")
                 .run(RaceComparisonTest.job("madvise.free", KERNELS))
@@ -178,15 +178,15 @@ class EnginesTest {
     }
 
     private List<Path> files() throws IOException {
-        try (Stream<Path> all = Files.walk(temp.resolve("saved"))) {
-            return all.filter(Files::isRegularFile).toList();
+        try (Stream<Path> paths = Files.walk(temp.resolve("saved"))) {
+            return paths.filter(Files::isRegularFile).toList();
         }
     }
 
     private static List<String> run(Engine engine) {
         try (engine) {
             JOBS.forEach(engine::submit);
-            return JOBS.stream().map(any -> Codec.encode(engine.take())).toList();
+            return JOBS.stream().map(unused -> Codec.encode(engine.take())).toList();
         }
     }
 

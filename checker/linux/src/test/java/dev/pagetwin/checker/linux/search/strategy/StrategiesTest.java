@@ -42,7 +42,7 @@ class StrategiesTest {
 
     private static Stream<String> paths(FakeSearch search) {
         return search.corpus.transitions().stream()
-                .map(one -> one.from().moves().toString())
+                .map(transition -> transition.from().moves().toString())
                 .distinct();
     }
 
@@ -109,7 +109,7 @@ class StrategiesTest {
         String race = " on madvise.cold race=1, madvise.cold";
         FakeSearch search = FakeSearch.of("kept-block" + race, "slow 0" + race, CallType.COLD)
                 .seeded(seed)
-                .until(one -> !one.corpus.total().changedRaces().isEmpty())
+                .until(running -> !running.corpus.total().changedRaces().isEmpty())
                 .make(Checks.DIRECTED, CHANGED)
                 .check(FakeSearch.AMPLE, Strategy.RACES);
         assertThat(search.comparison().changes()).singleElement().matches(Change::inRace);
@@ -118,7 +118,7 @@ class StrategiesTest {
     @Test
     void aTransitionWithANewPathIsComparedWithTheBase() {
         FakeSearch search = search("branch on fork, madvise.cold; count made_up on fork, madvise.cold")
-                .until(one -> one.corpus.changesBehaviour())
+                .until(running -> running.corpus.changesBehaviour())
                 .check(FakeSearch.AMPLE, Strategy.DIRECTED);
         assertThat(search.comparison().changes()).hasSize(1);
     }
@@ -129,7 +129,7 @@ class StrategiesTest {
             FakeSearch search = FakeSearch.of("", base, CallType.COLD)
                     .make(Checks.DIRECTED, CHANGED, "default; fork; madvise.cold");
             assertThat(search.corpus.transitions().stream()
-                            .map(one -> one.reach().path())
+                            .map(transition -> transition.reach().path())
                             .distinct())
                     .hasSize(base.isEmpty() ? 1 : 2);
         }
@@ -137,7 +137,7 @@ class StrategiesTest {
 
     @Test
     void aRandomCallThatReachesThePatchJoinsTheCorpus() {
-        FakeSearch search = search("").until(one -> one.corpus.hit()).check(FakeSearch.AMPLE, Strategy.RANDOM);
+        FakeSearch search = search("").until(running -> running.corpus.hit()).check(FakeSearch.AMPLE, Strategy.RANDOM);
         assertThat(search.corpus.transitions()).anyMatch(Transition::ranPatch);
     }
 
@@ -184,10 +184,10 @@ class StrategiesTest {
         assertThat(Promise.ALL)
                 .allSatisfy(promise -> assertThat(counts.get(CounterGroup.PROMISE, promise.name()))
                         .isEqualTo(promise.programs().stream()
-                                .filter(one -> !one.uses(Arg.RAM)
+                                .filter(program -> !program.uses(Arg.RAM)
                                         && (!promise.needsBase()
                                                 || search("").corpus.kernels().compared()))
-                                .mapToLong(one -> one.calls().size())
+                                .mapToLong(program -> program.calls().size())
                                 .sum()));
         assertThat(promises("warning made_up on mte.pointer").blamed().failure().title())
                 .isEqualTo("WARNING in made_up");

@@ -144,13 +144,13 @@ final class ExactKryo extends Kryo {
             config.setIgnoreSyntheticFields(false);
             return new FieldSerializer<>(this, type, config);
         }
-        String what = type.isHidden() ? "a lambda with state" : "a " + type.getName();
+        String description = type.isHidden() ? "a lambda with state" : "a " + type.getName();
         return serializer(
                 (out, object) -> {
-                    throw new KryoException(what);
+                    throw new KryoException(description);
                 },
                 in -> {
-                    throw new KryoException(what);
+                    throw new KryoException(description);
                 });
     }
 

@@ -226,9 +226,9 @@ final class LeakRule {
             }
             return;
         }
-        List<Trial> all = uses.values().stream().flatMap(List::stream).toList();
-        int boot = all.get(0).boot().at(place);
-        int left = (uses.containsKey(Use.LEAKED) ? freeing : all)
+        List<Trial> allTrials = uses.values().stream().flatMap(List::stream).toList();
+        int boot = allTrials.get(0).boot().at(place);
+        int left = (uses.containsKey(Use.LEAKED) ? freeing : allTrials)
                 .stream().flatMapToInt(trial -> trial.left(place)).reduce(boot, Math::max);
         boolean varies = uses.containsKey(Use.REUSED)
                 || freeing.stream()

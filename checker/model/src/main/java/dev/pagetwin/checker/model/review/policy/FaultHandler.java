@@ -175,7 +175,7 @@ class FaultHandler {
     private boolean wanted(Pfn page) {
         Machine m = twin.machine();
         return m.pagesOf(page).stream()
-                .anyMatch(one -> m.page(one).tagged() || m.page(one).reserved());
+                .anyMatch(frame -> m.page(frame).tagged() || m.page(frame).reserved());
     }
 
     private record Place(MmId mm, Va va) {}

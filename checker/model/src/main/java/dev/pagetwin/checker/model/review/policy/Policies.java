@@ -72,10 +72,10 @@ final class Policies {
         }
 
         private Choice forData() {
-            FreeList[] all = {storage(), ordinary(), cma()};
-            Choice own = first(frame -> !holdsTags(block(frame)) && !whole(block(frame)), all);
+            FreeList[] lists = {storage(), ordinary(), cma()};
+            Choice own = first(frame -> !holdsTags(block(frame)) && !whole(block(frame)), lists);
             // Any tag storage still available belongs to a whole block, so it already precedes the other kind.
-            return own.refused() ? first(frame -> true, all) : own;
+            return own.refused() ? first(frame -> true, lists) : own;
         }
 
         private boolean whole(@PfnNo int block) {
@@ -96,8 +96,8 @@ final class Policies {
 
     /** Keeps tag storage on its own list: the last fallback for untagged allocations, never used for tagged ones. */
     private static class Last extends Policy {
-        Last(String name, String how) {
-            super(name, how);
+        Last(String name, String description) {
+            super(name, description);
         }
 
         @Override
@@ -114,8 +114,8 @@ final class Policies {
 
     /** Prefers tag storage for data, as movable allocations prefer the highest zone. */
     private static final class Zone extends Last {
-        Zone(String name, String how) {
-            super(name, how);
+        Zone(String name, String description) {
+            super(name, description);
         }
 
         @Override
@@ -127,8 +127,8 @@ final class Policies {
 
     /** NUMA distance is only a preference, so tagged allocations also fall back to tag storage. */
     private static final class Node extends Last {
-        Node(String name, String how) {
-            super(name, how);
+        Node(String name, String description) {
+            super(name, description);
         }
 
         @Override
@@ -144,8 +144,8 @@ final class Policies {
 
     /** Puts tag storage in CMA. Tagged allocations skip it. */
     private static class Mixed extends Policy {
-        Mixed(String name, String how) {
-            super(name, how);
+        Mixed(String name, String description) {
+            super(name, description);
         }
 
         @Override
@@ -161,8 +161,8 @@ final class Policies {
 
     /** Like {@link Mixed}, but recognises tag storage only frame by frame, at the head of the free list. */
     private static final class PutBack extends Mixed {
-        PutBack(String name, String how) {
-            super(name, how);
+        PutBack(String name, String description) {
+            super(name, description);
         }
 
         @Override
@@ -171,20 +171,20 @@ final class Policies {
         }
 
         private Choice searched() {
-            int looked = 0;
+            int framesScanned = 0;
             for (FreeList list : balanced()) {
                 for (int left = list.size(); left > 0; left--) {
                     @PfnNo int frame = Ids.pfn(list.at(0));
                     boolean seen = available(frame);
-                    looked += seen ? 1 : 0;
+                    framesScanned += seen ? 1 : 0;
                     if (seen && !isStorage(frame)) {
-                        return new Choice(frame, looked);
+                        return new Choice(frame, framesScanned);
                     }
                     list.remove(frame);
                     list.addLast(frame);
                 }
             }
-            return new Choice(Ids.NO_PFN, looked);
+            return new Choice(Ids.NO_PFN, framesScanned);
         }
     }
 }

@@ -15,7 +15,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 abstract class Policy {
     private final String name;
-    private final String how;
+    private final String description;
     private @Nullable Core kernel;
 
     /** Every free frame that is not tag storage nor ordinary CMA. */
@@ -27,9 +27,9 @@ abstract class Policy {
     /** Every free frame of tag storage, if the policy keeps it apart. */
     private FreeList storage = new FreeList(0);
 
-    protected Policy(String name, String how) {
+    protected Policy(String name, String description) {
         this.name = name;
-        this.how = how;
+        this.description = description;
     }
 
     /**
@@ -50,8 +50,8 @@ abstract class Policy {
     }
 
     /** A one-line description. */
-    public String how() {
-        return how;
+    public String description() {
+        return description;
     }
 
     /** When tag storage is taken back from data use. */

@@ -16,15 +16,15 @@ public record PolicyComparison(Size size, long seed, List<PolicyMeasurement> row
     /** Runs all combinations in sequence, unless stopped. */
     public static PolicyComparison of(Size size, long seed, Progress progress, Stop stop) {
         List<PolicyMeasurement> rows = new ArrayList<>();
-        int all = runs();
+        int totalRuns = runs();
         for (Workload workload : Workload.values()) {
             for (Supplier<Policy> policy : Policies.ALL) {
                 if (stop.requested()) {
                     return new PolicyComparison(size, seed, List.copyOf(rows));
                 }
-                Policy one = policy.get();
-                progress.at(workload.text() + " under " + one.name(), rows.size(), all);
-                rows.add(new WorkloadPrograms(one, workload, size, seed).run());
+                Policy instance = policy.get();
+                progress.at(workload.text() + " under " + instance.name(), rows.size(), totalRuns);
+                rows.add(new WorkloadPrograms(instance, workload, size, seed).run());
             }
         }
         return new PolicyComparison(size, seed, List.copyOf(rows));

@@ -7,7 +7,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Measurements of one allocation policy on one workload. Fractions are averaged over all steps.
  *
  * @param policy the policy's name
- * @param how its description
+ * @param description its description
  * @param mayTagStorage whether it is known to violate the specification
  * @param steps steps checked against the specification
  * @param idle the fraction of tag storage holding neither tags nor data
@@ -28,7 +28,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public record PolicyMeasurement(
         String policy,
-        String how,
+        String description,
         boolean mayTagStorage,
         Workload workload,
         long steps,

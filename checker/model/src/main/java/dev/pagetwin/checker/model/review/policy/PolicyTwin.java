@@ -92,7 +92,7 @@ final class PolicyTwin {
     public static final class Usage {
         private final Map<Pfn, List<Pfn>> pages = new LinkedHashMap<>();
         private final List<Pfn> frames;
-        private long all;
+        private long total;
         private long data;
         private long tags;
         private long kept;
@@ -113,14 +113,14 @@ final class PolicyTwin {
         private void look(Machine m) {
             Map<Pfn, Boolean> used = new LinkedHashMap<>();
             for (Pfn frame : frames) {
-                all++;
+                total++;
                 Pfn block = m.blockAround(frame);
                 if (block == null) {
                     throw new IllegalStateException(frame + " is not tag storage");
                 }
                 if (!m.free(frame)) {
                     data++;
-                } else if (used.computeIfAbsent(block, one -> holdsTags(m, one))) {
+                } else if (used.computeIfAbsent(block, unused -> holdsTags(m, unused))) {
                     tags++;
                 } else if (m.unavailableForData(frame)) {
                     kept++;
@@ -140,7 +140,7 @@ final class PolicyTwin {
 
         /** The average fraction of tag storage that held neither tags nor data. */
         public double idle() {
-            return share(all - data - tags);
+            return share(total - data - tags);
         }
 
         /** The average fraction of tag storage that was idle and unavailable for data. */
@@ -149,7 +149,7 @@ final class PolicyTwin {
         }
 
         private double share(long part) {
-            return all == 0 ? 0 : (double) part / all;
+            return total == 0 ? 0 : (double) part / total;
         }
     }
 }

@@ -37,14 +37,14 @@ public enum Workload {
         }
     };
 
-    private final String what;
+    private final String description;
     private final double fill;
     private final int discards;
     private final int pins;
     private final int exits;
 
-    Workload(String what, double fill, int discards, int pins, int exits) {
-        this.what = what;
+    Workload(String description, double fill, int discards, int pins, int exits) {
+        this.description = description;
         this.fill = fill;
         this.discards = discards;
         this.pins = pins;
@@ -58,7 +58,7 @@ public enum Workload {
 
     /** A one-line description. */
     public String what() {
-        return what;
+        return description;
     }
 
     /** The leading fraction of a process's mapping that is PROT_MTE at a time from 0 to 1. */

@@ -68,7 +68,7 @@ final class WorkloadPrograms {
     private long askedData;
     private long refusedData;
     private long becameTagged;
-    private int looked;
+    private int framesScanned;
     private long waits;
     private long signals;
 
@@ -100,7 +100,7 @@ final class WorkloadPrograms {
         PolicyTwin.Usage usage = twin.usage();
         return new PolicyMeasurement(
                 policy.name(),
-                policy.how(),
+                policy.description(),
                 policy.mayTagStorage(),
                 workload,
                 twin.steps(),
@@ -113,7 +113,7 @@ final class WorkloadPrograms {
                 refusedTagged,
                 askedData,
                 refusedData,
-                looked,
+                framesScanned,
                 faults.tries(),
                 waits,
                 signals,
@@ -251,7 +251,7 @@ final class WorkloadPrograms {
 
     private boolean allocated(MmId mm, Va va, boolean tagged) {
         Choice choice = policy.choose(tagged);
-        looked = Math.max(looked, choice.looked());
+        framesScanned = Math.max(framesScanned, choice.looked());
         askedTagged += tagged ? 1 : 0;
         askedData += tagged ? 0 : 1;
         if (twin.step(new Fault(mm, va, true, PolicyDesign.frame(choice))) instanceof Result.Ok) {

@@ -54,11 +54,11 @@ record ShardRuns(DesignName design, List<String> presets, long seed, int[] indic
         boolean disagrees = false;
         while (done < indices.length && !disagrees) {
             int index = indices[done];
-            long begun = System.nanoTime();
+            long startNanos = System.nanoTime();
             RandomSearch search = searches.computeIfAbsent(index, p -> search(presets.get(p), known, design.compare()));
             search.skipTo(runs[done]);
             disagrees = search.next(seed, most[done]) != null;
-            nanos.merge(index, System.nanoTime() - begun, Long::sum);
+            nanos.merge(index, System.nanoTime() - startNanos, Long::sum);
             done++;
         }
         Map<Integer, Coverage> reached = new TreeMap<>();

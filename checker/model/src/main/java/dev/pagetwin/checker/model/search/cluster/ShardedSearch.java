@@ -28,7 +28,7 @@ public final class ShardedSearch {
     private final List<Preset> presets;
     private final long seed;
     private final Coverage[] reached;
-    private final long[] begun;
+    private final long[] runCounts;
     private final long[] nanos;
 
     private record Run(int index, long number, int most) {}
@@ -40,7 +40,7 @@ public final class ShardedSearch {
         this.presets = List.copyOf(presets);
         this.seed = seed;
         this.reached = new Coverage[presets.size()];
-        this.begun = new long[presets.size()];
+        this.runCounts = new long[presets.size()];
         this.nanos = new long[presets.size()];
         for (int i = 0; i < reached.length; i++) {
             reached[i] = new Coverage();
@@ -48,18 +48,18 @@ public final class ShardedSearch {
     }
 
     /**
-     * Executes {@code all} steps, divided evenly among the presets.
+     * Executes {@code totalSteps} steps, divided evenly among the presets.
      *
      * @param turn the number of steps before switching presets
      * @param telling selects failures to report in preference to the first, if one follows soon after it
      */
     public RandomSearch.@Nullable Found steps(
-            long all, long turn, Predicate<RandomSearch.Found> telling, Progress progress) throws IOException {
-        List<Run> plan = plan(all, turn);
+            long totalSteps, long turn, Predicate<RandomSearch.Found> telling, Progress progress) throws IOException {
+        List<Run> plan = plan(totalSteps, turn);
         int wave = Math.max(1, cluster.shards()) * RUNS_PER_SHARD;
         for (int from = 0; from < plan.size(); from += wave) {
             Run last = wave(plan.subList(from, Math.min(from + wave, plan.size())));
-            progress.at("all presets", coverage().steps(), all);
+            progress.at("all presets", coverage().steps(), totalSteps);
             if (last != null) {
                 return reproduce(last, turn, telling);
             }
@@ -68,7 +68,7 @@ public final class ShardedSearch {
     }
 
     /** The runs as one process would do them. */
-    private List<Run> plan(long all, long turn) {
+    private List<Run> plan(long totalSteps, long turn) {
         List<Generator> generators = presets.stream().map(Generator::new).toList();
         long[] steps = new long[presets.size()];
         long[] runs = new long[presets.size()];
@@ -77,7 +77,7 @@ public final class ShardedSearch {
         while (more) {
             more = false;
             for (int i = 0; i < steps.length; i++) {
-                long share = all / steps.length + (i < all % steps.length ? 1 : 0);
+                long share = totalSteps / steps.length + (i < totalSteps % steps.length ? 1 : 0);
                 long left = Math.min(turn, share - steps[i]);
                 more |= left > 0;
                 while (left > 0) {
@@ -111,12 +111,12 @@ public final class ShardedSearch {
         }
         List<ShardRuns.Result> seen = cluster.run(jobs);
         for (int shard = 0; shard < shards; shard++) {
-            ShardRuns.Result one = seen.get(shard);
-            one.reached().forEach((index, coverage) -> reached[index].add(coverage));
-            one.nanos().forEach((index, time) -> nanos[index] += time);
-            List<Run> done = parts.get(shard).subList(0, one.done());
-            done.forEach(run -> begun[run.index()]++);
-            if (one.disagrees()) {
+            ShardRuns.Result result = seen.get(shard);
+            result.reached().forEach((index, coverage) -> reached[index].add(coverage));
+            result.nanos().forEach((index, time) -> nanos[index] += time);
+            List<Run> done = parts.get(shard).subList(0, result.done());
+            done.forEach(run -> runCounts[run.index()]++);
+            if (result.disagrees()) {
                 return done.get(done.size() - 1);
             }
         }
@@ -141,7 +141,7 @@ public final class ShardedSearch {
         after.skipTo(run.number() + 1);
         RandomSearch.Found better = after.run(seed, Limit.ofSteps(turn), Progress.NONE, telling);
         reached[run.index()].add(after.coverage());
-        begun[run.index()] += after.runs() - run.number() - 1;
+        runCounts[run.index()] += after.runs() - run.number() - 1;
         nanos[run.index()] += System.nanoTime() - before;
         return better == null ? found : better;
     }
@@ -150,17 +150,17 @@ public final class ShardedSearch {
     public List<PresetRow> rows() {
         List<PresetRow> rows = new ArrayList<>();
         for (int i = 0; i < reached.length; i++) {
-            rows.add(new PresetRow(presets.get(i).name(), begun[i], reached[i].steps(), nanos[i]));
+            rows.add(new PresetRow(presets.get(i).name(), runCounts[i], reached[i].steps(), nanos[i]));
         }
         return rows;
     }
 
     /** The combined coverage of all presets. */
     public Coverage coverage() {
-        Coverage all = new Coverage();
-        for (Coverage one : reached) {
-            all.add(one);
+        Coverage total = new Coverage();
+        for (Coverage coverage : reached) {
+            total.add(coverage);
         }
-        return all;
+        return total;
     }
 }

@@ -16,7 +16,7 @@ import java.util.List;
 
 /** All operations of a preset, numbered as the search engine's actions. */
 final class ActionTable {
-    private final Binding[] all;
+    private final Binding[] bindings;
     private final Op[] ops;
     private final int[] kinds;
     private final int[] kindEnds;
@@ -34,18 +34,18 @@ final class ActionTable {
             }
         }
         ops = moves.toArray(Op[]::new);
-        all = moves.stream().map(Binding::of).toArray(Binding[]::new);
+        bindings = moves.stream().map(Binding::of).toArray(Binding[]::new);
         kinds = numbers.stream().mapToInt(Integer::intValue).toArray();
-        looks = new boolean[all.length];
-        finishes = new boolean[all.length];
-        kindEnds = new int[all.length];
-        for (int i = all.length - 1; i >= 0; i--) {
-            kindEnds[i] = i + 1 < all.length && kinds[i + 1] == kinds[i] ? kindEnds[i + 1] : i + 1;
+        looks = new boolean[bindings.length];
+        finishes = new boolean[bindings.length];
+        kindEnds = new int[bindings.length];
+        for (int i = bindings.length - 1; i >= 0; i--) {
+            kindEnds[i] = i + 1 < bindings.length && kinds[i + 1] == kinds[i] ? kindEnds[i + 1] : i + 1;
             finishes[i] = Finishing.isStep(ops[i]);
             looks[i] = Ops.KINDS.get(kinds[i]).actor() == Actor.OBSERVATION;
         }
-        if (all.length > Model.MAX_ACTIONS) {
-            throw new IllegalArgumentException(preset.name() + " has " + all.length
+        if (bindings.length > Model.MAX_ACTIONS) {
+            throw new IllegalArgumentException(preset.name() + " has " + bindings.length
                     + " operations; an exhaustive search takes at most " + Model.MAX_ACTIONS);
         }
     }
@@ -55,12 +55,12 @@ final class ActionTable {
     }
 
     Binding get(int action) {
-        return all[action];
+        return bindings[action];
     }
 
     /** {@link StepChecker#rejectsAlike} for all operations. */
     boolean rejectsAlike(StepChecker judge, Machine spec, int[] reasons) {
-        return judge.rejectsAlike(ops, all, kindEnds, spec, reasons);
+        return judge.rejectsAlike(ops, bindings, kindEnds, spec, reasons);
     }
 
     Op op(int action) {

@@ -242,9 +242,9 @@ final class Canonicalizer {
             if (frame < next[IdKinds.PAGE]) {
                 numberNeighboursOf(named[IdKinds.PAGE][frame++]);
             } else {
-                int of = named[IdKinds.SLOT][slot++];
+                int oldSlot = named[IdKinds.SLOT][slot++];
                 for (int f = 0; f < slotOf.length; f++) {
-                    if (slotOf[f] == of) {
+                    if (slotOf[f] == oldSlot) {
                         name(IdKinds.PAGE, f);
                     }
                 }
@@ -268,7 +268,13 @@ final class Canonicalizer {
         int least = NONE;
         for (int i = 0; i < given.length; i++) {
             if (given[i] == NONE) {
-                contents[i] = alone ? 0 : kind == IdKinds.PAGE ? frame(i) : slot(i);
+                if (alone) {
+                    contents[i] = 0;
+                } else if (kind == IdKinds.PAGE) {
+                    contents[i] = frame(i);
+                } else {
+                    contents[i] = slot(i);
+                }
                 least = least == NONE || contents[i] < contents[least] ? i : least;
             }
         }

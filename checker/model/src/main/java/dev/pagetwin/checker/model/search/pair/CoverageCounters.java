@@ -105,9 +105,9 @@ final class CoverageCounters {
                 names.add(name(i) + " with " + name(j));
             }
         }
-        for (String with : List.of("a locked folio", "migration", "writeback", "swapoff")) {
+        for (String partner : List.of("a locked folio", "migration", "writeback", "swapoff")) {
             for (int i = 0; i < CALLS.size(); i++) {
-                names.add(name(i) + " with " + with);
+                names.add(name(i) + " with " + partner);
             }
         }
         return names;
@@ -161,15 +161,15 @@ final class CoverageCounters {
         boolean writeback = m.folios().any(Folio::writeback);
         boolean inSwapoff = m.swapoffRunning();
         int pairs = RACES;
-        int with = RACES + seen.length * (seen.length + 1) / 2;
+        int partnerCounter = RACES + seen.length * (seen.length + 1) / 2;
         for (int i = 0; i < seen.length; i++) {
             for (int j = 0; j <= i; j++, pairs++) {
                 count(seen[i] > 0 && (i == j ? seen[i] > 1 : seen[j] > 0), pairs, sink);
             }
-            count(seen[i] > 0 && locked, with + i, sink);
-            count(seen[i] > 0 && migration, with + seen.length + i, sink);
-            count(seen[i] > 0 && writeback, with + 2 * seen.length + i, sink);
-            count(seen[i] > 0 && inSwapoff, with + 3 * seen.length + i, sink);
+            count(seen[i] > 0 && locked, partnerCounter + i, sink);
+            count(seen[i] > 0 && migration, partnerCounter + seen.length + i, sink);
+            count(seen[i] > 0 && writeback, partnerCounter + 2 * seen.length + i, sink);
+            count(seen[i] > 0 && inSwapoff, partnerCounter + 3 * seen.length + i, sink);
         }
     }
 

@@ -33,7 +33,7 @@ public final class Exploration {
 
     /** Explores using the given back end. */
     public static ExplorationResult of(Question question, Options options, Searcher searcher) throws IOException {
-        long begun = System.nanoTime();
+        long startNanos = System.nanoTime();
         AtomicLong most = new AtomicLong();
         PairModel model = new PairModel(question);
         Options watched = options.withObserver(progress -> {
@@ -41,7 +41,8 @@ public final class Exploration {
             options.observer().at(progress);
         });
         SearchResult outcome = searcher.search(model, watched);
-        return new ExplorationResult(question, outcome, failing(model, outcome), most.get(), System.nanoTime() - begun);
+        return new ExplorationResult(
+                question, outcome, failing(model, outcome), most.get(), System.nanoTime() - startNanos);
     }
 
     private static @Nullable List<Op> failing(PairModel model, SearchResult outcome) {

@@ -168,9 +168,9 @@ public record ExplorationResult(
         Set<String> left = taken().keySet();
         Map<String, Long> counts = new LinkedHashMap<>();
         for (int kind = 0; kind < Ops.KINDS.size(); kind++) {
-            OpKind of = Ops.KINDS.get(kind);
-            for (Rejection reason : left.contains(of.name()) ? of.rejections() : Set.<Rejection>of()) {
-                counts.put(of.name() + " " + reason.text(), counter(CoverageCounters.rejection(kind, reason)));
+            OpKind opKind = Ops.KINDS.get(kind);
+            for (Rejection reason : left.contains(opKind.name()) ? opKind.rejections() : Set.<Rejection>of()) {
+                counts.put(opKind.name() + " " + reason.text(), counter(CoverageCounters.rejection(kind, reason)));
             }
         }
         return counts;
@@ -183,13 +183,13 @@ public record ExplorationResult(
 
     /** The names with a zero count. */
     public static List<String> withoutCount(Map<String, Long> counts) {
-        List<String> none = new ArrayList<>();
+        List<String> neverCounted = new ArrayList<>();
         counts.forEach((name, n) -> {
             if (n == 0) {
-                none.add(name);
+                neverCounted.add(name);
             }
         });
-        return none;
+        return neverCounted;
     }
 
     /** Receives an operation, its kind and its execution count. */
@@ -197,14 +197,22 @@ public record ExplorationResult(
         void see(OpKind kind, Op op, long n);
     }
 
-    private void eachAction(Taken each) {
+    private void eachAction(Taken visitor) {
         List<List<Op>> alphabet = question.preset().alphabet();
         int action = 0;
         for (int kind = 0; kind < alphabet.size(); kind++) {
             for (Op op : alphabet.get(kind)) {
-                each.see(
+                visitor.see(
                         Ops.KINDS.get(kind), op, outcome.actions().get(action++).taken());
             }
         }
+    }
+
+    /** Why the search ended, as tables show it: {@code exhausted}, {@code FAIL} or {@code limit}. */
+    public String ending() {
+        if (isExhausted()) {
+            return "exhausted";
+        }
+        return failing() == null ? "limit" : "FAIL";
     }
 }

@@ -43,7 +43,11 @@ final class FolioPermutations {
         return List.of(IntStream.range(0, count).toArray());
     }
 
+    /** Saturates, because 13! overflows an int. */
     private static int factorial(int n) {
-        return n <= 1 ? 1 : n > 12 ? Integer.MAX_VALUE : n * factorial(n - 1);
+        if (n <= 1) {
+            return 1;
+        }
+        return n > 12 ? Integer.MAX_VALUE : n * factorial(n - 1);
     }
 }

@@ -137,9 +137,9 @@ final class PairExpander extends MachineExpander {
     private void checkEachRejection(Sink sink) {
         for (int action = 0; action < reasons.length; action++) {
             kernel.restore(snapshot);
-            Rejection no = moves.op(action).guard(machine);
-            reasons[action] = no == null ? StepChecker.ENABLED : no.ordinal();
-            if (no != null && (!judge.isRejected(moves.op(action), no) || !kernel.isAt(snapshot))) {
+            Rejection rejection = moves.op(action).guard(machine);
+            reasons[action] = rejection == null ? StepChecker.ENABLED : rejection.ordinal();
+            if (rejection != null && (!judge.isRejected(moves.op(action), rejection) || !kernel.isAt(snapshot))) {
                 disagree(action, sink);
             }
         }

@@ -17,7 +17,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param symmetry whether to merge states that differ only in the numbering of ids
  * @param depth the maximum number of steps
  * @param maxStates the number of states beyond which no further level is expanded
- * @param only the seeded bug whose divergences to report, or null for all
+ * @param bugId the seeded bug whose divergences to report, or null for all
  */
 public record PairModelSource(
         String preset,
@@ -26,7 +26,7 @@ public record PairModelSource(
         boolean symmetry,
         int depth,
         long maxStates,
-        @Nullable String only)
+        @Nullable String bugId)
         implements ModelSource {
     private static final long serialVersionUID = 1L;
 
@@ -42,15 +42,15 @@ public record PairModelSource(
         Preset fitting = fits.bug() == null
                 ? DesignPresets.forExhaustiveSearch(named, fits.design())
                 : DesignPresets.fitting(named, fits.design());
-        Question all = new Question(
+        Question unbounded = new Question(
                 fitting,
                 wanted == null ? null : wanted.design(),
                 fits.compare(),
                 symmetry,
                 depth,
                 maxStates,
-                any -> true);
-        String bug = only;
-        return bug == null ? all : all.onlyMatching(DesignName.named(bug)::shownBy);
+                unused -> true);
+        String bug = bugId;
+        return bug == null ? unbounded : unbounded.onlyMatching(DesignName.named(bug)::shownBy);
     }
 }

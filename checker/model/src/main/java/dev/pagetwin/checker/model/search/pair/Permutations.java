@@ -15,16 +15,16 @@ final class Permutations {
         return orders;
     }
 
-    private static void extend(int[] begun, int length, List<int[]> orders) {
-        if (length == begun.length) {
-            orders.add(begun.clone());
+    private static void extend(int[] prefix, int length, List<int[]> orders) {
+        if (length == prefix.length) {
+            orders.add(prefix.clone());
             return;
         }
-        for (int i = 0; i < begun.length; i++) {
+        for (int i = 0; i < prefix.length; i++) {
             int next = i;
-            if (Arrays.stream(begun, 0, length).noneMatch(used -> used == next)) {
-                begun[length] = i;
-                extend(begun, length + 1, orders);
+            if (Arrays.stream(prefix, 0, length).noneMatch(used -> used == next)) {
+                prefix[length] = i;
+                extend(prefix, length + 1, orders);
             }
         }
     }

@@ -59,8 +59,8 @@ public record Question(
     }
 
     /** A copy that judges the design in this way. */
-    public Question comparing(Compare how) {
-        return new Question(preset, design, how, symmetry, depth, maxStates, wanted);
+    public Question comparing(Compare comparison) {
+        return new Question(preset, design, comparison, symmetry, depth, maxStates, wanted);
     }
 
     /** The design's own conditions that the search must reach. */

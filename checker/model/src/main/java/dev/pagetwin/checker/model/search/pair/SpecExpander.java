@@ -38,14 +38,14 @@ final class SpecExpander extends MachineExpander {
         descent.begin(machine, sink);
         boolean stuck = true;
         for (int i = 0; i < moves.size(); i++) {
-            Rejection no = moves.op(i).guard(machine);
-            if (no == null) {
+            Rejection rejection = moves.op(i).guard(machine);
+            if (rejection == null) {
                 Machine after = moves.op(i).step(machine).machine();
                 next(i, after, sink);
                 descent.see(machine, i, after);
                 stuck = stuck && (after == machine || moves.looks(i) || after.equals(machine));
             } else {
-                sink.count(CoverageCounters.rejection(moves.kind(i), no));
+                sink.count(CoverageCounters.rejection(moves.kind(i), rejection));
             }
         }
         if (!descent.isFound()) {

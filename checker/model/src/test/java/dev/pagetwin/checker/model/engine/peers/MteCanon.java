@@ -17,7 +17,7 @@ final class MteCanon {
     private final int[] names;
     private final long fields;
 
-    MteCanon(MteBounds b, boolean all) {
+    MteCanon(MteBounds b, boolean fullSymmetry) {
         this.ptes = b.ptes();
         this.folios = b.folios();
         this.slots = b.slots();
@@ -25,8 +25,8 @@ final class MteCanon {
         this.names = new int[1 + folios + slots];
         this.fields = -1L << at.folioTags;
         List<int[]> found = new ArrayList<>();
-        for (int[] mm : all ? permutations(b.mms()) : List.of(identity(b.mms()))) {
-            for (int[] page : all ? permutations(b.pages()) : List.of(identity(b.pages()))) {
+        for (int[] mm : fullSymmetry ? permutations(b.mms()) : List.of(identity(b.mms()))) {
+            for (int[] page : fullSymmetry ? permutations(b.pages()) : List.of(identity(b.pages()))) {
                 int[] order = new int[ptes];
                 for (int i = 0; i < ptes; i++) {
                     order[i] = mm[i / b.pages()] * b.pages() + page[i % b.pages()];
@@ -46,18 +46,18 @@ final class MteCanon {
     }
 
     private static List<int[]> permutations(int n) {
-        List<int[]> all = new ArrayList<>();
-        permute(identity(n), 0, all);
-        return all;
+        List<int[]> permutations = new ArrayList<>();
+        permute(identity(n), 0, permutations);
+        return permutations;
     }
 
-    private static void permute(int[] order, int from, List<int[]> all) {
+    private static void permute(int[] order, int from, List<int[]> permutations) {
         if (from == order.length) {
-            all.add(order.clone());
+            permutations.add(order.clone());
         }
         for (int i = from; i < order.length; i++) {
             swap(order, from, i);
-            permute(order, from + 1, all);
+            permute(order, from + 1, permutations);
             swap(order, from, i);
         }
     }

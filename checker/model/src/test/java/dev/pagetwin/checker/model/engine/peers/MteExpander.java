@@ -88,7 +88,14 @@ final class MteExpander implements Expander {
         Arrays.fill(uses, 0);
         for (int i = 0; i < ptes; i++) {
             int p = pte[i];
-            int expected = p == 0 ? 0 : p <= folios ? folioTag[p - 1] : space[p - 1 - folios];
+            int expected;
+            if (p == 0) {
+                expected = 0;
+            } else if (p <= folios) {
+                expected = folioTag[p - 1];
+            } else {
+                expected = space[p - 1 - folios];
+            }
             if (expected != ghost[i]) {
                 return "TagsKept";
             }
@@ -220,13 +227,13 @@ final class MteExpander implements Expander {
 
     /** A mask with a one in each PTE field that holds p. */
     private long mappers(int p) {
-        long ones = 0;
+        long mapperBits = 0;
         for (int i = 0; i < ptes; i++) {
             if (pte[i] == p) {
-                ones |= 1L << at.pte(i);
+                mapperBits |= 1L << at.pte(i);
             }
         }
-        return ones;
+        return mapperBits;
     }
 
     private void swapOut() {
@@ -234,27 +241,27 @@ final class MteExpander implements Expander {
             if (folioRef[f] == 0) {
                 continue;
             }
-            long ones = mappers(f + 1);
+            long mapperBits = mappers(f + 1);
             long left = state - ((long) folioRef[f] << at.folioRef(f)) - ((long) folioTag[f] << at.folioTag(f));
             for (int x = 0; x < slots; x++) {
                 if (slotRef[x] == 0) {
                     long saved = folioTag[f] == 0 ? 0 : (long) folioTag[f] - space[x] << at.space(x);
                     emit(
                             MteSwap.SWAP_OUT,
-                            left + ones * (folios + x - f) + saved + ((long) folioRef[f] << at.slotRef(x)));
+                            left + mapperBits * (folios + x - f) + saved + ((long) folioRef[f] << at.slotRef(x)));
                 }
             }
         }
     }
 
     private void unuse() {
-        boolean none = true;
+        boolean noSlotInUse = true;
         for (int x = 0; x < slots; x++) {
             if (slotRef[x] == 0) {
                 continue;
             }
-            none = false;
-            long ones = mappers(folios + 1 + x);
+            noSlotInUse = false;
+            long mapperBits = mappers(folios + 1 + x);
             long left = state - ((long) slotRef[x] << at.slotRef(x)) - ((long) space[x] << at.space(x));
             for (int n = 0; n < frees; n++) {
                 int f = free[n];
@@ -262,12 +269,12 @@ final class MteExpander implements Expander {
                 emit(
                         MteSwap.UNUSE,
                         left
-                                + ones * (f - folios - x)
+                                + mapperBits * (f - folios - x)
                                 + ((long) slotRef[x] << at.folioRef(f))
                                 + ((long) tag - folioTag[f] << at.folioTag(f)));
             }
         }
-        if (none) {
+        if (noSlotInUse) {
             emit(MteSwap.SWAP_ON, state + (1L << at.switched));
         }
     }

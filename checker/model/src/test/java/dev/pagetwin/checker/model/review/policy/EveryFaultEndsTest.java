@@ -63,11 +63,11 @@ class EveryFaultEndsTest {
         BUSY_THEN_NO_MEMORY(2, Why.NOMEM);
 
         private final int busy;
-        private final @Nullable Why then;
+        private final @Nullable Why laterReason;
 
-        Fate(int busy, @Nullable Why then) {
+        Fate(int busy, @Nullable Why laterReason) {
             this.busy = busy;
-            this.then = then;
+            this.laterReason = laterReason;
         }
     }
 
@@ -177,7 +177,7 @@ class EveryFaultEndsTest {
                         twin.must(new Unpin(B, Va.of(STORED + i)));
                     }
                 }
-                return fate.then;
+                return fate.laterReason;
             }
         }
 
@@ -240,7 +240,7 @@ class EveryFaultEndsTest {
     /** The first fate of a block that stops the claim, if there is one. */
     private static @Nullable Fate stopping(List<Fate> fates) {
         return fates.stream()
-                .filter(fate -> fate == Fate.PINNED || fate.then != null)
+                .filter(fate -> fate == Fate.PINNED || fate.laterReason != null)
                 .findFirst()
                 .orElse(null);
     }
@@ -262,12 +262,13 @@ class EveryFaultEndsTest {
             for (int own = 0; own < 4; own++) {
                 boolean pinned = own % 2 == 1;
                 boolean room = own / 2 == 1;
-                Case one = new Case(block, order, fates, pinned, room);
-                End end = one.fault(blocks);
+                Case scenario = new Case(block, order, fates, pinned, room);
+                End end = scenario.fault(blocks);
                 assertThat(end)
                         .as("%s, pinned %s, room %s", fates, pinned, room)
                         .isEqualTo(expected(fates, pinned, room));
-                boolean waits = one.twin.machine().mm(A).presentAt(Va.of(0)).waits();
+                boolean waits =
+                        scenario.twin.machine().mm(A).presentAt(Va.of(0)).waits();
                 assertThat(waits).as("where it moved there is storage").isEqualTo(end == End.SIGNAL);
                 ends.merge(end, 1, Integer::sum);
             }
@@ -278,8 +279,8 @@ class EveryFaultEndsTest {
     @ParameterizedTest
     @CsvSource({"true, true, SIGNAL", "true, false, SIGNAL", "false, true, MOVED", "false, false, SIGNAL"})
     void soDoesAFaultOnAPageThatIsTagStorage(boolean pinned, boolean room, End end) {
-        Case one = new Case(1, 0, List.of(Fate.EMPTY), false, true);
-        PolicyTwin twin = one.twin;
+        Case scenario = new Case(1, 0, List.of(Fate.EMPTY), false, true);
+        PolicyTwin twin = scenario.twin;
         for (int i = 1; !room && i < DATA; i++) {
             boolean ours = i < STORED;
             twin.must(new Fault(ours ? A : B, Va.of(i % STORED), true, Pfn.of(i)));
@@ -293,16 +294,16 @@ class EveryFaultEndsTest {
         twin.must(new Mprotect.ChangePte(B));
         assertThat(twin.machine().mm(B).presentAt(va).waits()).isTrue();
         long before = twin.steps();
-        assertThat(one.handler.handle(B, va)).isEqualTo(end);
-        assertThat(twin.steps() - before).isLessThanOrEqualTo(FaultHandler.most(one.bounds, 1));
+        assertThat(scenario.handler.handle(B, va)).isEqualTo(end);
+        assertThat(twin.steps() - before).isLessThanOrEqualTo(FaultHandler.most(scenario.bounds, 1));
     }
 
     @Test
     void aClaimIsTriedThreeTimesAndNoMore() {
-        Case one = new Case(1, 0, List.of(Fate.PINNED), false, true);
-        assertThat(one.fault(1)).isEqualTo(End.MOVED);
-        assertThat(one.handler.tries()).isEqualTo(Storage.TRIES).isEqualTo(3);
-        assertThat(one.twin.machine().mm(B).pins().size())
+        Case scenario = new Case(1, 0, List.of(Fate.PINNED), false, true);
+        assertThat(scenario.fault(1)).isEqualTo(End.MOVED);
+        assertThat(scenario.handler.tries()).isEqualTo(Storage.TRIES).isEqualTo(3);
+        assertThat(scenario.twin.machine().mm(B).pins().size())
                 .as("what does not move is where it was")
                 .isEqualTo(1);
     }
@@ -310,13 +311,13 @@ class EveryFaultEndsTest {
     @Test
     void aFaultThatIsReplayedForEverNeverEndsUnderAPinThatStays() {
         for (boolean pinned : List.of(false, true)) {
-            Case one = new Case(1, 0, List.of(Fate.PINNED), pinned, true).replayed();
+            Case scenario = new Case(1, 0, List.of(Fate.PINNED), pinned, true).replayed();
             if (pinned) {
-                assertThat(one.fault(1))
+                assertThat(scenario.fault(1))
                         .as("both are pinned: a signal, as the step itself says")
                         .isEqualTo(End.SIGNAL);
             } else {
-                assertThatThrownBy(() -> one.fault(1)).isInstanceOf(EndlessException.class);
+                assertThatThrownBy(() -> scenario.fault(1)).isInstanceOf(EndlessException.class);
             }
         }
     }
@@ -331,9 +332,9 @@ class EveryFaultEndsTest {
 
     @Test
     void theFailuresAreThoseOfTheSpecification() {
-        Case one = new Case(1, 0, List.of(Fate.PINNED), false, true);
-        one.twin.must(new Storage.Reserve(A, Va.of(0)));
-        assertThat(one.twin.step(new Storage.Fail(A, Why.BUSY))).isInstanceOf(Result.Failed.class);
+        Case scenario = new Case(1, 0, List.of(Fate.PINNED), false, true);
+        scenario.twin.must(new Storage.Reserve(A, Va.of(0)));
+        assertThat(scenario.twin.step(new Storage.Fail(A, Why.BUSY))).isInstanceOf(Result.Failed.class);
         assertThat(Why.values()).containsExactly(Why.BUSY, Why.SIGNAL, Why.NOMEM);
     }
 }

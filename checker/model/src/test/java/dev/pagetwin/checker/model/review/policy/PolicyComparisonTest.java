@@ -21,7 +21,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("slow")
 class PolicyComparisonTest {
     private static final Size SMALL = new Size(48, 4, 1, 40);
-    private static final PolicyComparison RAN = PolicyComparison.of(SMALL, 1, (what, done, all) -> {}, Stop.NEVER);
+    private static final PolicyComparison RAN =
+            PolicyComparison.of(SMALL, 1, (activity, done, total) -> {}, Stop.NEVER);
 
     private static PolicyMeasurement row(Workload workload, String policy) {
         return RAN.rows(workload).stream()
@@ -86,7 +87,7 @@ class PolicyComparisonTest {
 
     private static String text(Size size, long seed) {
         PoliciesReport report =
-                new PoliciesReport(PolicyComparison.of(size, seed, (what, done, all) -> {}, Stop.NEVER));
+                new PoliciesReport(PolicyComparison.of(size, seed, (activity, done, total) -> {}, Stop.NEVER));
         List<String> lines = new ArrayList<>(report.lines(Colours.PLAIN));
         lines.add(Json.of(report.json())
                 .toString()

@@ -108,12 +108,12 @@ class ShardsTest {
         DesignName posted = new DesignName(null, Mte2020Design.POSTED.name(), List.of());
         Preset preset = DesignPresets.fitting(Objects.requireNonNull(Presets.named("tiny-swap")), Mte2020Design.POSTED);
         RandomSearch search = new RandomSearch(preset, Mte2020Design.POSTED, Compare.STATE);
-        RandomSearch.Found here = search.run(1, Limit.ofSteps(20_000), Progress.NONE);
+        RandomSearch.Found local = search.run(1, Limit.ofSteps(20_000), Progress.NONE);
         ShardedSearch campaign = new ShardedSearch(new Copies(shards), posted, List.of(preset), 1);
-        RandomSearch.Found there = campaign.steps(20_000, 20_000, found -> true, Progress.NONE);
-        assertThat(there).isNotNull();
-        assertThat(here).isNotNull();
-        assertThat(there.ops()).isEqualTo(here.ops());
+        RandomSearch.Found sharded = campaign.steps(20_000, 20_000, found -> true, Progress.NONE);
+        assertThat(sharded).isNotNull();
+        assertThat(local).isNotNull();
+        assertThat(sharded.ops()).isEqualTo(local.ops());
         assertThat(campaign.coverage().steps()).isEqualTo(search.coverage().steps());
         assertThat(campaign.rows().get(0).runs()).isEqualTo(search.runs());
     }

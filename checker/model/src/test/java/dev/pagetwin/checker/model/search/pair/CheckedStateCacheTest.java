@@ -62,9 +62,9 @@ class CheckedStateCacheTest {
     @Test
     void howManyAreRememberedAndByHowManyWorkersChangesNothing() throws IOException {
         Question question = Question.all(PRESET, Reference.MTE, true).within(9);
-        String few = found(question, 2, 1);
-        assertThat(found(question, 1 << 16, 1)).isEqualTo(few);
-        assertThat(found(question, 1 << 16, 4)).isEqualTo(few);
+        String withSmallCache = found(question, 2, 1);
+        assertThat(found(question, 1 << 16, 1)).isEqualTo(withSmallCache);
+        assertThat(found(question, 1 << 16, 4)).isEqualTo(withSmallCache);
     }
 
     private static String found(Question question, int remembered, int workers) throws IOException {

@@ -158,8 +158,8 @@ public class CountsTest {
     @Test
     @Tag("slow")
     protected void theNumberOfWorkersChangesNoCount() throws IOException {
-        Options one = Options.defaults().withWorkers(1);
-        ExplorationResult single = explored("tiny-unmap", Designs.reference(), true, one);
+        Options oneWorker = Options.defaults().withWorkers(1);
+        ExplorationResult single = explored("tiny-unmap", Designs.reference(), true, oneWorker);
         for (int workers : new int[] {2, 5}) {
             ExplorationResult other = explored(
                     "tiny-unmap", Designs.reference(), true, Options.defaults().withWorkers(workers));

@@ -19,19 +19,19 @@ final class NaiveSearch implements Sink {
 
     static NaiveSearch of(Question question) {
         Expander expander = new PairModel(question).expander();
-        NaiveSearch all = new NaiveSearch();
-        expander.initial(all);
-        all.transitions = 0;
-        for (int i = 0; i < all.queue.size(); i++) {
-            long[] state = all.queue.get(i);
+        NaiveSearch search = new NaiveSearch();
+        expander.initial(search);
+        search.transitions = 0;
+        for (int i = 0; i < search.queue.size(); i++) {
+            long[] state = search.queue.get(i);
             expander.load(state, 0, state.length);
             String broken = expander.violation();
             if (broken != null) {
                 throw new AssertionError(broken);
             }
-            expander.expand(all);
+            expander.expand(search);
         }
-        return all;
+        return search;
     }
 
     /** The words of every state. */

@@ -19,15 +19,15 @@ record Renamer(int[] mms, int[] pages, int[] slots) {
 
     /** Every renaming there is within bounds: of frames and slots, where there are large folios, as whole groups. */
     static List<Renamer> all(Bounds b) {
-        List<Renamer> all = new ArrayList<>();
+        List<Renamer> renamers = new ArrayList<>();
         for (int[] mms : Permutations.all(b.mms())) {
             for (int[] pages : FolioPermutations.orders(b.pages(), b.order())) {
                 for (int[] slots : FolioPermutations.slots(b)) {
-                    all.add(new Renamer(mms, pages, slots));
+                    renamers.add(new Renamer(mms, pages, slots));
                 }
             }
         }
-        return all;
+        return renamers;
     }
 
     <T> T of(T value) {

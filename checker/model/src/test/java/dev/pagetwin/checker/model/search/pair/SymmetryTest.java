@@ -127,10 +127,10 @@ class SymmetryTest {
             return new State(renamer.of(machine), moved(frames, renamer.pages()), moved(slots, renamer.slots()));
         }
 
-        private static List<String> moved(List<String> what, int[] names) {
-            List<String> moved = new ArrayList<>(what);
-            for (int i = 0; i < what.size(); i++) {
-                moved.set(names[i], what.get(i));
+        private static List<String> moved(List<String> values, int[] names) {
+            List<String> moved = new ArrayList<>(values);
+            for (int i = 0; i < values.size(); i++) {
+                moved.set(names[i], values.get(i));
             }
             return moved;
         }
@@ -140,7 +140,7 @@ class SymmetryTest {
         }
     }
 
-    private static List<State> read(Question question, List<long[]> all) {
+    private static List<State> read(Question question, List<long[]> encoded) {
         Bounds bounds = question.preset().bounds();
         MachineDecoder decoder = new MachineDecoder(bounds);
         Design design = question.design();
@@ -148,7 +148,7 @@ class SymmetryTest {
         StepChecker judge = kernel == null ? null : new StepChecker(kernel, bounds);
 
         List<State> states = new ArrayList<>();
-        for (long[] words : all) {
+        for (long[] words : encoded) {
             Machine machine = decoder.get(words, 1, words.length - 1);
             int own = 1 + decoder.wordsRead();
             if (kernel != null) {

@@ -11,20 +11,20 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 
-/** A command that was run here, in this process. */
-public record Ran(int code, String out, String err) {
+/** The exit code and output of a command that ran in this JVM. */
+public record CliRun(int code, String out, String err) {
     /** Runs a command of pagetwin. */
-    public static Ran of(Object... arguments) {
+    public static CliRun of(Object... arguments) {
         return run(false, arguments);
     }
 
     /** Runs a command with an interrupt pending. */
-    public static Ran interrupted(Object... arguments) {
+    public static CliRun interrupted(Object... arguments) {
         return run(true, arguments);
     }
 
     /** Progress is off, as a slow machine would print some. */
-    private static Ran run(boolean interrupted, Object... arguments) {
+    private static CliRun run(boolean interrupted, Object... arguments) {
         List<String> args = new ArrayList<>();
         for (Object argument : arguments) {
             args.add(argument.toString());
@@ -37,10 +37,10 @@ public record Ran(int code, String out, String err) {
             interrupt.request();
         }
         int code = Main.run(new PrintWriter(out), new PrintWriter(err), interrupt, args.toArray(String[]::new));
-        return new Ran(code, out.toString(), err.toString());
+        return new CliRun(code, out.toString(), err.toString());
     }
 
-    /** What was printed, without breaks of lines and columns. */
+    /** Standard output, with each run of white space reduced to one space. */
     public String words() {
         return out.strip().replaceAll("\\s+", " ");
     }

@@ -14,7 +14,7 @@ import java.util.stream.Stream;
  * Spark with two threads of this process: one at a time, kept from test to test. With {@code -Dpagetwin.workers=2} the
  * same tests run on two workers, each a process, which takes many times as long.
  */
-public final class Here implements Closeable {
+public final class LocalSpark implements Closeable {
     private static final boolean ON_WORKERS = Integer.getInteger("pagetwin.workers", 0) == 2;
     private static final Duration EVERY = Duration.ofSeconds(10);
 
@@ -24,7 +24,7 @@ public final class Here implements Closeable {
     private Path directory;
 
     /** Connects lazily. */
-    public Here(int shards) {
+    public LocalSpark(int shards) {
         this.shards = shards;
     }
 
