@@ -11,7 +11,7 @@ import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.id.VpnNo;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** {@code do_fault_on_access} and {@code reserve_tag_storage}: faults on pages that lack tag storage. */
+/** {@code arch_do_page_fault_on_access} and {@code reserve_tag_storage}: faults on pages that lack tag storage. */
 public class Storage extends KernelPath {
     /** Reservation failure: the tag storage block contains an unmovable page. */
     public static final int BUSY = 0;

@@ -1,6 +1,8 @@
 package dev.pagetwin.spec.op;
 
 import static dev.pagetwin.spec.id.Rejection.*;
+import static dev.pagetwin.spec.op.Actor.PROGRAM;
+import static dev.pagetwin.spec.op.Operation.HARDWARE;
 import static dev.pagetwin.spec.state.AccessFlag.OLD;
 import static dev.pagetwin.spec.state.AccessFlag.UNKNOWN;
 import static dev.pagetwin.spec.state.AccessFlag.YOUNG;
@@ -69,12 +71,7 @@ public final class Age {
     }
 
     /** A CPU reads a page and hardware sets the access flag. Not tracked for the zero page. Locks: none. */
-    @Operation(
-            by = Actor.PROGRAM,
-            text = "{mm} reads {va}, setting the access flag",
-            weight = 3,
-            rejects = {NO_SUCH_MM, NOT_PRESENT, PTE_LOCKED, NOT_ACCESSIBLE},
-            call = "a load")
+    @Operation(kernel = HARDWARE, by = PROGRAM, text = "{mm} reads {va}, setting the access flag")
     public record Touch(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -91,11 +88,7 @@ public final class Age {
      * Reclaim clears the access flag in each of a folio's PTEs in one address space, and flushes
      * ({@code folio_referenced_one}, {@code ptep_clear_flush_young}). Locks: the page table lock.
      */
-    @Operation(
-            text = "reclaim ages the folio at {va} of {mm}",
-            weight = 3,
-            rejects = {NO_SUCH_MM, NOT_PRESENT, PMD_MAPPED, PTE_LOCKED, MLOCKED},
-            impossible = Operation.INVISIBLE)
+    @Operation(kernel = "folio_referenced_one", text = "reclaim ages the folio at {va} of {mm}")
     public record Reference(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -124,12 +117,9 @@ public final class Age {
      * @param races whether a store of the same data races with clearing the flag
      */
     @Operation(
-            by = Actor.PROGRAM,
-            text = "{mm}: MADV_COLD on the folio at {va}",
-            weight = 4,
-            rejects = {NO_SUCH_MM, MMAP_LOCKED, NOT_MAPPED, FILE_BACKED, NOT_ACCESSIBLE, MLOCKED, PMD_MAPPED, NOT_LARGE
-            },
-            impossible = Operation.INVISIBLE)
+            kernel = "madvise_cold_or_pageout_pte_range",
+            by = PROGRAM,
+            text = "{mm}: MADV_COLD on the folio at {va}")
     public record Cold(MmId mm, Va va, boolean races) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {

@@ -1,6 +1,7 @@
 package dev.pagetwin.spec.op;
 
 import static dev.pagetwin.spec.id.Rejection.*;
+import static dev.pagetwin.spec.op.Actor.PROGRAM;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
@@ -28,11 +29,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public final class Batch {
     private Batch() {}
 
-    /** fork copies the next PTE batch ({@code copy_present_ptes}). Locks: both page table locks. */
-    @Operation(
-            text = "fork copies a PTE batch of {mm}",
-            weight = 10,
-            rejects = {NO_SUCH_MM, NO_SUCH_CALL, PINNED, NOT_LARGE})
+    /** fork copies the next PTE batch. Locks: both page table locks. */
+    @Operation(kernel = "copy_present_ptes", text = "fork copies a PTE batch of {mm}")
     public record Fork(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -60,11 +58,8 @@ public final class Batch {
         }
     }
 
-    /** Zaps the next PTE batch ({@code zap_present_folio_ptes}). Locks: the page table lock. */
-    @Operation(
-            text = "a PTE batch of {mm} is zapped",
-            weight = 10,
-            rejects = {NO_SUCH_MM, NO_SUCH_CALL, NOT_LARGE})
+    /** Zaps the next PTE batch. Locks: the page table lock. */
+    @Operation(kernel = "zap_present_folio_ptes", text = "a PTE batch of {mm} is zapped")
     public record Zap(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -84,11 +79,8 @@ public final class Batch {
         }
     }
 
-    /** mremap moves the next PTE batch ({@code move_ptes}). Locks: both page table locks. */
-    @Operation(
-            text = "mremap moves a PTE batch of {mm}",
-            weight = 10,
-            rejects = {NO_SUCH_MM, NO_SUCH_CALL, NOT_LARGE})
+    /** mremap moves the next PTE batch. Locks: both page table locks. */
+    @Operation(kernel = "move_ptes", text = "mremap moves a PTE batch of {mm}")
     public record Move(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -111,10 +103,7 @@ public final class Batch {
      * mprotect changes the next PTE batch ({@code change_present_ptes}), up to the first page that needs its tags
      * initialised. Locks: the page table lock.
      */
-    @Operation(
-            text = "mprotect changes a PTE batch of {mm}",
-            weight = 10,
-            rejects = {NO_SUCH_MM, NO_SUCH_CALL, TAGS_LOCKED, TAGS_NOT_CLEARED, NOT_LARGE})
+    @Operation(kernel = "change_pte_range", text = "mprotect changes a PTE batch of {mm}")
     public record Protect(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -140,12 +129,7 @@ public final class Batch {
      * PMD-mapped). Like {@code lazy-free.mark}, including {@code clear_young_dirty_ptes}. Locks: {@code mmap_lock}
      * (read); page table lock; folio lock.
      */
-    @Operation(
-            by = Actor.PROGRAM,
-            text = "{mm}: MADV_FREE on the folio at {va}",
-            weight = 4,
-            rejects = {NO_SUCH_MM, MMAP_LOCKED, NOT_MAPPED, FILE_BACKED, MLOCKED, NOT_LARGE},
-            call = "madvise(MADV_FREE)")
+    @Operation(kernel = "madvise_free_pte_range", by = PROGRAM, text = "{mm}: MADV_FREE on the folio at {va}")
     public record Free(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -187,11 +171,7 @@ public final class Batch {
      *
      * @param busy whether another task holds a transient reference
      */
-    @Operation(
-            text = "reclaim discards the folio at {va} of {mm}",
-            weight = 4,
-            rejects = {NO_SUCH_MM, NOT_PRESENT, PTE_LOCKED, FOLIO_LOCKED, NOT_LAZY_FREE, MLOCKED, NOT_LARGE},
-            trigger = "madvise(MADV_PAGEOUT)")
+    @Operation(kernel = "try_to_unmap_one", text = "reclaim discards the folio at {va} of {mm}")
     public record Discard(MmId mm, Va va, boolean busy) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {

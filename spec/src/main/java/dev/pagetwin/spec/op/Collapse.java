@@ -1,6 +1,7 @@
 package dev.pagetwin.spec.op;
 
 import static dev.pagetwin.spec.id.Rejection.*;
+import static dev.pagetwin.spec.op.Ends.CALL;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
@@ -20,7 +21,7 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * khugepaged starts to collapse an aligned range into a large folio ({@code collapse_huge_page}): it detaches the page
+ * khugepaged starts to collapse an aligned range into a large folio: it detaches the page
  * table and locks the pages. PTEs may be none or map the zero page, but not be swap or migration entries. Fails with
  * EBUSY on an extra reference, or with ENOMEM. Locks: {@code mmap_lock} (write), and the page table locks, until
  * install or abort; the locks of the folios.
@@ -29,27 +30,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param page the first frame to use, or null if no such folio can be allocated
  * @param busy whether another task holds a transient reference
  */
-@Operation(
-        text = "khugepaged collapses {va} of {mm} into {page}",
-        weight = 24,
-        rejects = {
-            NO_SUCH_MM,
-            MMAP_LOCKED,
-            OUT_OF_RANGE,
-            NOT_MAPPED,
-            NOT_ALIGNED,
-            FILE_BACKED,
-            SPANS_VMAS,
-            NOT_PERMITTED,
-            NOT_PRESENT,
-            PMD_MAPPED,
-            NOT_TAGGABLE,
-            FOLIO_LOCKED,
-            PAGE_IN_USE,
-            HOLDS_TAGS
-        },
-        trigger = "madvise(MADV_COLLAPSE)",
-        then = {Collapse.Copy.class, Collapse.Install.class})
+@Operation(kernel = "collapse_huge_page", text = "khugepaged collapses {va} of {mm} into {page}")
 public record Collapse(MmId mm, Va va, int order, @Nullable Pfn page, boolean busy) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {
@@ -134,13 +115,10 @@ public record Collapse(MmId mm, Va va, int order, @Nullable Pfn page, boolean bu
     }
 
     /**
-     * Copies each page with its tags ({@code __collapse_huge_page_copy}). Holes are zeroed, and stay untagged until
+     * Copies each page with its tags. Holes are zeroed, and stay untagged until
      * mapped.
      */
-    @Operation(
-            text = "khugepaged copies the pages",
-            ends = Ends.CALL,
-            rejects = {NO_SUCH_MM, NO_SUCH_CALL, COPIED})
+    @Operation(kernel = "__collapse_huge_page_copy", ends = CALL, text = "khugepaged copies the pages")
     public record Copy(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -168,10 +146,7 @@ public record Collapse(MmId mm, Va va, int order, @Nullable Pfn page, boolean bu
     }
 
     /** Maps the large folio, unlocks the old pages and frees those without references. */
-    @Operation(
-            text = "the new folio is mapped",
-            ends = Ends.CALL,
-            rejects = {NO_SUCH_MM, NO_SUCH_CALL, NOT_COPIED})
+    @Operation(kernel = "collapse_huge_page", ends = CALL, text = "the new folio is mapped")
     public record Install(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -204,12 +179,7 @@ public record Collapse(MmId mm, Va va, int order, @Nullable Pfn page, boolean bu
     }
 
     /** khugepaged aborts the collapse and restores the range. */
-    @Operation(
-            text = "the collapse is aborted",
-            weight = 2,
-            ends = Ends.CALL,
-            rejects = {NO_SUCH_MM, NO_SUCH_CALL},
-            impossible = Operation.NEEDS_RACE)
+    @Operation(kernel = "__collapse_huge_page_copy_failed", ends = CALL, text = "the collapse is aborted")
     public record Abort(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {

@@ -1,6 +1,7 @@
 package dev.pagetwin.spec.op;
 
 import static dev.pagetwin.spec.id.Rejection.*;
+import static dev.pagetwin.spec.op.Ends.CALL;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
@@ -74,24 +75,11 @@ public final class Cow {
     }
 
     /**
-     * A write fault reuses the page ({@code wp_page_reuse}). An exclusive page is always reused and stays in the swap
+     * A write fault reuses the page. An exclusive page is always reused and stays in the swap
      * cache. Any other page needs a reference count that proves a single owner, and becomes exclusive. Locks:
      * {@code mmap_lock} (read); page table lock; for a page that is not exclusive also the folio lock.
      */
-    @Operation(
-            text = "{mm} reuses its page at {va}",
-            weight = 6,
-            rejects = {
-                NO_SUCH_MM,
-                MMAP_LOCKED,
-                NOT_MAPPED,
-                NOT_PERMITTED,
-                NOT_PRESENT,
-                PMD_MAPPED,
-                NOT_ACCESSIBLE,
-                SHARED
-            },
-            trigger = "a write that changes nothing")
+    @Operation(kernel = "wp_page_reuse", text = "{mm} reuses its page at {va}")
     public record Reuse(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -119,23 +107,7 @@ public final class Cow {
      * @param page the frame to copy to, or null if none can be allocated
      * @param busy whether another task holds a transient reference
      */
-    @Operation(
-            text = "{mm}'s page at {va} is copied to {page}",
-            rejects = {
-                NO_SUCH_MM,
-                MMAP_LOCKED,
-                NOT_MAPPED,
-                NOT_PERMITTED,
-                NOT_PRESENT,
-                PMD_MAPPED,
-                NOT_ACCESSIBLE,
-                EXCLUSIVE,
-                NOT_TAGGABLE,
-                PAGE_IN_USE,
-                HOLDS_TAGS
-            },
-            trigger = "a write that changes nothing",
-            then = Cow.Map.class)
+    @Operation(kernel = "wp_page_copy", text = "{mm}'s page at {va} is copied to {page}")
     public record Copy(MmId mm, Va va, @Nullable Pfn page, boolean busy) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -158,10 +130,7 @@ public final class Cow {
      * Maps the COW copy as exclusive if the PTE is unchanged; otherwise frees it and fails with EAGAIN. Locks:
      * {@code mmap_lock} (read); page table lock.
      */
-    @Operation(
-            text = "{mm} maps the copy",
-            ends = Ends.CALL,
-            rejects = {NO_SUCH_MM, NO_SUCH_CALL})
+    @Operation(kernel = "wp_page_copy", ends = CALL, text = "{mm} maps the copy")
     public record Map(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {

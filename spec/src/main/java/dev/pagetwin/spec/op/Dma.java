@@ -1,6 +1,8 @@
 package dev.pagetwin.spec.op;
 
 import static dev.pagetwin.spec.id.Rejection.*;
+import static dev.pagetwin.spec.op.Actor.PROGRAM;
+import static dev.pagetwin.spec.op.Operation.HARDWARE;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
@@ -16,12 +18,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * dirty the page on unpin ({@code unpin_user_pages_dirty_lock}); the model does so at once, as nothing can clean a
  * pinned page. Locks: none.
  */
-@Operation(
-        by = Actor.PROGRAM,
-        text = "the device stores to the page pinned at {va} of {mm}",
-        weight = 3,
-        rejects = {NO_SUCH_MM, NOT_PINNED, NOT_PERMITTED},
-        call = "a read into the fixed buffer")
+@Operation(kernel = HARDWARE, by = PROGRAM, text = "the device stores to the page pinned at {va} of {mm}")
 public record Dma(MmId mm, Va va, int data) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {

@@ -1,6 +1,8 @@
 package dev.pagetwin.spec.op;
 
 import static dev.pagetwin.spec.id.Rejection.*;
+import static dev.pagetwin.spec.op.Actor.PROGRAM;
+import static dev.pagetwin.spec.op.Ends.MEMORY;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
@@ -11,17 +13,10 @@ import dev.pagetwin.spec.state.Va;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The process ends ({@code exit_mmap}); {@code zap} then clears it PTE by PTE, and the last one removes the address
+ * The process ends; {@code zap} then clears it PTE by PTE, and the last one removes the address
  * space.
  */
-@Operation(
-        by = Actor.PROGRAM,
-        text = "{mm} exits",
-        weight = 1,
-        ends = Ends.MEMORY,
-        rejects = {NO_SUCH_MM, MMAP_LOCKED, LAST_MM},
-        call = "exit",
-        then = {Zap.class, Batch.Zap.class})
+@Operation(kernel = "exit_mmap", by = PROGRAM, ends = MEMORY, text = "{mm} exits")
 public record Exit(MmId mm) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {

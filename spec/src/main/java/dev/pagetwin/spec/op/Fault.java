@@ -17,26 +17,13 @@ import dev.pagetwin.spec.state.Vma;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * An anonymous fault ({@code do_anonymous_page}): maps a zeroed, exclusive page, with zero tags in a tagged VMA. Locks:
+ * An anonymous fault: maps a zeroed, exclusive page, with zero tags in a tagged VMA. Locks:
  * {@code mmap_lock} (read), and the page table lock.
  *
  * @param write whether the access is a write; a read maps the page read-only
  * @param page the frame to use, or null if none can be allocated
  */
-@Operation(
-        text = "{mm} faults in {page} at {va}",
-        rejects = {
-            NO_SUCH_MM,
-            MMAP_LOCKED,
-            NOT_MAPPED,
-            FILE_BACKED,
-            NOT_PERMITTED,
-            POPULATED,
-            NOT_TAGGABLE,
-            PAGE_IN_USE,
-            HOLDS_TAGS
-        },
-        trigger = "the first access; a write if allowed, as a read maps the zero page")
+@Operation(kernel = "do_anonymous_page", text = "{mm} faults in {page} at {va}")
 public record Fault(MmId mm, Va va, boolean write, @Nullable Pfn page) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {

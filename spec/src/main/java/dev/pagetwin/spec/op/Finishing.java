@@ -51,7 +51,7 @@ public final class Finishing {
         if (kind.actor() != Actor.KERNEL) {
             return false;
         }
-        return kind.facts().ends() != Ends.NOTHING
+        return kind.ends() != Ends.NOTHING
                 || kind.rejections().contains(Rejection.NO_SUCH_CALL)
                 || EMPTYING.contains(kind.type());
     }

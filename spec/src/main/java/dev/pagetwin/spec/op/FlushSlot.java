@@ -1,6 +1,7 @@
 package dev.pagetwin.spec.op;
 
 import static dev.pagetwin.spec.id.Rejection.*;
+import static dev.pagetwin.spec.op.Ends.WORK;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
@@ -14,12 +15,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * A slot leaves the swap slot cache and is free ({@code swapcache_free_entries}, {@code swap_range_free}); its saved
  * tags are invalidated first. Locks: swap device lock.
  */
-@Operation(
-        text = "{slot} is free",
-        weight = 3,
-        ends = Ends.WORK,
-        rejects = NOT_IN_SLOT_CACHE,
-        trigger = "other memory swapped out and freed until the cache is full")
+@Operation(kernel = "swapcache_free_entries", ends = WORK, text = "{slot} is free")
 public record FlushSlot(SlotId slot) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {

@@ -1,6 +1,8 @@
 package dev.pagetwin.spec.op;
 
 import static dev.pagetwin.spec.id.Rejection.*;
+import static dev.pagetwin.spec.op.Actor.PROGRAM;
+import static dev.pagetwin.spec.op.Ends.WORK;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
@@ -21,19 +23,13 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * fork copies the inheritable VMAs without {@code VM_LOCKED} ({@code dup_mmap}); {@code fork.copy-pte} then copies the
+ * fork copies the inheritable VMAs without {@code VM_LOCKED}; {@code fork.copy-pte} then copies the
  * PTEs one by one. Locks: {@code mmap_lock} of both (write), until the last PTE.
  *
  * @param mm the parent
  * @param child an address space that does not exist yet
  */
-@Operation(
-        by = Actor.PROGRAM,
-        text = "{mm} forks {child}",
-        weight = 3,
-        rejects = {NO_SUCH_MM, MMAP_LOCKED, MM_EXISTS},
-        call = "fork",
-        then = {Fork.CopyPte.class, Batch.Fork.class, ForkCopy.class})
+@Operation(kernel = "dup_mmap", by = PROGRAM, text = "{mm} forks {child}")
 public record Fork(MmId mm, MmId child) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {
@@ -97,17 +93,14 @@ public record Fork(MmId mm, MmId child) implements Op {
     }
 
     /**
-     * fork copies the next PTE ({@code copy_pte_range}) and clears exclusivity. Present PTEs and migration entries are
+     * fork copies the next PTE and clears exclusivity. Present PTEs and migration entries are
      * write-protected in both processes; a swap entry raises the swap count; a PTE that reclaim cleared is skipped. A
      * PMD mapping is copied whole ({@code copy_huge_pmd}), or split first if pinned. If the swap count cannot be
      * raised, fork fails with ENOMEM and the child is torn down. Locks: both page table locks.
      *
      * @param dup whether {@code swap_duplicate} succeeds
      */
-    @Operation(
-            text = "fork copies a PTE of {mm}",
-            ends = Ends.WORK,
-            rejects = {NO_SUCH_MM, NO_SUCH_CALL, PINNED, CANNOT_FAIL})
+    @Operation(kernel = "copy_pte_range", ends = WORK, text = "fork copies a PTE of {mm}")
     public record CopyPte(MmId mm, Alloc dup) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {

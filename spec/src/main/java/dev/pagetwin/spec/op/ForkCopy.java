@@ -1,6 +1,7 @@
 package dev.pagetwin.spec.op;
 
 import static dev.pagetwin.spec.id.Rejection.*;
+import static dev.pagetwin.spec.op.Ends.WORK;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
@@ -17,7 +18,7 @@ import dev.pagetwin.spec.state.Vma;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * fork copies data and tags of a possibly pinned page for the child ({@code copy_present_page}). The parent's PTE is
+ * fork copies data and tags of a possibly pinned page for the child. The parent's PTE is
  * unchanged, so COW cannot separate it from the device. On ENOMEM the child is torn down. Locks: both page table locks;
  * the frame was allocated without them.
  *
@@ -25,9 +26,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param page the frame to copy to, or null if none can be allocated
  */
 @Operation(
-        text = "the pinned page of {mm} is copied to {page} for the child",
-        ends = Ends.WORK,
-        rejects = {NO_SUCH_MM, NO_SUCH_CALL, NOT_PINNED, PMD_MAPPED, NOT_TAGGABLE, PAGE_IN_USE, HOLDS_TAGS})
+        kernel = "copy_present_page",
+        ends = WORK,
+        text = "the pinned page of {mm} is copied to {page} for the child")
 public record ForkCopy(MmId mm, @Nullable Pfn page) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {

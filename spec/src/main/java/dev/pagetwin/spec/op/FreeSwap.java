@@ -1,6 +1,7 @@
 package dev.pagetwin.spec.op;
 
 import static dev.pagetwin.spec.id.Rejection.*;
+import static dev.pagetwin.spec.op.Ends.WORK;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
@@ -9,15 +10,10 @@ import dev.pagetwin.spec.state.Pfn;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Removes a page with swap count zero from the swap cache and frees its slot ({@code folio_free_swap}). Locks: folio
+ * Removes a page with swap count zero from the swap cache and frees its slot. Locks: folio
  * lock.
  */
-@Operation(
-        text = "{page} leaves the swap cache",
-        weight = 2,
-        ends = Ends.WORK,
-        rejects = {PAGE_FREE, FOLIO_LOCKED, NOT_CACHED, UNDER_WRITEBACK, SLOT_HAS_USERS},
-        trigger = "left to the kernel, then checked")
+@Operation(kernel = "folio_free_swap", ends = WORK, text = "{page} leaves the swap cache")
 public record FreeSwap(Pfn page) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {

@@ -43,16 +43,13 @@ public final class Ksm {
     }
 
     /**
-     * KSM makes the PTE read-only and clean so that the page is stable for comparison ({@code write_protect_page}). The
+     * KSM makes the PTE read-only and clean so that the page is stable for comparison. The
      * folio becomes dirty, non-exclusive and a KSM page. Fails with EBUSY if it has references besides mappings and the
      * swap cache, since their holder could write to it. Locks: {@code mmap_lock} (read); folio lock; page table lock.
      *
      * @param busy whether another task holds a transient reference
      */
-    @Operation(
-            text = "KSM write-protects {va} of {mm}",
-            rejects = {NO_SUCH_MM, MMAP_LOCKED, NOT_MAPPED, FILE_BACKED, NOT_PRESENT, LARGE, FOLIO_LOCKED},
-            trigger = "KSM, which merges in the same scan")
+    @Operation(kernel = "write_protect_page", text = "KSM write-protects {va} of {mm}")
     public record Protect(MmId mm, Va va, boolean busy) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -80,28 +77,12 @@ public final class Ksm {
     }
 
     /**
-     * KSM points the PTE at an identical page ({@code replace_page}). Locks: {@code mmap_lock} (read); both folio
+     * KSM points the PTE at an identical page. Locks: {@code mmap_lock} (read); both folio
      * locks; page table lock.
      *
      * @param page the page to map instead
      */
-    @Operation(
-            text = "{va} of {mm} is merged into {page}",
-            weight = 24,
-            rejects = {
-                NO_SUCH_MM,
-                MMAP_LOCKED,
-                NOT_MAPPED,
-                FILE_BACKED,
-                NOT_PRESENT,
-                LARGE,
-                PAGE_FREE,
-                MERGED,
-                FOLIO_LOCKED,
-                WRITABLE,
-                DIFFERENT
-            },
-            trigger = "KSM, two full scans")
+    @Operation(kernel = "replace_page", text = "{va} of {mm} is merged into {page}")
     public record Merge(MmId mm, Va va, Pfn page) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -150,21 +131,7 @@ public final class Ksm {
      * KSM replaces an untagged, zero-filled page with the zero page ({@code use_zero_pages}). Locks: {@code mmap_lock}
      * (read); folio lock; page table lock.
      */
-    @Operation(
-            text = "{va} of {mm} is merged into the zero page",
-            weight = 2,
-            rejects = {
-                NO_SUCH_MM,
-                MMAP_LOCKED,
-                NOT_MAPPED,
-                FILE_BACKED,
-                NOT_PRESENT,
-                LARGE,
-                FOLIO_LOCKED,
-                WRITABLE,
-                DIFFERENT
-            },
-            impossible = "replay does not turn use_zero_pages on")
+    @Operation(kernel = "try_to_merge_with_zero_page", text = "{va} of {mm} is merged into the zero page")
     public record MergeZero(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {

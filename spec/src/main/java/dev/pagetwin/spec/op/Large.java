@@ -55,24 +55,7 @@ public final class Large {
      * @param va the first page of the range
      * @param page the first frame to use, or null if no such folio can be allocated
      */
-    @Operation(
-            text = "{mm} faults in large folio {page} at {va}",
-            weight = 12,
-            rejects = {
-                NO_SUCH_MM,
-                MMAP_LOCKED,
-                OUT_OF_RANGE,
-                NOT_MAPPED,
-                NOT_ALIGNED,
-                FILE_BACKED,
-                SPANS_VMAS,
-                NOT_PERMITTED,
-                POPULATED,
-                NOT_TAGGABLE,
-                PAGE_IN_USE,
-                HOLDS_TAGS
-            },
-            trigger = "the first access, with folios of that size enabled")
+    @Operation(kernel = "do_anonymous_page", text = "{mm} faults in large folio {page} at {va}")
     public record Fault(MmId mm, Va va, int order, @Nullable Pfn page) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -121,11 +104,7 @@ public final class Large {
      *
      * @param at the page within the folio, from 0, whose tag buffer allocation fails
      */
-    @Operation(
-            text = "saving tags fails partway through folio {page}",
-            weight = 4,
-            rejects = {PAGE_FREE, NOT_ISOLATED, STILL_MAPPED, CLEAN, CANNOT_FAIL},
-            impossible = "replay does not inject this failure")
+    @Operation(kernel = "arch_prepare_to_swap", text = "saving tags fails partway through folio {page}")
     public record WritebackFails(Pfn page, int at) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {

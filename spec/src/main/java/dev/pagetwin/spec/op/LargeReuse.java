@@ -1,13 +1,6 @@
 package dev.pagetwin.spec.op;
 
-import static dev.pagetwin.spec.id.Rejection.MMAP_LOCKED;
-import static dev.pagetwin.spec.id.Rejection.NOT_ACCESSIBLE;
 import static dev.pagetwin.spec.id.Rejection.NOT_LARGE;
-import static dev.pagetwin.spec.id.Rejection.NOT_MAPPED;
-import static dev.pagetwin.spec.id.Rejection.NOT_PERMITTED;
-import static dev.pagetwin.spec.id.Rejection.NOT_PRESENT;
-import static dev.pagetwin.spec.id.Rejection.NO_SUCH_MM;
-import static dev.pagetwin.spec.id.Rejection.PMD_MAPPED;
 import static dev.pagetwin.spec.id.Rejection.SHARED;
 
 import dev.pagetwin.spec.Machine;
@@ -20,24 +13,10 @@ import dev.pagetwin.spec.state.Va;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A write fault reuses a page of a large folio that only this process refers to
- * ({@code __wp_can_reuse_large_anon_folio}). Linux 7.3 does so where 6.12 copies. The folio leaves the swap cache, and
+ * A write fault reuses a page of a large folio that only this process refers to. Linux 7.3 does so where 6.12 copies. The folio leaves the swap cache, and
  * only this page becomes exclusive. Locks: as for {@code cow.reuse}.
  */
-@Operation(
-        text = "{mm} reuses the page of its large folio at {va}",
-        rejects = {
-            NO_SUCH_MM,
-            MMAP_LOCKED,
-            NOT_MAPPED,
-            NOT_PERMITTED,
-            NOT_PRESENT,
-            PMD_MAPPED,
-            NOT_ACCESSIBLE,
-            NOT_LARGE,
-            SHARED
-        },
-        trigger = "a write that changes nothing")
+@Operation(kernel = "__wp_can_reuse_large_anon_folio", text = "{mm} reuses the page of its large folio at {va}")
 public record LargeReuse(MmId mm, Va va) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {

@@ -1,6 +1,7 @@
 package dev.pagetwin.spec.op;
 
 import static dev.pagetwin.spec.id.Rejection.*;
+import static dev.pagetwin.spec.op.Ends.CALL;
 
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
@@ -24,29 +25,13 @@ public final class LargeSwapIn {
 
     /**
      * The aligned range of slots around the fault's is read into a new folio: in the swap cache
-     * ({@code swap_cache_alloc_folio}), or, until Linux 6.18, bypassing it ({@code alloc_swap_folio}). On failure the
+     * ({@code swap_cache_alloc_folio}), or, until Linux 6.18, bypassing it. On failure the
      * kernel falls back to smaller orders, and finally to {@code swap-in.read}. Locks: the lock of the slots' cluster.
      *
      * @param page the first frame to read into
      * @param bypass whether the swap cache is skipped, which claims the slots
      */
-    @Operation(
-            text = "large folio {page} is read for {mm}",
-            weight = 12,
-            rejects = {
-                NO_SUCH_MM,
-                NO_SUCH_CALL,
-                CACHED,
-                FILE_BACKED,
-                NOT_ALIGNED,
-                SPANS_VMAS,
-                SLOT_UNUSED,
-                SLOT_CLAIMED,
-                NO_BYPASS,
-                NOT_TAGGABLE,
-                PAGE_IN_USE,
-                HOLDS_TAGS
-            })
+    @Operation(kernel = "alloc_swap_folio", text = "large folio {page} is read for {mm}")
     public record Read(MmId mm, Pfn page, int order, boolean bypass) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -108,11 +93,7 @@ public final class LargeSwapIn {
      * {@code swap-in.map}. If it is unused or bypassed the swap cache, drops it and fails with EAGAIN. Locks:
      * {@code mmap_lock} (read); folio lock; page table lock.
      */
-    @Operation(
-            text = "{mm} maps the swapped-in folio",
-            weight = 12,
-            ends = Ends.CALL,
-            rejects = {NO_SUCH_MM, NO_SUCH_CALL, NOT_CACHED, FOLIO_LOCKED, NOT_LARGE, TAGS_LOCKED})
+    @Operation(kernel = "do_swap_page", ends = CALL, text = "{mm} maps the swapped-in folio")
     public record Map(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {

@@ -1,6 +1,7 @@
 package dev.pagetwin.spec.op;
 
 import static dev.pagetwin.spec.id.Rejection.*;
+import static dev.pagetwin.spec.op.Actor.PROGRAM;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
@@ -36,19 +37,14 @@ public final class LazyFree {
     }
 
     /**
-     * {@code MADV_FREE} on one page ({@code madvise_free_pte_range}). A swap entry is freed at once; a page is cleaned,
+     * {@code MADV_FREE} on one page. A swap entry is freed at once; a page is cleaned,
      * removed from the swap cache and marked lazyfree. Skipped if the page is shared, KSM, dirty and locked, or in a
      * large folio, or if its slot has users. Locks: {@code mmap_lock} (read); page table lock; folio lock.
      *
      * <p>The kernel checks the map count only if the folio is dirty or in the swap cache. A page that bypassed the swap
      * cache is neither, and after fork its content would vanish for the child too.
      */
-    @Operation(
-            by = Actor.PROGRAM,
-            text = "{mm}: MADV_FREE on {va}",
-            weight = 2,
-            rejects = {NO_SUCH_MM, MMAP_LOCKED, NOT_MAPPED, FILE_BACKED, MLOCKED, PMD_MAPPED},
-            call = "madvise(MADV_FREE)")
+    @Operation(kernel = "madvise_free_pte_range", by = PROGRAM, text = "{mm}: MADV_FREE on {va}")
     public record Mark(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -89,17 +85,13 @@ public final class LazyFree {
     }
 
     /**
-     * Reclaim clears one PTE of a lazyfree page, freeing it with the last ({@code try_to_unmap_one}); the address then
+     * Reclaim clears one PTE of a lazyfree page, freeing it with the last; the address then
      * reads as zero. If the page was redirtied or has an extra reference, fails with EBUSY and makes it swap-backed
      * again. Locks: folio lock and page table lock.
      *
      * @param busy whether another task holds a transient reference
      */
-    @Operation(
-            text = "reclaim discards {va} of {mm}",
-            weight = 4,
-            rejects = {NO_SUCH_MM, NOT_PRESENT, PTE_LOCKED, FOLIO_LOCKED, NOT_LAZY_FREE, MLOCKED, LARGE},
-            trigger = "madvise(MADV_PAGEOUT)")
+    @Operation(kernel = "try_to_unmap_one", text = "reclaim discards {va} of {mm}")
     public record Discard(MmId mm, Va va, boolean busy) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {

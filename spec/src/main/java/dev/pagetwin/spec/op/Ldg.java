@@ -1,6 +1,8 @@
 package dev.pagetwin.spec.op;
 
 import static dev.pagetwin.spec.id.Rejection.*;
+import static dev.pagetwin.spec.op.Actor.OBSERVATION;
+import static dev.pagetwin.spec.op.Operation.HARDWARE;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
@@ -15,12 +17,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param granule from 0
  */
-@Operation(
-        by = Actor.OBSERVATION,
-        text = "{mm} reads the tag of {va}",
-        weight = 3,
-        rejects = {NO_SUCH_MM, NOT_PRESENT, PTE_LOCKED, NOT_ACCESSIBLE, NOT_TAGGED},
-        call = "ldg")
+@Operation(kernel = HARDWARE, by = OBSERVATION, text = "{mm} reads the tag of {va}")
 public record Ldg(MmId mm, Va va, int granule) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {

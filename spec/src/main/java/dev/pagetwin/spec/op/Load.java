@@ -1,6 +1,7 @@
 package dev.pagetwin.spec.op;
 
-import static dev.pagetwin.spec.id.Rejection.*;
+import static dev.pagetwin.spec.op.Actor.OBSERVATION;
+import static dev.pagetwin.spec.op.Operation.HARDWARE;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
@@ -10,12 +11,7 @@ import dev.pagetwin.spec.state.Va;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** A load instruction, with a pointer whose tag matches; returns the data. Locks: none. */
-@Operation(
-        by = Actor.OBSERVATION,
-        text = "{mm} reads {va}",
-        weight = 2,
-        rejects = {NO_SUCH_MM, NOT_PRESENT, PTE_LOCKED, NOT_ACCESSIBLE},
-        call = "a load")
+@Operation(kernel = HARDWARE, by = OBSERVATION, text = "{mm} reads {va}")
 public record Load(MmId mm, Va va) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {

@@ -1,6 +1,6 @@
 package dev.pagetwin.spec.op;
 
-import static dev.pagetwin.spec.id.Rejection.*;
+import static dev.pagetwin.spec.op.Actor.PROGRAM;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
@@ -12,19 +12,13 @@ import dev.pagetwin.spec.state.Va;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * madvise ({@code do_madvise}). {@code MADV_DONTNEED} clears the range in {@code zap} steps; shmem keeps its content.
+ * madvise. {@code MADV_DONTNEED} clears the range in {@code zap} steps; shmem keeps its content.
  * {@code MADV_PAGEOUT} is only a hint to reclaim. Locks: {@code mmap_lock} (read). The kernel zaps the VMAs that
  * precede a locked one; the model rejects the whole call.
  *
  * @param len pages, at least 1
  */
-@Operation(
-        by = Actor.PROGRAM,
-        text = "{mm}: madvise {advice} on {va}",
-        weight = 2,
-        rejects = {NO_SUCH_MM, MMAP_LOCKED, OUT_OF_RANGE, NOT_MAPPED, MLOCKED},
-        call = "madvise(MADV_DONTNEED)",
-        then = {Zap.class, Batch.Zap.class})
+@Operation(kernel = "do_madvise", by = PROGRAM, text = "{mm}: madvise {advice} on {va}")
 public record Madvise(MmId mm, Va va, int len, Advice advice) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {

@@ -1,6 +1,7 @@
 package dev.pagetwin.spec.op;
 
 import static dev.pagetwin.spec.id.Rejection.*;
+import static dev.pagetwin.spec.op.Actor.PROGRAM;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
@@ -12,17 +13,12 @@ import dev.pagetwin.spec.state.Va;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Sets or clears {@code VM_DONTCOPY} or {@code VM_WIPEONFORK} ({@code madvise_vma_behavior}) for later forks. Only
+ * Sets or clears {@code VM_DONTCOPY} or {@code VM_WIPEONFORK} for later forks. Only
  * private memory can be wiped. Locks: {@code mmap_lock} (write).
  *
  * @param len pages, at least 1
  */
-@Operation(
-        by = Actor.PROGRAM,
-        text = "{mm}: madvise {advice} on {va}",
-        weight = 2,
-        rejects = {NO_SUCH_MM, MMAP_LOCKED, OUT_OF_RANGE, NOT_MAPPED, FILE_BACKED},
-        impossible = "replay does not translate it to calls")
+@Operation(kernel = "madvise_vma_behavior", by = PROGRAM, text = "{mm}: madvise {advice} on {va}")
 public record MadviseFork(MmId mm, Va va, int len, ForkAdvice advice) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {

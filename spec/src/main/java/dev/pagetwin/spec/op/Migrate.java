@@ -1,6 +1,7 @@
 package dev.pagetwin.spec.op;
 
 import static dev.pagetwin.spec.id.Rejection.*;
+import static dev.pagetwin.spec.op.Ends.WORK;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
@@ -13,6 +14,7 @@ import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Pte;
 import dev.pagetwin.spec.state.Va;
+import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -29,31 +31,24 @@ public final class Migrate {
     }
 
     /**
-     * Isolates and locks a mapped, page cache or swap cache page ({@code isolate_folio_to_list}). Locks: folio lock,
+     * Isolates and locks a mapped, page cache or swap cache page. Locks: folio lock,
      * until finish.
      */
-    @Operation(
-            text = "migration isolates {page}",
-            weight = 4,
-            rejects = {PAGE_FREE, FOLIO_LOCKED, UNDER_WRITEBACK, NOT_MAPPED},
-            trigger = "move_pages, MADV_SOFT_OFFLINE, or split_huge_pages where the folio is split",
-            then = {
-                Unmap.class,
-                Copy.class,
-                Move.class,
-                Remap.class,
-                Finish.class,
-                Pmd.Unmap.class,
-                Pmd.Remap.class,
-                SoftOffline.class,
-                Split.class,
-                Pmd.Split.class,
-                ZeroPage.Remap.class
-            })
+    @Operation(kernel = "isolate_folio_to_list", text = "migration isolates {page}")
     public record Isolate(Pfn page) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            return MigrateGuards.isolate(m, page);
+            if (m.free(page)) {
+                return PAGE_FREE;
+            }
+            Folio folio = m.folio(page);
+            if (folio.locked()) {
+                return FOLIO_LOCKED;
+            }
+            if (folio.writeback()) {
+                return UNDER_WRITEBACK;
+            }
+            return Folios.mappings(m, page) == 0 && m.kept(page) == 0 ? NOT_MAPPED : null;
         }
 
         @Override
@@ -63,18 +58,15 @@ public final class Migrate {
     }
 
     /**
-     * One PTE of an isolated page becomes a migration entry ({@code try_to_migrate_one}), which remembers that the page
+     * One PTE of an isolated page becomes a migration entry, which remembers that the page
      * was exclusive; EBUSY if it is pinned. Locks: folio lock and page table lock.
      */
-    @Operation(
-            text = "{va} of {mm} becomes a migration entry",
-            weight = 12,
-            rejects = {NO_SUCH_MM, NOT_PRESENT, PMD_MAPPED, PTE_LOCKED, NOT_ISOLATED})
+    @Operation(kernel = "try_to_migrate_one", text = "{va} of {mm} becomes a migration entry")
     public record Unmap(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
             Rejection no = Guards.canUnmapPte(m, mm, va);
-            return no == null ? MigrateGuards.isolated(m, m.mm(mm).presentAt(va).page()) : no;
+            return no == null ? isolated(m, m.mm(mm).presentAt(va).page()) : no;
         }
 
         @Override
@@ -94,23 +86,24 @@ public final class Migrate {
      *
      * @param to the frame to copy to, or null if none can be allocated, which the kernel tries before it unmaps
      */
-    @Operation(
-            text = "{page} is copied to {to}",
-            rejects = {
-                PAGE_FREE,
-                NOT_ISOLATED,
-                MOVED,
-                STILL_MAPPED,
-                COPIED,
-                NOT_ALIGNED,
-                NOT_TAGGABLE,
-                PAGE_IN_USE,
-                HOLDS_TAGS
-            })
+    @Operation(kernel = "folio_mc_copy", text = "{page} is copied to {to}")
     public record Copy(Pfn page, @Nullable Pfn to) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            return MigrateGuards.copy(m, page, to);
+            Rejection no = isolated(m, page);
+            if (no != null) {
+                return no;
+            }
+            if (m.folio(page).moved()) {
+                return MOVED;
+            }
+            if (Folios.mappings(m, page) > 0) {
+                return STILL_MAPPED;
+            }
+            if (m.folio(page).copyUncommitted()) {
+                return Objects.equals(m.folio(page).destination(), to) ? null : COPIED;
+            }
+            return Folios.allocates(m, to, m.folio(page).order(), TagStorageUse.wanted(m, page));
         }
 
         @Override
@@ -133,14 +126,12 @@ public final class Migrate {
      *
      * @param busy whether another task holds a transient reference
      */
-    @Operation(
-            text = "the copy replaces {page}",
-            ends = Ends.WORK,
-            rejects = {PAGE_FREE, NOT_ISOLATED, MOVED, NOT_COPIED})
+    @Operation(kernel = "folio_migrate_mapping", ends = WORK, text = "the copy replaces {page}")
     public record Move(Pfn page, boolean busy) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            return MigrateGuards.copied(m, page);
+            Rejection no = uncommitted(m, page);
+            return no == null && m.folio(page).awaitsCopy() ? NOT_COPIED : no;
         }
 
         @Override
@@ -159,19 +150,14 @@ public final class Migrate {
     }
 
     /**
-     * Aborts migration and frees the destination ({@code migrate_folio_undo_dst}); the source is remapped later. Locks:
+     * Aborts migration and frees the destination; the source is remapped later. Locks:
      * the locks of both folios.
      */
-    @Operation(
-            text = "the copy of {page} is discarded",
-            weight = 2,
-            ends = Ends.WORK,
-            rejects = {PAGE_FREE, NOT_ISOLATED, MOVED, NOT_COPIED},
-            impossible = Operation.NEEDS_RACE)
+    @Operation(kernel = "migrate_folio_undo_dst", ends = WORK, text = "the copy of {page} is discarded")
     public record Undo(Pfn page) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            return MigrateGuards.uncommitted(m, page);
+            return uncommitted(m, page);
         }
 
         @Override
@@ -182,14 +168,10 @@ public final class Migrate {
     }
 
     /**
-     * Replaces a migration entry with a PTE under the VMA's current permissions ({@code remove_migration_pte}). It maps
+     * Replaces a migration entry with a PTE under the VMA's current permissions. It maps
      * the destination after a successful move, else the source. Locks: the locks of both folios, page table lock.
      */
-    @Operation(
-            text = "migration remaps {va} of {mm}",
-            weight = 12,
-            ends = Ends.WORK,
-            rejects = {NO_SUCH_MM, NOT_MIGRATING, PMD_MAPPED, NOT_MAPPED, NOT_MOVED, TAGS_LOCKED})
+    @Operation(kernel = "remove_migration_pte", ends = WORK, text = "migration remaps {va} of {mm}")
     public record Remap(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -214,14 +196,18 @@ public final class Migrate {
      * Unlocks source and destination, and frees each if unreferenced ({@code migrate_folio_done},
      * {@code migrate_folio_undo_src}).
      */
-    @Operation(
-            text = "the migration of {page} ends",
-            ends = Ends.WORK,
-            rejects = {PAGE_FREE, NOT_ISOLATED, NOT_MOVED, STILL_MIGRATING})
+    @Operation(kernel = "migrate_folio_done", ends = WORK, text = "the migration of {page} ends")
     public record Finish(Pfn page) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            return MigrateGuards.finish(m, page);
+            Rejection no = isolated(m, page);
+            if (no != null) {
+                return no;
+            }
+            if (m.folio(page).copyUncommitted()) {
+                return NOT_MOVED;
+            }
+            return Folios.migrations(m, page) > 0 ? STILL_MIGRATING : null;
         }
 
         @Override
@@ -230,5 +216,21 @@ public final class Migrate {
             Machine out = unlock(m, page);
             return Outcome.ok(target.equals(page) ? out : unlock(out, target));
         }
+    }
+
+    static @Nullable Rejection isolated(Machine m, Pfn page) {
+        return Guards.isolated(m, page, FolioLock.MIGRATION);
+    }
+
+    /** The page is isolated and has a destination, which has not taken its place. */
+    private static @Nullable Rejection uncommitted(Machine m, Pfn page) {
+        Rejection no = isolated(m, page);
+        if (no != null) {
+            return no;
+        }
+        if (m.folio(page).moved()) {
+            return MOVED;
+        }
+        return m.folio(page).copyUncommitted() ? null : NOT_COPIED;
     }
 }

@@ -1,12 +1,6 @@
 package dev.pagetwin.spec.op;
 
 import static dev.pagetwin.spec.id.Rejection.COPIED;
-import static dev.pagetwin.spec.id.Rejection.HOLDS_TAGS;
-import static dev.pagetwin.spec.id.Rejection.NOT_ALIGNED;
-import static dev.pagetwin.spec.id.Rejection.NOT_ISOLATED;
-import static dev.pagetwin.spec.id.Rejection.NOT_TAGGABLE;
-import static dev.pagetwin.spec.id.Rejection.PAGE_FREE;
-import static dev.pagetwin.spec.id.Rejection.PAGE_IN_USE;
 import static dev.pagetwin.spec.id.Rejection.STILL_MIGRATING;
 
 import dev.pagetwin.spec.Machine;
@@ -25,16 +19,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param to the first frame of the destination
  */
-@Operation(
-        text = "migration allocates {to} for {page}",
-        weight = 6,
-        rejects = {PAGE_FREE, NOT_ISOLATED, COPIED, STILL_MIGRATING, NOT_ALIGNED, NOT_TAGGABLE, PAGE_IN_USE, HOLDS_TAGS
-        },
-        impossible = Operation.NEEDS_RACE)
+@Operation(kernel = "migrate_folio_unmap", text = "migration allocates {to} for {page}")
 public record MigrateAlloc(Pfn page, Pfn to) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {
-        Rejection no = MigrateGuards.isolated(m, page);
+        Rejection no = Migrate.isolated(m, page);
         if (no != null) {
             return no;
         }

@@ -1,6 +1,6 @@
 package dev.pagetwin.spec.op;
 
-import static dev.pagetwin.spec.id.Rejection.*;
+import static dev.pagetwin.spec.op.Actor.PROGRAM;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
@@ -11,18 +11,13 @@ import dev.pagetwin.spec.state.Va;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Sets {@code VM_LOCKED} on a range ({@code do_mlock}), so reclaim skips its PTEs; migration, KSM and zap do not.
+ * Sets {@code VM_LOCKED} on a range, so reclaim skips its PTEs; migration, KSM and zap do not.
  * Swapped pages return through separate faults ({@code mm_populate}), so a locked VMA may hold swap entries for a
  * while. A PMD mapping across either end is split. Locks: {@code mmap_lock} (write).
  *
  * @param len pages, at least 1
  */
-@Operation(
-        by = Actor.PROGRAM,
-        text = "{mm} locks {va} in memory",
-        weight = 2,
-        rejects = {NO_SUCH_MM, MMAP_LOCKED, OUT_OF_RANGE, NOT_MAPPED},
-        call = "mlock")
+@Operation(kernel = "do_mlock", by = PROGRAM, text = "{mm} locks {va} in memory")
 public record Mlock(MmId mm, Va va, int len) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {

@@ -1,6 +1,6 @@
 package dev.pagetwin.spec.op;
 
-import static dev.pagetwin.spec.id.Rejection.*;
+import static dev.pagetwin.spec.op.Actor.PROGRAM;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
@@ -19,12 +19,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param len pages, at least 1
  * @param mte whether {@code PROT_MTE} is requested
  */
-@Operation(
-        by = Actor.PROGRAM,
-        text = "{mm} maps {va}",
-        weight = 3,
-        rejects = {NO_SUCH_MM, MMAP_LOCKED, OUT_OF_RANGE, ALREADY_MAPPED},
-        call = "mmap")
+@Operation(kernel = "mmap_region", by = PROGRAM, text = "{mm} maps {va}")
 public record Mmap(MmId mm, Va va, int len, Prot prot, boolean mte) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {

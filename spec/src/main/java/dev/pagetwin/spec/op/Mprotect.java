@@ -1,6 +1,9 @@
 package dev.pagetwin.spec.op;
 
 import static dev.pagetwin.spec.id.Rejection.*;
+import static dev.pagetwin.spec.op.Actor.PROGRAM;
+import static dev.pagetwin.spec.op.Ends.CALL;
+import static dev.pagetwin.spec.op.Ends.WORK;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
@@ -18,19 +21,13 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Changes the VMAs of a range ({@code mprotect_fixup}); later steps change the PTEs. A private PTE becomes writable at
+ * Changes the VMAs of a range; later steps change the PTEs. A private PTE becomes writable at
  * once only if its page is exclusive. {@code VM_MTE} is sticky. Locks: {@code mmap_lock} (write), until the last PTE.
  *
  * @param len pages, at least 1
  * @param mte whether {@code PROT_MTE} is requested; without it a VMA keeps its setting
  */
-@Operation(
-        by = Actor.PROGRAM,
-        text = "{mm}: mprotect on {va}",
-        weight = 5,
-        rejects = {NO_SUCH_MM, MMAP_LOCKED, OUT_OF_RANGE, NOT_MAPPED},
-        call = "mprotect",
-        then = {Mprotect.ClearTags.class, Mprotect.ChangePte.class, Batch.Protect.class})
+@Operation(kernel = "mprotect_fixup", by = PROGRAM, text = "{mm}: mprotect on {va}")
 public record Mprotect(MmId mm, Va va, int len, Prot prot, boolean mte) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {
@@ -79,10 +76,7 @@ public record Mprotect(MmId mm, Va va, int len, Prot prot, boolean mte) implemen
      * No folio lock is held, so another address space may look at the page now. Locks: the page table lock, until
      * {@code mprotect.change-pte}.
      */
-    @Operation(
-            text = "{mm}'s page has its tags cleared",
-            ends = Ends.WORK,
-            rejects = {NO_SUCH_MM, NO_SUCH_CALL, NOT_PRESENT, PMD_MAPPED, TAGS_VALID, TAGS_LOCKED})
+    @Operation(kernel = "mte_sync_tags", ends = WORK, text = "{mm}'s page has its tags cleared")
     public record ClearTags(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -116,15 +110,11 @@ public record Mprotect(MmId mm, Va va, int len, Prot prot, boolean mte) implemen
     }
 
     /**
-     * Applies the VMA's attributes to the next PTE ({@code change_pte_range}), unless reclaim has unmapped it. A
+     * Applies the VMA's attributes to the next PTE, unless reclaim has unmapped it. A
      * migration entry always becomes read-only, and its tags are handled on remap. A PMD mapping changes whole, with
      * its tags initialised in the same step ({@code change_huge_pmd}). Locks: the page table lock.
      */
-    @Operation(
-            text = "mprotect changes a PTE of {mm}",
-            weight = 4,
-            ends = Ends.CALL,
-            rejects = {NO_SUCH_MM, NO_SUCH_CALL, TAGS_LOCKED, TAGS_NOT_CLEARED})
+    @Operation(kernel = "change_pte_range", ends = CALL, text = "mprotect changes a PTE of {mm}")
     public record ChangePte(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {

@@ -1,6 +1,9 @@
 package dev.pagetwin.spec.op;
 
 import static dev.pagetwin.spec.id.Rejection.*;
+import static dev.pagetwin.spec.op.Actor.PROGRAM;
+import static dev.pagetwin.spec.op.Ends.CALL;
+import static dev.pagetwin.spec.op.Ends.WORK;
 
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
@@ -20,7 +23,7 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Resizes part of a VMA in place, or moves it ({@code mremap}). A move unmaps the destination and any truncated tail
+ * Resizes part of a VMA in place, or moves it. A move unmaps the destination and any truncated tail
  * ({@code mremap.clear}), moves the PTEs one by one ({@code mremap.move-pte}), then removes the old VMA. A failure does
  * not restore the destination or the tail. Locks: {@code mmap_lock} (write), until the last PTE. The kernel detects a
  * range that spans VMAs only after unmapping the destination; the model rejects the whole call.
@@ -29,12 +32,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param size the new length in pages, at least 1
  * @param to the new address ({@code MREMAP_FIXED}), or null to resize in place
  */
-@Operation(
-        by = Actor.PROGRAM,
-        weight = 3,
-        rejects = {NO_SUCH_MM, MMAP_LOCKED, OUT_OF_RANGE, NOT_MAPPED, SPANS_VMAS, ALREADY_MAPPED, OVERLAPS},
-        call = "mremap",
-        then = {Mremap.Clear.class, Mremap.MovePte.class, Batch.Move.class, Zap.class, Batch.Zap.class})
+@Operation(kernel = "sys_mremap", by = PROGRAM, text = "{mm}: mremap on {va}")
 public record Mremap(
         MmId mm, Va va, int len, int size, @Nullable Va to) implements Op {
     @Override
@@ -164,10 +162,8 @@ public record Mremap(
         return m.mm(mm).call() instanceof Moving call ? call : null;
     }
 
-    /** Zaps one PTE of the mremap destination or truncated tail ({@code zap_pte_range}). Locks: the page table lock. */
-    @Operation(
-            ends = Ends.WORK,
-            rejects = {NO_SUCH_MM, NO_SUCH_CALL})
+    /** Zaps one PTE of the mremap destination or truncated tail. Locks: the page table lock. */
+    @Operation(kernel = "zap_pte_range", ends = WORK, text = "mremap zaps a PTE of {mm}")
     public record Clear(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -188,15 +184,13 @@ public record Mremap(
     }
 
     /**
-     * Moves the next PTE unchanged ({@code move_ptes}), unless reclaim has cleared it. A PMD mapping moves whole
+     * Moves the next PTE unchanged, unless reclaim has cleared it. A PMD mapping moves whole
      * ({@code move_huge_pmd}). If page table allocation fails, mremap rolls back and fails with ENOMEM. Locks: both
      * page table locks.
      *
      * @param table whether the destination page table can be allocated
      */
-    @Operation(
-            ends = Ends.CALL,
-            rejects = {NO_SUCH_MM, NO_SUCH_CALL, CANNOT_FAIL})
+    @Operation(kernel = "move_ptes", ends = CALL, text = "mremap moves a PTE of {mm}")
     public record MovePte(MmId mm, Alloc table) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {

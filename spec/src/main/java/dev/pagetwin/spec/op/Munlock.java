@@ -1,6 +1,6 @@
 package dev.pagetwin.spec.op;
 
-import static dev.pagetwin.spec.id.Rejection.*;
+import static dev.pagetwin.spec.op.Actor.PROGRAM;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
@@ -14,12 +14,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param len pages, at least 1
  */
-@Operation(
-        by = Actor.PROGRAM,
-        text = "{mm} unlocks {va}",
-        weight = 2,
-        rejects = {NO_SUCH_MM, MMAP_LOCKED, OUT_OF_RANGE, NOT_MAPPED},
-        call = "munlock")
+@Operation(kernel = "apply_vma_lock_flags", by = PROGRAM, text = "{mm} unlocks {va}")
 public record Munlock(MmId mm, Va va, int len) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {

@@ -1,6 +1,7 @@
 package dev.pagetwin.spec.op;
 
-import static dev.pagetwin.spec.id.Rejection.*;
+import static dev.pagetwin.spec.op.Actor.PROGRAM;
+import static dev.pagetwin.spec.op.Ends.MEMORY;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
@@ -11,19 +12,12 @@ import dev.pagetwin.spec.state.Va;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Removes the VMAs of a range ({@code do_vmi_munmap}); {@code zap} then clears it PTE by PTE. Locks: {@code mmap_lock}
+ * Removes the VMAs of a range; {@code zap} then clears it PTE by PTE. Locks: {@code mmap_lock}
  * (write), until the last zap.
  *
  * @param len pages, at least 1
  */
-@Operation(
-        by = Actor.PROGRAM,
-        text = "{mm} unmaps {va}",
-        weight = 2,
-        ends = Ends.MEMORY,
-        rejects = {NO_SUCH_MM, MMAP_LOCKED, OUT_OF_RANGE, NOT_MAPPED},
-        call = "munmap",
-        then = {Zap.class, Batch.Zap.class})
+@Operation(kernel = "do_vmi_munmap", by = PROGRAM, ends = MEMORY, text = "{mm} unmaps {va}")
 public record Munmap(MmId mm, Va va, int len) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {

@@ -7,8 +7,6 @@ import java.lang.reflect.Constructor;
 import java.lang.reflect.RecordComponent;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collections;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
@@ -25,8 +23,7 @@ public final class OpKind {
     private final List<Arg> args;
 
     // Loaded lazily: show needs only a few kinds, and start-up dominates its run time.
-    private @Nullable Operation facts;
-    private @Nullable Set<Rejection> rejections;
+    private @Nullable Operation annotation;
     private volatile @Nullable Constructor<? extends Op> constructor;
 
     OpKind(Class<? extends Op> type) {
@@ -56,21 +53,35 @@ public final class OpKind {
         return type;
     }
 
-    /** The record's annotation. */
-    public Operation facts() {
-        Operation annotation = facts;
-        if (annotation == null) {
-            annotation = type.getAnnotation(Operation.class);
-            if (annotation == null) {
+    private Operation annotation() {
+        Operation known = annotation;
+        if (known == null) {
+            known = type.getAnnotation(Operation.class);
+            if (known == null) {
                 throw new IllegalStateException(type.getName() + " has no @Operation");
             }
-            facts = annotation;
+            annotation = known;
         }
-        return annotation;
+        return known;
+    }
+
+    /** The kernel function that the operation models, such as {@code unuse_pte}; empty for a hardware access. */
+    public String kernelFunction() {
+        return annotation().kernel();
+    }
+
+    /** A short description for traces, with placeholders for arguments such as {@code {mm}}. */
+    public String text() {
+        return annotation().text();
     }
 
     public Actor actor() {
-        return facts().by();
+        return annotation().by();
+    }
+
+    /** The kind of activity that the operation may complete. */
+    public Ends ends() {
+        return annotation().ends();
     }
 
     public List<Arg> args() {
@@ -79,12 +90,7 @@ public final class OpKind {
 
     /** The possible rejections, in enum order. */
     public Set<Rejection> rejections() {
-        Set<Rejection> all = rejections;
-        if (all == null) {
-            all = Collections.unmodifiableSet(EnumSet.copyOf(Arrays.asList(facts().rejects())));
-            rejections = all;
-        }
-        return all;
+        return RejectionTable.of(name);
     }
 
     /** The operation with these arguments, in the order of {@link #args}. */

@@ -1,6 +1,7 @@
 package dev.pagetwin.spec.op;
 
 import static dev.pagetwin.spec.id.Rejection.*;
+import static dev.pagetwin.spec.op.Ends.WORK;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
@@ -36,22 +37,10 @@ public final class Pageout {
     }
 
     /**
-     * A page of the page cache is locked ({@code isolate_lru_folios}). Locks: folio lock, until writepage fails or
+     * A page of the page cache is locked. Locks: folio lock, until writepage fails or
      * putback, and beyond a writepage that succeeds.
      */
-    @Operation(
-            text = "reclaim isolates {page}",
-            weight = 3,
-            rejects = {PAGE_FREE, FOLIO_LOCKED, NOT_FILE_BACKED},
-            trigger = "memory.reclaim",
-            then = {
-                Pageout.Unmap.class,
-                Pageout.Writepage.class,
-                Reclaim.Writeback.class,
-                Reclaim.EndWriteback.class,
-                Reclaim.Isolate.class,
-                Reclaim.Drop.class
-            })
+    @Operation(kernel = "isolate_lru_folios", text = "reclaim isolates {page}")
     public record Isolate(Pfn page) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -71,13 +60,10 @@ public final class Pageout {
     }
 
     /**
-     * Clears one PTE of an isolated shmem page, leaving no swap entry ({@code try_to_unmap_one}). Locks: folio lock and
+     * Clears one PTE of an isolated shmem page, leaving no swap entry. Locks: folio lock and
      * page table lock.
      */
-    @Operation(
-            text = "{va} of {mm} is unmapped",
-            weight = 5,
-            rejects = {NO_SUCH_MM, NOT_PRESENT, PMD_MAPPED, PTE_LOCKED, NOT_ISOLATED, MLOCKED})
+    @Operation(kernel = "try_to_unmap_one", text = "{va} of {mm} is unmapped")
     public record Unmap(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -96,25 +82,13 @@ public final class Pageout {
     }
 
     /**
-     * The unmapped page gets a slot, moves to the swap cache, and leaves a swap entry in the shmem file
-     * ({@code shmem_writepage}); {@code reclaim.writeback} then writes it. On ENOSPC it stays in the page cache. Where
+     * The unmapped page gets a slot, moves to the swap cache, and leaves a swap entry in the shmem file; {@code reclaim.writeback} then writes it. On ENOSPC it stays in the page cache. Where
      * tags are saved at unmap, shmem tags are saved here, which may fail with ENOMEM. Locks: folio lock.
      *
      * @param slot the slot to use, or null if none is found
      * @param tagalloc whether tag allocation succeeds, if the design saves tags in this step
      */
-    @Operation(
-            text = "shmem page {page} goes to slot {slot}",
-            weight = 5,
-            rejects = {
-                PAGE_FREE,
-                NOT_ISOLATED,
-                STILL_MAPPED,
-                SWAP_NOT_ON,
-                SLOT_IN_USE,
-                HIGHER_PRIORITY_DEVICE_HAS_ROOM,
-                CANNOT_FAIL
-            })
+    @Operation(kernel = "shmem_writepage", text = "shmem page {page} goes to slot {slot}")
     public record Writepage(Pfn page, @Nullable SlotId slot, Alloc tagalloc) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -150,13 +124,8 @@ public final class Pageout {
         }
     }
 
-    /** Reclaim gives up on the page and unlocks it ({@code putback_lru_folio}). */
-    @Operation(
-            text = "{page} is put back",
-            weight = 1,
-            ends = Ends.WORK,
-            rejects = {PAGE_FREE, NOT_ISOLATED},
-            impossible = Operation.NEEDS_RACE)
+    /** Reclaim gives up on the page and unlocks it. */
+    @Operation(kernel = "folio_putback_lru", ends = WORK, text = "{page} is put back")
     public record Putback(Pfn page) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {

@@ -1,6 +1,7 @@
 package dev.pagetwin.spec.op;
 
 import static dev.pagetwin.spec.id.Rejection.*;
+import static dev.pagetwin.spec.op.Actor.PROGRAM;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
@@ -21,13 +22,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param write whether the device may write, for which the PTE has to be writable
  */
-@Operation(
-        by = Actor.PROGRAM,
-        text = "{mm} pins its page at {va}",
-        weight = 3,
-        rejects = {NO_SUCH_MM, MMAP_LOCKED, NOT_PRESENT, PTE_LOCKED, NOT_ACCESSIBLE, NOT_EXCLUSIVE, PINNED, TAG_STORAGE
-        },
-        call = "a fixed buffer of io_uring")
+@Operation(kernel = "pin_user_pages_fast", by = PROGRAM, text = "{mm} pins its page at {va}")
 public record Pin(MmId mm, Va va, boolean write) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {

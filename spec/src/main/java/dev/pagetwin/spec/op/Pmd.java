@@ -1,6 +1,7 @@
 package dev.pagetwin.spec.op;
 
 import static dev.pagetwin.spec.id.Rejection.*;
+import static dev.pagetwin.spec.op.Ends.WORK;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
@@ -24,31 +25,13 @@ public final class Pmd {
     private Pmd() {}
 
     /**
-     * A first write to an aligned range that has no PTE yet ({@code do_huge_pmd_anonymous_page}): as
+     * A first write to an aligned range that has no PTE yet: as
      * {@code large.fault}, but a PMD maps the folio.
      *
      * @param va the first page of the range
      * @param page the first frame to use, or null if no such folio can be allocated
      */
-    @Operation(
-            text = "{mm} faults in THP {page} at {va}",
-            weight = 64,
-            rejects = {
-                NO_SUCH_MM,
-                MMAP_LOCKED,
-                OUT_OF_RANGE,
-                NOT_MAPPED,
-                NOT_LARGE,
-                NOT_ALIGNED,
-                FILE_BACKED,
-                SPANS_VMAS,
-                NOT_PERMITTED,
-                POPULATED,
-                NOT_TAGGABLE,
-                PAGE_IN_USE,
-                HOLDS_TAGS
-            },
-            trigger = "the first access, with huge pages enabled")
+    @Operation(kernel = "do_huge_pmd_anonymous_page", text = "{mm} faults in THP {page} at {va}")
     public record Fault(MmId mm, Va va, @Nullable Pfn page) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -69,18 +52,14 @@ public final class Pmd {
     }
 
     /**
-     * Splits a present or migration PMD into equivalent PTEs ({@code __split_huge_pmd}). Before a folio split it
+     * Splits a present or migration PMD into equivalent PTEs. Before a folio split it
      * installs migration entries, unless the page is pinned; no architecture hook is called for these. Locks: the page
      * table lock.
      *
      * @param va the first page of the PMD mapping
      * @param freeze whether migration entries are wanted
      */
-    @Operation(
-            text = "the PMD of {mm} at {va} is split",
-            weight = 1,
-            rejects = {NO_SUCH_MM, NOT_PMD_MAPPED, NOT_PRESENT, NOT_ISOLATED},
-            trigger = "mlock of one of its pages, and munlock")
+    @Operation(kernel = "__split_huge_pmd", text = "the PMD of {mm} at {va} is split")
     public record Split(MmId mm, Va va, boolean freeze) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -101,15 +80,12 @@ public final class Pmd {
     }
 
     /**
-     * Replaces an isolated folio's PMD mapping with a migration entry ({@code set_pmd_migration_entry}); EBUSY if it is
+     * Replaces an isolated folio's PMD mapping with a migration entry; EBUSY if it is
      * pinned. No architecture hook is called. Locks: folio lock and page table lock.
      *
      * @param va the first page of the PMD mapping
      */
-    @Operation(
-            text = "the PMD of {mm} at {va} becomes a migration entry",
-            weight = 24,
-            rejects = {NO_SUCH_MM, NOT_PMD_MAPPED, NOT_PRESENT, NOT_ISOLATED})
+    @Operation(kernel = "set_pmd_migration_entry", text = "the PMD of {mm} at {va} becomes a migration entry")
     public record Unmap(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -126,16 +102,12 @@ public final class Pmd {
     }
 
     /**
-     * Restores a PMD mapping after migration, under the VMA's current permissions ({@code remove_migration_pmd}).
+     * Restores a PMD mapping after migration, under the VMA's current permissions.
      * Locks: the locks of both folios, page table lock.
      *
      * @param va the first page of the PMD mapping
      */
-    @Operation(
-            text = "migration remaps the THP at {va} of {mm}",
-            weight = 24,
-            ends = Ends.WORK,
-            rejects = {NO_SUCH_MM, NOT_PMD_MAPPED, NOT_MIGRATING, NOT_MAPPED, NOT_MOVED, TAGS_LOCKED})
+    @Operation(kernel = "remove_migration_pmd", ends = WORK, text = "migration remaps the THP at {va} of {mm}")
     public record Remap(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -163,26 +135,13 @@ public final class Pmd {
     }
 
     /**
-     * A write fault reuses a PMD-mapped THP with a single owner ({@code do_huge_pmd_wp_page}). If it is shared, the PMD
+     * A write fault reuses a PMD-mapped THP with a single owner. If it is shared, the PMD
      * is split instead and each page is copied on write. Locks: {@code mmap_lock} (read); page table lock; for a folio
      * that is not exclusive also its lock.
      *
      * @param va the first page of the PMD mapping
      */
-    @Operation(
-            text = "{mm} reuses its THP at {va}",
-            weight = 24,
-            rejects = {
-                NO_SUCH_MM,
-                MMAP_LOCKED,
-                NOT_MAPPED,
-                NOT_PERMITTED,
-                NOT_PMD_MAPPED,
-                NOT_PRESENT,
-                NOT_ACCESSIBLE,
-                SHARED
-            },
-            trigger = "a write that changes nothing")
+    @Operation(kernel = "do_huge_pmd_wp_page", text = "{mm} reuses its THP at {va}")
     public record Reuse(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {

@@ -1,6 +1,9 @@
 package dev.pagetwin.spec.op;
 
 import static dev.pagetwin.spec.id.Rejection.*;
+import static dev.pagetwin.spec.op.Actor.OBSERVATION;
+import static dev.pagetwin.spec.op.Actor.PROGRAM;
+import static dev.pagetwin.spec.op.Ends.CALL;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
@@ -38,12 +41,7 @@ public final class Ptrace {
      *
      * @param granule from 0
      */
-    @Operation(
-            by = Actor.OBSERVATION,
-            text = "a tracer reads the tag of {va} of {mm}",
-            weight = 1,
-            rejects = {NO_SUCH_MM, MMAP_LOCKED, NOT_MAPPED, NOT_PRESENT, NOT_TAGGED, NO_STORAGE},
-            call = "PTRACE_PEEKMTETAGS")
+    @Operation(kernel = "access_remote_tags", by = OBSERVATION, text = "a tracer reads the tag of {va} of {mm}")
     public record Peek(MmId mm, Va va, int granule) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -69,13 +67,7 @@ public final class Ptrace {
      * @param granule from 0
      * @param tag 0 to 15
      */
-    @Operation(
-            by = Actor.PROGRAM,
-            text = "a tracer tags {va} of {mm}",
-            weight = 2,
-            rejects = {NO_SUCH_MM, MMAP_LOCKED, NOT_MAPPED, NOT_PRESENT, NOT_ACCESSIBLE, NOT_TAGGED},
-            call = "PTRACE_POKEMTETAGS",
-            then = Ptrace.Finish.class)
+    @Operation(kernel = "access_remote_tags", by = PROGRAM, text = "a tracer tags {va} of {mm}")
     public record Poke(MmId mm, Va va, int granule, int tag) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -99,14 +91,9 @@ public final class Ptrace {
     }
 
     /**
-     * After a ptrace tag write, which bypasses the PTE's dirty bit, dirties and releases the folio
-     * ({@code set_page_dirty_lock}). Until then only the reference prevents reclaim. Locks: folio lock.
+     * After a ptrace tag write, which bypasses the PTE's dirty bit, dirties and releases the folio. Until then only the reference prevents reclaim. Locks: folio lock.
      */
-    @Operation(
-            text = "the tracer of {mm} marks the page dirty",
-            weight = 4,
-            ends = Ends.CALL,
-            rejects = {NO_SUCH_MM, NO_SUCH_CALL, FOLIO_LOCKED})
+    @Operation(kernel = "set_page_dirty_lock", ends = CALL, text = "the tracer of {mm} marks the page dirty")
     public record Finish(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {

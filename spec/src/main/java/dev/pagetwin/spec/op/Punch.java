@@ -1,6 +1,7 @@
 package dev.pagetwin.spec.op;
 
 import static dev.pagetwin.spec.id.Rejection.*;
+import static dev.pagetwin.spec.op.Actor.PROGRAM;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
@@ -14,16 +15,11 @@ import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A hole is punched, as by {@code MADV_REMOVE} ({@code shmem_undo_range}): the page leaves all page tables, then the
+ * A hole is punched, as by {@code MADV_REMOVE}: the page leaves all page tables, then the
  * page cache, or its slot is freed. One step, as faults wait for the folio lock, and what hardware reads or writes in
  * between might as well come before. Locks: folio lock.
  */
-@Operation(
-        by = Actor.PROGRAM,
-        text = "{off} is punched",
-        weight = 1,
-        rejects = {FOLIO_LOCKED, PTE_LOCKED},
-        call = "fallocate(FALLOC_FL_PUNCH_HOLE)")
+@Operation(kernel = "shmem_undo_range", by = PROGRAM, text = "{off} is punched")
 public record Punch(Offset off) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {

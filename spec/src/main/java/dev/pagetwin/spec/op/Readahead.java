@@ -1,7 +1,5 @@
 package dev.pagetwin.spec.op;
 
-import static dev.pagetwin.spec.id.Rejection.*;
-
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
 import dev.pagetwin.spec.id.Rejection;
@@ -9,12 +7,8 @@ import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.SlotId;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Swap readahead reads a slot into the swap cache ({@code read_swap_cache_async}); tags are not restored yet. */
-@Operation(
-        text = "{slot} is read ahead into {page}",
-        weight = 3,
-        rejects = {SLOT_UNUSED, CACHED, SLOT_CLAIMED, PAGE_IN_USE, HOLDS_TAGS},
-        trigger = "madvise(MADV_WILLNEED)")
+/** Swap readahead reads a slot into the swap cache; tags are not restored yet. */
+@Operation(kernel = "read_swap_cache_async", text = "{slot} is read ahead into {page}")
 public record Readahead(SlotId slot, Pfn page) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {

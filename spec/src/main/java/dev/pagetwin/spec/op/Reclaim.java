@@ -1,6 +1,7 @@
 package dev.pagetwin.spec.op;
 
 import static dev.pagetwin.spec.id.Rejection.*;
+import static dev.pagetwin.spec.op.Ends.WORK;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
@@ -26,41 +27,32 @@ public final class Reclaim {
     }
 
     /**
-     * A mapped folio is locked and gets one slot per page ({@code add_to_swap}). Locks: folio lock, until writeback,
+     * A mapped folio is locked and gets one slot per page. Locks: folio lock, until writeback,
      * drop or putback.
      *
      * @param slot the first slot to use, or null if none are found
      */
-    @Operation(
-            text = "{page} goes to slot {slot}",
-            weight = 5,
-            rejects = {
-                PAGE_FREE,
-                FOLIO_LOCKED,
-                CACHED,
-                LAZY_FREE,
-                FILE_BACKED,
-                NOT_MAPPED,
-                PINNED,
-                SWAP_NOT_ON,
-                NOT_ALIGNED,
-                SLOT_IN_USE,
-                HIGHER_PRIORITY_DEVICE_HAS_ROOM
-            },
-            trigger = "madvise(MADV_PAGEOUT), or memory.reclaim where the page is shared",
-            then = {
-                Unmap.class,
-                Writeback.class,
-                EndWriteback.class,
-                Isolate.class,
-                Drop.class,
-                Pmd.Split.class,
-                Split.class
-            })
+    @Operation(kernel = "add_to_swap", text = "{page} goes to slot {slot}")
     public record AddToSwap(Pfn page, @Nullable SlotId slot) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            return ReclaimGuards.addToSwap(m, page, slot);
+            if (m.free(page)) {
+                return PAGE_FREE;
+            }
+            Folio folio = m.folio(page);
+            if (folio.locked()) {
+                return FOLIO_LOCKED;
+            }
+            if (folio.cached() || folio.lazyFree()) {
+                return folio.cached() ? CACHED : LAZY_FREE;
+            }
+            if (m.file().holds(page)) {
+                return FILE_BACKED;
+            }
+            if (Folios.mappings(m, page) == 0) {
+                return NOT_MAPPED;
+            }
+            return Folios.pins(m, page) > 0 ? PINNED : Guards.canAllocSlots(m, slot, folio.order());
         }
 
         @Override
@@ -74,20 +66,7 @@ public final class Reclaim {
     }
 
     /** Reclaim isolates and locks a page that is already in the swap cache. */
-    @Operation(
-            text = "reclaim isolates {page}",
-            weight = 4,
-            rejects = {PAGE_FREE, FOLIO_LOCKED, NOT_CACHED, UNDER_WRITEBACK},
-            trigger = "memory.reclaim",
-            then = {
-                Unmap.class,
-                Writeback.class,
-                EndWriteback.class,
-                Isolate.class,
-                Drop.class,
-                Pmd.Split.class,
-                Split.class
-            })
+    @Operation(kernel = "isolate_lru_folios", text = "reclaim isolates {page}")
     public record Isolate(Pfn page) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -101,20 +80,31 @@ public final class Reclaim {
     }
 
     /**
-     * Replaces one PTE of an isolated page with a swap entry that keeps the exclusive bit ({@code try_to_unmap_one}).
+     * Replaces one PTE of an isolated page with a swap entry that keeps the exclusive bit.
      * On ENOMEM, or EBUSY for a pinned page, the PTE and counts are restored. Locks: folio lock and page table lock.
      *
      * @param dup whether {@code swap_duplicate} succeeds
      * @param tagalloc whether tag allocation succeeds, if the design saves tags in this step
      */
-    @Operation(
-            text = "{va} of {mm} is unmapped",
-            weight = 12,
-            rejects = {NO_SUCH_MM, NOT_PRESENT, PMD_MAPPED, PTE_LOCKED, NOT_ISOLATED, MLOCKED, CANNOT_FAIL})
+    @Operation(kernel = "try_to_unmap_one", text = "{va} of {mm} is unmapped")
     public record Unmap(MmId mm, Va va, Alloc dup, Alloc tagalloc) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            return ReclaimGuards.unmap(m, mm, va, dup, tagalloc);
+            Rejection no = Guards.canUnmapPte(m, mm, va);
+            if (no != null) {
+                return no;
+            }
+            Pte.Present entry = m.mm(mm).presentAt(va);
+            if (m.folio(entry.page()).lock() != FolioLock.RECLAIM) {
+                return NOT_ISOLATED;
+            }
+            no = Guards.notLocked(m, mm, va, 1);
+            if (no != null) {
+                return no;
+            }
+            boolean shown = entry.tagged() || !m.bounds().profile().scrub();
+            boolean saves = Folios.savesAt(m, SaveAt.UNMAP, entry.page()) && shown && dup == Alloc.OK;
+            return tagalloc == Alloc.FAILS && !saves ? CANNOT_FAIL : null;
         }
 
         @Override
@@ -133,20 +123,26 @@ public final class Reclaim {
     }
 
     /**
-     * Writes an unmapped folio to swap and saves its tags ({@code swap_writepage}). With no swap entry left, it leaves
+     * Writes an unmapped folio to swap and saves its tags. With no swap entry left, it leaves
      * the swap cache instead. If saving tags fails (ENOMEM), it stays dirty in the swap cache. Locks: folio lock.
      *
      * @param tagalloc whether tag allocation succeeds, if the design saves tags in this step
      */
-    @Operation(
-            text = "{page} is written out",
-            weight = 14,
-            ends = Ends.WORK,
-            rejects = {PAGE_FREE, NOT_ISOLATED, STILL_MAPPED, CLEAN, CANNOT_FAIL})
+    @Operation(kernel = "swap_writepage", ends = WORK, text = "{page} is written out")
     public record Writeback(Pfn page, Alloc tagalloc) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            return ReclaimGuards.writeback(m, page, tagalloc);
+            Rejection no = isolated(m, page);
+            if (no != null) {
+                return no;
+            }
+            if (Folios.mappings(m, page) > 0) {
+                return STILL_MAPPED;
+            }
+            if (!m.folio(page).dirty()) {
+                return CLEAN;
+            }
+            return tagalloc == Alloc.FAILS && !Folios.anyToSave(m, page) ? CANNOT_FAIL : null;
         }
 
         @Override
@@ -167,11 +163,8 @@ public final class Reclaim {
         }
     }
 
-    /** The device has written the page ({@code folio_end_writeback}). */
-    @Operation(
-            text = "{page} has been written",
-            ends = Ends.WORK,
-            rejects = {PAGE_FREE, NOT_UNDER_WRITEBACK})
+    /** The device has written the page. */
+    @Operation(kernel = "folio_end_writeback", ends = WORK, text = "{page} has been written")
     public record EndWriteback(Pfn page) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -188,20 +181,23 @@ public final class Reclaim {
     }
 
     /**
-     * Frees an unmapped, clean folio ({@code __remove_mapping}), leaving its data in swap. With an extra reference it
+     * Frees an unmapped, clean folio, leaving its data in swap. With an extra reference it
      * is put back (EBUSY). Locks: folio lock.
      *
      * @param busy whether another task holds a transient reference
      */
-    @Operation(
-            text = "{page} is dropped",
-            weight = 16,
-            ends = Ends.WORK,
-            rejects = {PAGE_FREE, NOT_ISOLATED, STILL_MAPPED, DIRTY})
+    @Operation(kernel = "__remove_mapping", ends = WORK, text = "{page} is dropped")
     public record Drop(Pfn page, boolean busy) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            return ReclaimGuards.drop(m, page);
+            Rejection no = isolated(m, page);
+            if (no != null) {
+                return no;
+            }
+            if (Folios.mappings(m, page) > 0) {
+                return STILL_MAPPED;
+            }
+            return m.folio(page).dirty() ? DIRTY : null;
         }
 
         @Override
@@ -213,22 +209,21 @@ public final class Reclaim {
         }
     }
 
-    /** Reclaim gives up on the page and unlocks it ({@code putback_lru_folio}). */
-    @Operation(
-            text = "{page} is put back",
-            weight = 1,
-            ends = Ends.WORK,
-            rejects = {PAGE_FREE, NOT_ISOLATED},
-            impossible = Operation.NEEDS_RACE)
+    /** Reclaim gives up on the page and unlocks it. */
+    @Operation(kernel = "folio_putback_lru", ends = WORK, text = "{page} is put back")
     public record Putback(Pfn page) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            return ReclaimGuards.isolated(m, page);
+            return isolated(m, page);
         }
 
         @Override
         public Outcome step(Machine m) {
             return Outcome.ok(unlocked(m, page));
         }
+    }
+
+    private static @Nullable Rejection isolated(Machine m, Pfn page) {
+        return Guards.isolated(m, page, FolioLock.RECLAIM);
     }
 }

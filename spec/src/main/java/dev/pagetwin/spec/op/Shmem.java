@@ -1,6 +1,8 @@
 package dev.pagetwin.spec.op;
 
 import static dev.pagetwin.spec.id.Rejection.*;
+import static dev.pagetwin.spec.op.Actor.PROGRAM;
+import static dev.pagetwin.spec.op.Ends.CALL;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
@@ -38,12 +40,7 @@ public final class Shmem {
      * @param off the file offset, in pages
      * @param mte whether {@code PROT_MTE} is requested
      */
-    @Operation(
-            by = Actor.PROGRAM,
-            text = "{mm} maps {off} at {va}",
-            weight = 2,
-            rejects = {NO_SUCH_MM, MMAP_LOCKED, OUT_OF_RANGE, ALREADY_MAPPED},
-            call = "mmap of a memfd, shared")
+    @Operation(kernel = "shmem_mmap", by = PROGRAM, text = "{mm} maps {off} at {va}")
     public record Mmap(MmId mm, Va va, int len, Offset off, Prot prot, boolean mte) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -62,16 +59,12 @@ public final class Shmem {
     }
 
     /**
-     * A hole is filled with a zeroed page, for a fault or a write ({@code shmem_alloc_and_add_folio}). The first tagged
+     * A hole is filled with a zeroed page, for a fault or a write. The first tagged
      * mapping clears its tags.
      *
      * @param page the frame to use, or null if none can be allocated
      */
-    @Operation(
-            text = "{off} gets {page}",
-            weight = 2,
-            rejects = {POPULATED, PAGE_IN_USE, HOLDS_TAGS},
-            trigger = "a write of a zero to the file")
+    @Operation(kernel = "shmem_alloc_and_add_folio", text = "{off} gets {page}")
     public record Add(Offset off, @Nullable Pfn page) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -97,21 +90,7 @@ public final class Shmem {
      *
      * @param write whether the access is a write
      */
-    @Operation(
-            text = "{mm} maps the page of {va}",
-            weight = 3,
-            rejects = {
-                NO_SUCH_MM,
-                MMAP_LOCKED,
-                NOT_MAPPED,
-                NOT_FILE_BACKED,
-                NOT_PERMITTED,
-                POPULATED,
-                NOT_RESIDENT,
-                FOLIO_LOCKED,
-                TAGS_LOCKED
-            },
-            trigger = "an access")
+    @Operation(kernel = "shmem_fault", text = "{mm} maps the page of {va}")
     public record Fault(MmId mm, Va va, boolean write) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -148,16 +127,10 @@ public final class Shmem {
     }
 
     /**
-     * A fault finds a swap entry in the shmem file and takes a reference on its swap cache page, if any
-     * ({@code shmem_swapin_folio}). {@code swap-in.read} and {@code swap-in.retry} are as for private memory. Locks:
+     * A fault finds a swap entry in the shmem file and takes a reference on its swap cache page, if any. {@code swap-in.read} and {@code swap-in.retry} are as for private memory. Locks:
      * {@code mmap_lock} (read), until the fault ends.
      */
-    @Operation(
-            text = "{mm} takes a swap fault at {va}",
-            weight = 3,
-            rejects = {NO_SUCH_MM, MMAP_LOCKED, NOT_MAPPED, NOT_FILE_BACKED, NOT_PERMITTED, NOT_SWAPPED},
-            trigger = "a read",
-            then = {dev.pagetwin.spec.op.SwapIn.Read.class, SwapIn.class})
+    @Operation(kernel = "shmem_swapin_folio", text = "{mm} takes a swap fault at {va}")
     public record Lookup(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -179,15 +152,11 @@ public final class Shmem {
     }
 
     /**
-     * Restores tags and moves the page from the swap cache to the page cache ({@code shmem_swapin_folio}). If page or
+     * Restores tags and moves the page from the swap cache to the page cache. If page or
      * file no longer matches the slot, releases the page with EAGAIN. Either way the fault is retried. Locks:
      * {@code mmap_lock} (read); folio lock.
      */
-    @Operation(
-            text = "{mm} swaps the shmem page in",
-            weight = 4,
-            ends = Ends.CALL,
-            rejects = {NO_SUCH_MM, NO_SUCH_CALL, NOT_CACHED, FOLIO_LOCKED, UNDER_WRITEBACK})
+    @Operation(kernel = "shmem_swapin_folio", ends = CALL, text = "{mm} swaps the shmem page in")
     public record SwapIn(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -214,11 +183,8 @@ public final class Shmem {
         }
     }
 
-    /** swapoff takes a page of the swap cache back to the shmem file ({@code shmem_unuse}). Locks: folio lock. */
-    @Operation(
-            text = "swapoff swaps in {off}",
-            weight = 2,
-            rejects = {NO_SWAPOFF_RUNNING, NOT_SWAPPED, NOT_CACHED, FOLIO_LOCKED, UNDER_WRITEBACK})
+    /** swapoff takes a page of the swap cache back to the shmem file. Locks: folio lock. */
+    @Operation(kernel = "shmem_unuse", text = "swapoff swaps in {off}")
     public record Unuse(Offset off) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {

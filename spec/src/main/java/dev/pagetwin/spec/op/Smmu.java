@@ -1,6 +1,6 @@
 package dev.pagetwin.spec.op;
 
-import static dev.pagetwin.spec.id.Rejection.*;
+import static dev.pagetwin.spec.op.Actor.PROGRAM;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
@@ -17,12 +17,7 @@ public final class Smmu {
      * The device reads a page. On an old PTE it faults, and {@code ptep_set_access_flags} makes the PTE young. Locks:
      * none, then the page table lock.
      */
-    @Operation(
-            by = Actor.PROGRAM,
-            text = "a device reads {va} of {mm}",
-            weight = 2,
-            rejects = {NO_SUCH_MM, NOT_PRESENT, PTE_LOCKED, NOT_ACCESSIBLE},
-            impossible = Operation.SMMU)
+    @Operation(kernel = "ptep_set_access_flags", by = PROGRAM, text = "a device reads {va} of {mm}")
     public record Touch(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -41,12 +36,7 @@ public final class Smmu {
      *
      * @param data the value, 0 to 15
      */
-    @Operation(
-            by = Actor.PROGRAM,
-            text = "a device stores {data} to {va} of {mm}",
-            weight = 3,
-            rejects = {NO_SUCH_MM, NOT_PRESENT, PTE_LOCKED, NOT_ACCESSIBLE},
-            impossible = Operation.SMMU)
+    @Operation(kernel = "ptep_set_access_flags", by = PROGRAM, text = "a device stores {data} to {va} of {mm}")
     public record Store(MmId mm, Va va, int data) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {

@@ -11,13 +11,9 @@ import dev.pagetwin.spec.state.Pfn;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Ends a successful migration for {@code MADV_SOFT_OFFLINE}: unlocks the destination and retires the source frame
- * ({@code page_handle_poison}). A failed migration ends with {@code migrate.finish}.
+ * Ends a successful migration for {@code MADV_SOFT_OFFLINE}: unlocks the destination and retires the source frame. A failed migration ends with {@code migrate.finish}.
  */
-@Operation(
-        text = "{page} is soft-offlined",
-        weight = 1,
-        rejects = {PAGE_FREE, NOT_ISOLATED, NOT_MOVED, STILL_MIGRATING})
+@Operation(kernel = "page_handle_poison", text = "{page} is soft-offlined")
 public record SoftOffline(Pfn page) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {

@@ -13,7 +13,7 @@ import dev.pagetwin.spec.state.Pfn;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Splits a large folio ({@code __split_unmapped_folio}): on request, for lack of contiguous swap slots, or after a
+ * Splits a large folio: on request, for lack of contiguous swap slots, or after a
  * partial unmap. It is first isolated and unmapped as for migration ({@code unmap_folio}); {@code migrate.remap} and
  * {@code migrate.finish} follow ({@code remap_page}), also after EAGAIN. Each page keeps its data, tags,
  * {@code PG_mte_tagged} and slot. Locks: folio lock, references frozen.
@@ -24,9 +24,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param uneven whether the folio is halved, and then the half with the page, down to that order ({@code folio_split});
  *     the other halves stay whole
  */
-@Operation(
-        text = "the folio of {page} is split",
-        rejects = {PAGE_FREE, NOT_ISOLATED, COPIED, NOT_LARGE, CACHED, STILL_MAPPED, PMD_MAPPED})
+@Operation(kernel = "__split_huge_page", text = "the folio of {page} is split")
 public record Split(Pfn page, boolean busy, int into, boolean uneven) implements Op {
     /** Into single pages. */
     public Split(Pfn page, boolean busy) {

@@ -1,6 +1,7 @@
 package dev.pagetwin.spec.op;
 
-import static dev.pagetwin.spec.id.Rejection.*;
+import static dev.pagetwin.spec.op.Actor.PROGRAM;
+import static dev.pagetwin.spec.op.Operation.HARDWARE;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
@@ -17,12 +18,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param granule from 0
  * @param tag 0 to 15
  */
-@Operation(
-        by = Actor.PROGRAM,
-        text = "{mm} tags {va}",
-        weight = 6,
-        rejects = {NO_SUCH_MM, NOT_PRESENT, PTE_LOCKED, NOT_ACCESSIBLE, NOT_TAGGED},
-        call = "stg to every granule that the model's granule covers")
+@Operation(kernel = HARDWARE, by = PROGRAM, text = "{mm} tags {va}")
 public record Stg(MmId mm, Va va, int granule, int tag) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {

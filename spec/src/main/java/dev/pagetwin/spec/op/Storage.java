@@ -1,6 +1,8 @@
 package dev.pagetwin.spec.op;
 
 import static dev.pagetwin.spec.id.Rejection.*;
+import static dev.pagetwin.spec.op.Actor.PROGRAM;
+import static dev.pagetwin.spec.op.Ends.WORK;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
@@ -26,15 +28,13 @@ public final class Storage {
     private Storage() {}
 
     /**
-     * A fault finds that the page now has tag storage ({@code do_fault_on_access}). Restores the VMA's permissions,
+     * A fault finds that the page now has tag storage. Restores the VMA's permissions,
      * subject to COW, and zeroes the tags of an untagged page. Locks: {@code mmap_lock} (read); page table lock.
      */
     @Operation(
-            text = "{mm} finds that its page at {va} has tag storage",
-            weight = 12,
-            ends = Ends.WORK,
-            rejects = {NO_SUCH_MM, MMAP_LOCKED, NOT_MAPPED, NOT_WAITING, PMD_MAPPED, NO_STORAGE, TAGS_LOCKED},
-            impossible = Operation.NO_KERNEL)
+            kernel = "arch_do_page_fault_on_access",
+            ends = WORK,
+            text = "{mm} finds that its page at {va} has tag storage")
     public record Map(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -56,26 +56,11 @@ public final class Storage {
     }
 
     /**
-     * A fault or ptrace starts to reserve tag storage for a folio ({@code reserve_tag_storage}). Its blocks that are
+     * A fault or ptrace starts to reserve tag storage for a folio. Its blocks that are
      * already reserved stay so; the others accept no new data. Locks: {@code mmap_lock} (read), and the mutex of tag
      * storage, until the last claim.
      */
-    @Operation(
-            text = "{mm} reserves tag storage for {va}",
-            weight = 12,
-            rejects = {
-                NO_SUCH_MM,
-                MMAP_LOCKED,
-                NOT_MAPPED,
-                NOT_PRESENT,
-                NOT_TAGGED,
-                PMD_MAPPED,
-                HAS_STORAGE,
-                NOT_TAGGABLE,
-                STORAGE_LOCKED,
-                FOLIO_LOCKED
-            },
-            impossible = Operation.NO_KERNEL)
+    @Operation(kernel = "reserve_tag_storage", text = "{mm} reserves tag storage for {va}")
     public record Reserve(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -119,11 +104,7 @@ public final class Storage {
      * Reserves the folio's next block, which must hold no data. With the last block, all pages get tag storage and
      * their tags are restored in the same step. The folio of a {@link TaggedAlloc} is then mapped.
      */
-    @Operation(
-            text = "{mm} reserves a block",
-            ends = Ends.WORK,
-            rejects = {NO_SUCH_MM, NO_SUCH_CALL, BLOCK_IN_USE},
-            impossible = Operation.NO_KERNEL)
+    @Operation(kernel = "tag_storage_reserve_block", ends = WORK, text = "{mm} reserves a block")
     public record Claim(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -165,12 +146,7 @@ public final class Storage {
      * undone and the folio is isolated for migration (EBUSY). If it is pinned, the result is EFAULT.
      * A {@link TaggedAlloc} instead frees its folio (ENOMEM).
      */
-    @Operation(
-            text = "{mm} cannot reserve a block: {why}",
-            weight = 2,
-            ends = Ends.WORK,
-            rejects = {NO_SUCH_MM, NO_SUCH_CALL, CANNOT_FAIL},
-            impossible = Operation.NO_KERNEL)
+    @Operation(kernel = "reserve_tag_storage", ends = WORK, text = "{mm} cannot reserve a block: {why}")
     public record Fail(MmId mm, Why why) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -201,11 +177,7 @@ public final class Storage {
      * A fault finds a page that cannot be tagged because it is tag storage itself, and isolates its folio for migration
      * (EBUSY). If it is pinned, the result is EFAULT. Locks: {@code mmap_lock} (read); folio lock.
      */
-    @Operation(
-            text = "{mm} must migrate {va} out of tag storage",
-            weight = 6,
-            rejects = {NO_SUCH_MM, MMAP_LOCKED, NOT_MAPPED, NOT_WAITING, PMD_MAPPED, TAGGABLE},
-            impossible = Operation.NO_KERNEL)
+    @Operation(kernel = "arch_do_page_fault_on_access", text = "{mm} must migrate {va} out of tag storage")
     public record Evacuate(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -230,12 +202,7 @@ public final class Storage {
      *
      * @param write whether the device may write, for which the PTE has to be writable
      */
-    @Operation(
-            by = Actor.PROGRAM,
-            text = "{mm} pins its page at {va} for a short time",
-            weight = 2,
-            rejects = {NO_SUCH_MM, MMAP_LOCKED, NOT_PRESENT, PTE_LOCKED, NOT_ACCESSIBLE, NOT_EXCLUSIVE, PINNED},
-            impossible = Operation.NO_KERNEL)
+    @Operation(kernel = "pin_user_pages", by = PROGRAM, text = "{mm} pins its page at {va} for a short time")
     public record Pin(MmId mm, Va va, boolean write) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {

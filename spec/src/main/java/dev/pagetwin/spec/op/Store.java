@@ -1,6 +1,7 @@
 package dev.pagetwin.spec.op;
 
-import static dev.pagetwin.spec.id.Rejection.*;
+import static dev.pagetwin.spec.op.Actor.PROGRAM;
+import static dev.pagetwin.spec.op.Operation.HARDWARE;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
@@ -15,12 +16,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param data the value, 0 to 15
  */
-@Operation(
-        by = Actor.PROGRAM,
-        text = "{mm} stores to {va}",
-        weight = 3,
-        rejects = {NO_SUCH_MM, NOT_PRESENT, PTE_LOCKED, NOT_ACCESSIBLE},
-        call = "stores to every granule")
+@Operation(kernel = HARDWARE, by = PROGRAM, text = "{mm} stores to {va}")
 public record Store(MmId mm, Va va, int data) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {

@@ -1,6 +1,8 @@
 package dev.pagetwin.spec.op;
 
 import static dev.pagetwin.spec.id.Rejection.*;
+import static dev.pagetwin.spec.op.Ends.CALL;
+import static dev.pagetwin.spec.op.Ends.WORK;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
@@ -91,19 +93,7 @@ public final class SwapIn {
      * A swap fault looks up the swap cache and takes a reference on the page, if any. Locks: {@code mmap_lock} (read),
      * until the fault ends.
      */
-    @Operation(
-            text = "{mm} takes a swap fault at {va}",
-            weight = 6,
-            rejects = {NO_SUCH_MM, MMAP_LOCKED, NOT_MAPPED, NOT_PERMITTED, NOT_SWAPPED},
-            trigger = "a read",
-            then = {
-                SwapIn.Read.class,
-                LargeSwapIn.Read.class,
-                SwapIn.Map.class,
-                LargeSwapIn.Map.class,
-                Shmem.SwapIn.class,
-                WritableSwapIn.class
-            })
+    @Operation(kernel = "do_swap_page", text = "{mm} takes a swap fault at {va}")
     public record Lookup(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -135,20 +125,7 @@ public final class SwapIn {
      * @param page the frame to read into, or null if none can be allocated
      * @param bypass whether the swap cache is skipped, which claims the slot
      */
-    @Operation(
-            text = "{page} is read for {mm}",
-            ends = Ends.CALL,
-            rejects = {
-                NO_SUCH_MM,
-                NO_SUCH_CALL,
-                CACHED,
-                SLOT_UNUSED,
-                SLOT_CLAIMED,
-                NO_BYPASS,
-                NOT_TAGGABLE,
-                PAGE_IN_USE,
-                HOLDS_TAGS
-            })
+    @Operation(kernel = "swap_read_folio", ends = CALL, text = "{page} is read for {mm}")
     public record Read(MmId mm, @Nullable Pfn page, boolean bypass) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -186,10 +163,7 @@ public final class SwapIn {
      * is exclusive if the swap entry was, or after swap cache bypass. {@code SWP_STABLE_WRITES} is not modelled, so
      * writeback does not affect exclusivity. Locks: {@code mmap_lock} (read); folio lock; page table lock.
      */
-    @Operation(
-            text = "{mm} maps the swapped-in page",
-            ends = Ends.CALL,
-            rejects = {NO_SUCH_MM, NO_SUCH_CALL, NOT_CACHED, FOLIO_LOCKED, LARGE, TAGS_LOCKED})
+    @Operation(kernel = "do_swap_page", ends = CALL, text = "{mm} maps the swapped-in page")
     public record Map(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -222,11 +196,7 @@ public final class SwapIn {
     }
 
     /** Retries the fault, because another task has swapped the page in or freed the slot. */
-    @Operation(
-            text = "{mm} retries the fault",
-            ends = Ends.WORK,
-            rejects = {NO_SUCH_MM, NO_SUCH_CALL, CACHED, SLOT_READABLE},
-            impossible = Operation.NEEDS_RACE)
+    @Operation(kernel = "do_swap_page", ends = WORK, text = "{mm} retries the fault")
     public record Retry(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {

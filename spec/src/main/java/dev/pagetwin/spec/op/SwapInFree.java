@@ -1,6 +1,7 @@
 package dev.pagetwin.spec.op;
 
 import static dev.pagetwin.spec.id.Rejection.*;
+import static dev.pagetwin.spec.op.Ends.CALL;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
@@ -26,10 +27,7 @@ public final class SwapInFree {
      * Restores tags, drops the last swap count, removes the page from the swap cache and frees the slot. Locks:
      * {@code mmap_lock} (read); folio lock; page table lock; the latter two until the PTE is set.
      */
-    @Operation(
-            text = "{mm} restores tags and frees the slot",
-            rejects = {NO_SUCH_MM, NO_SUCH_CALL, NOT_CACHED, FOLIO_LOCKED, LARGE, UNDER_WRITEBACK, NOT_EXCLUSIVE},
-            impossible = Operation.NEEDS_RACE)
+    @Operation(kernel = "do_swap_page", text = "{mm} restores tags and frees the slot")
     public record Slot(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -61,11 +59,7 @@ public final class SwapInFree {
     }
 
     /** Replaces the swap entry with a present PTE ({@code set_pte_at}), which ends the fault. */
-    @Operation(
-            text = "{mm} installs the PTE",
-            ends = Ends.CALL,
-            rejects = {NO_SUCH_MM, NO_SUCH_CALL},
-            impossible = Operation.NEEDS_RACE)
+    @Operation(kernel = "do_swap_page", ends = CALL, text = "{mm} installs the PTE")
     public record SetPte(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {

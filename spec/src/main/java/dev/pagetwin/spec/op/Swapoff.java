@@ -1,6 +1,8 @@
 package dev.pagetwin.spec.op;
 
 import static dev.pagetwin.spec.id.Rejection.*;
+import static dev.pagetwin.spec.op.Actor.PROGRAM;
+import static dev.pagetwin.spec.op.Ends.WORK;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
@@ -17,13 +19,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * {@code readahead}, {@code unuse} and {@code free-swap} then empty it ({@code try_to_unuse}); pages may be swapped out
  * again to another device. Only one swapoff runs at a time, as the slot cache is global.
  */
-@Operation(
-        by = Actor.PROGRAM,
-        text = "swapoff begins",
-        weight = 2,
-        rejects = {SWAP_NOT_ON, SWAPOFF_RUNNING},
-        call = "swapoff",
-        then = {Unuse.class, Shmem.Unuse.class, FreeSwap.class, Readahead.class, Swapoff.Finish.class})
+@Operation(kernel = "sys_swapoff", by = PROGRAM, text = "swapoff begins")
 public record Swapoff(SwapDeviceId device) implements Op {
     /** For the first swap device. */
     public Swapoff() {
@@ -51,10 +47,7 @@ public record Swapoff(SwapDeviceId device) implements Op {
     }
 
     /** Disables the empty swap device and frees all its saved tags ({@code arch_swap_invalidate_area}). */
-    @Operation(
-            text = "swapoff ends",
-            ends = Ends.WORK,
-            rejects = {NO_SWAPOFF_RUNNING, SLOT_IN_USE})
+    @Operation(kernel = "sys_swapoff", ends = WORK, text = "swapoff ends")
     public record Finish(SwapDeviceId device) implements Op {
         /** For the first swap device. */
         public Finish() {
@@ -76,12 +69,7 @@ public record Swapoff(SwapDeviceId device) implements Op {
     }
 
     /** A signal interrupts swapoff (EINTR); the device is enabled again with its remaining slots. */
-    @Operation(
-            text = "swapoff is interrupted",
-            weight = 1,
-            ends = Ends.WORK,
-            rejects = NO_SWAPOFF_RUNNING,
-            impossible = "the signal would have to come between two PTEs")
+    @Operation(kernel = "try_to_unuse", ends = WORK, text = "swapoff is interrupted")
     public record Interrupt(SwapDeviceId device) implements Op {
         /** For the first swap device. */
         public Interrupt() {

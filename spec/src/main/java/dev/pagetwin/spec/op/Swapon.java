@@ -1,6 +1,8 @@
 package dev.pagetwin.spec.op;
 
 import static dev.pagetwin.spec.id.Rejection.*;
+import static dev.pagetwin.spec.op.Actor.PROGRAM;
+import static dev.pagetwin.spec.op.Ends.WORK;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
@@ -9,8 +11,8 @@ import dev.pagetwin.spec.id.SwapDeviceState;
 import dev.pagetwin.spec.state.SwapDeviceId;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Enables a swap device ({@code swapon}). */
-@Operation(by = Actor.PROGRAM, text = "swap is enabled", ends = Ends.WORK, rejects = SWAP_NOT_OFF, call = "swapon")
+/** Enables a swap device. */
+@Operation(kernel = "sys_swapon", by = PROGRAM, ends = WORK, text = "swap is enabled")
 public record Swapon(SwapDeviceId device) implements Op {
     /** For the first swap device. */
     public Swapon() {

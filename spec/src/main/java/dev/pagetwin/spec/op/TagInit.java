@@ -1,12 +1,6 @@
 package dev.pagetwin.spec.op;
 
-import static dev.pagetwin.spec.id.Rejection.NOT_PRESENT;
-import static dev.pagetwin.spec.id.Rejection.NO_SUCH_CALL;
-import static dev.pagetwin.spec.id.Rejection.NO_SUCH_MM;
-import static dev.pagetwin.spec.id.Rejection.PMD_MAPPED;
 import static dev.pagetwin.spec.id.Rejection.PTE_LOCKED;
-import static dev.pagetwin.spec.id.Rejection.TAGS_LOCKED;
-import static dev.pagetwin.spec.id.Rejection.TAGS_VALID;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
@@ -21,10 +15,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * {@code mprotect.change-pte} must leave the tags alone. If none does, {@code mprotect.clear-tags} follows. Locks: the page table lock, until
  * {@code mprotect.change-pte}.
  */
-@Operation(
-        text = "{mm} finds its page untagged, and is about to clear the tags",
-        rejects = {NO_SUCH_MM, NO_SUCH_CALL, NOT_PRESENT, PMD_MAPPED, TAGS_VALID, TAGS_LOCKED, PTE_LOCKED},
-        impossible = Operation.NEEDS_RACE)
+@Operation(kernel = "mte_sync_tags", text = "{mm} finds its page untagged, and is about to clear the tags")
 public record TagInit(MmId mm) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {

@@ -1,6 +1,7 @@
 package dev.pagetwin.spec.op;
 
-import static dev.pagetwin.spec.id.Rejection.*;
+import static dev.pagetwin.spec.op.Actor.PROGRAM;
+import static dev.pagetwin.spec.op.Operation.HARDWARE;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
@@ -18,12 +19,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param tag 0 to 15
  */
-@Operation(
-        by = Actor.PROGRAM,
-        text = "{mm} tags a granule range of {va}",
-        weight = 6,
-        rejects = {NO_SUCH_MM, NOT_PRESENT, PTE_LOCKED, NOT_ACCESSIBLE, NOT_TAGGED},
-        call = "stg to every granule of the range")
+@Operation(kernel = HARDWARE, by = PROGRAM, text = "{mm} tags a granule range of {va}")
 public record TagRange(MmId mm, Va va, TagSpan granules, int tag) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {

@@ -1,18 +1,7 @@
 package dev.pagetwin.spec.op;
 
-import static dev.pagetwin.spec.id.Rejection.FILE_BACKED;
 import static dev.pagetwin.spec.id.Rejection.HAS_STORAGE;
-import static dev.pagetwin.spec.id.Rejection.MMAP_LOCKED;
-import static dev.pagetwin.spec.id.Rejection.NOT_ALIGNED;
-import static dev.pagetwin.spec.id.Rejection.NOT_MAPPED;
-import static dev.pagetwin.spec.id.Rejection.NOT_PERMITTED;
-import static dev.pagetwin.spec.id.Rejection.NOT_TAGGABLE;
 import static dev.pagetwin.spec.id.Rejection.NOT_TAGGED;
-import static dev.pagetwin.spec.id.Rejection.NO_SUCH_MM;
-import static dev.pagetwin.spec.id.Rejection.OUT_OF_RANGE;
-import static dev.pagetwin.spec.id.Rejection.PAGE_IN_USE;
-import static dev.pagetwin.spec.id.Rejection.POPULATED;
-import static dev.pagetwin.spec.id.Rejection.SPANS_VMAS;
 import static dev.pagetwin.spec.id.Rejection.STORAGE_LOCKED;
 
 import dev.pagetwin.spec.Machine;
@@ -36,22 +25,7 @@ public final class TaggedAlloc {
     private TaggedAlloc() {}
 
     /** Allocates one page, and starts to reserve its block. */
-    @Operation(
-            text = "{mm} allocates {page} for {va}, and waits for tag storage",
-            rejects = {
-                NO_SUCH_MM,
-                MMAP_LOCKED,
-                NOT_MAPPED,
-                FILE_BACKED,
-                NOT_PERMITTED,
-                POPULATED,
-                NOT_TAGGABLE,
-                PAGE_IN_USE,
-                NOT_TAGGED,
-                HAS_STORAGE,
-                STORAGE_LOCKED
-            },
-            impossible = Operation.NO_KERNEL)
+    @Operation(kernel = "reserve_tag_storage", text = "{mm} allocates {page} for {va}, and waits for tag storage")
     public record Small(MmId mm, Va va, Pfn page) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -66,25 +40,8 @@ public final class TaggedAlloc {
 
     /** Allocates a large folio, and starts to reserve its blocks. */
     @Operation(
-            text = "{mm} allocates large folio {page} for {va}, and waits for tag storage",
-            weight = 12,
-            rejects = {
-                NO_SUCH_MM,
-                MMAP_LOCKED,
-                NOT_MAPPED,
-                FILE_BACKED,
-                NOT_PERMITTED,
-                POPULATED,
-                NOT_TAGGABLE,
-                PAGE_IN_USE,
-                NOT_TAGGED,
-                HAS_STORAGE,
-                STORAGE_LOCKED,
-                OUT_OF_RANGE,
-                NOT_ALIGNED,
-                SPANS_VMAS
-            },
-            impossible = Operation.NO_KERNEL)
+            kernel = "reserve_tag_storage",
+            text = "{mm} allocates large folio {page} for {va}, and waits for tag storage")
     public record Large(MmId mm, Va va, int order, Pfn page) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {

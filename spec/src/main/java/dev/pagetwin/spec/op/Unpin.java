@@ -1,6 +1,8 @@
 package dev.pagetwin.spec.op;
 
 import static dev.pagetwin.spec.id.Rejection.*;
+import static dev.pagetwin.spec.op.Actor.PROGRAM;
+import static dev.pagetwin.spec.op.Ends.WORK;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
@@ -10,14 +12,8 @@ import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Va;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Unpins a page ({@code unpin_user_page}), and frees it if that was the last reference. Locks: none. */
-@Operation(
-        by = Actor.PROGRAM,
-        text = "{mm} unpins the page pinned at {va}",
-        weight = 2,
-        ends = Ends.WORK,
-        rejects = {NO_SUCH_MM, NOT_PINNED},
-        call = "unregistering the fixed buffer")
+/** Unpins a page, and frees it if that was the last reference. Locks: none. */
+@Operation(kernel = "unpin_user_page", by = PROGRAM, ends = WORK, text = "{mm} unpins the page pinned at {va}")
 public record Unpin(MmId mm, Va va) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {

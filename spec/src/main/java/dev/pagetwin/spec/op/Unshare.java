@@ -38,24 +38,10 @@ public final class Unshare {
     }
 
     /**
-     * The references prove that the page has one owner, and so it is exclusive ({@code wp_can_reuse_anon_folio}).
+     * The references prove that the page has one owner, and so it is exclusive.
      * Locks: {@code mmap_lock} (read); page table lock; folio lock.
      */
-    @Operation(
-            text = "the page of {mm} at {va} becomes exclusive",
-            weight = 3,
-            rejects = {
-                NO_SUCH_MM,
-                MMAP_LOCKED,
-                NOT_MAPPED,
-                FILE_BACKED,
-                NOT_PRESENT,
-                PMD_MAPPED,
-                NOT_ACCESSIBLE,
-                EXCLUSIVE,
-                SHARED
-            },
-            impossible = "it cannot be triggered separately from the pin")
+    @Operation(kernel = "wp_can_reuse_anon_folio", text = "the page of {mm} at {va} becomes exclusive")
     public record Reuse(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -79,24 +65,7 @@ public final class Unshare {
      * @param page the frame to copy to, or null if none can be allocated
      * @param busy whether another task holds a transient reference, so that a sole owner copies too
      */
-    @Operation(
-            text = "the page of {mm} at {va} is copied to {page}, to be pinned",
-            weight = 3,
-            rejects = {
-                NO_SUCH_MM,
-                MMAP_LOCKED,
-                NOT_MAPPED,
-                FILE_BACKED,
-                NOT_PRESENT,
-                PMD_MAPPED,
-                NOT_ACCESSIBLE,
-                EXCLUSIVE,
-                NOT_TAGGABLE,
-                PAGE_IN_USE,
-                HOLDS_TAGS
-            },
-            impossible = "it cannot be triggered separately from the pin",
-            then = Cow.Map.class)
+    @Operation(kernel = "wp_page_copy", text = "the page of {mm} at {va} is copied to {page}, to be pinned")
     public record Copy(MmId mm, Va va, @Nullable Pfn page, boolean busy) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {

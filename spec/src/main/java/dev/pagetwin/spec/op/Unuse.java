@@ -14,21 +14,10 @@ import dev.pagetwin.spec.state.Va;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * swapoff maps one swapped page again ({@code unuse_pte}); {@code readahead} has brought it into the swap cache. Locks:
+ * swapoff maps one swapped page again; {@code readahead} has brought it into the swap cache. Locks:
  * {@code mmap_lock} (read); folio lock; page table lock.
  */
-@Operation(
-        text = "swapoff swaps in {va} of {mm}",
-        rejects = {
-            NO_SUCH_MM,
-            NO_SWAPOFF_RUNNING,
-            MMAP_LOCKED,
-            NOT_SWAPPED,
-            NOT_CACHED,
-            FOLIO_LOCKED,
-            UNDER_WRITEBACK,
-            TAGS_LOCKED
-        })
+@Operation(kernel = "unuse_pte", text = "swapoff swaps in {va} of {mm}")
 public record Unuse(MmId mm, Va va) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {

@@ -1,6 +1,7 @@
 package dev.pagetwin.spec.op;
 
 import static dev.pagetwin.spec.id.Rejection.*;
+import static dev.pagetwin.spec.op.Actor.PROGRAM;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
@@ -17,12 +18,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * ({@code swapin_walk_pmd_entry}, or {@code shmem_swapin_range} for shmem). The swap entry stays, and tags are not
  * restored yet. Locks: {@code mmap_lock} (read).
  */
-@Operation(
-        by = Actor.PROGRAM,
-        text = "{mm}: MADV_WILLNEED reads {va} into {page}",
-        weight = 3,
-        rejects = {NO_SUCH_MM, MMAP_LOCKED, NOT_MAPPED, NOT_SWAPPED, CACHED, SLOT_CLAIMED, PAGE_IN_USE, HOLDS_TAGS},
-        call = "madvise(MADV_WILLNEED)")
+@Operation(kernel = "swapin_walk_pmd_entry", by = PROGRAM, text = "{mm}: MADV_WILLNEED reads {va} into {page}")
 public record Willneed(MmId mm, Va va, Pfn page) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {

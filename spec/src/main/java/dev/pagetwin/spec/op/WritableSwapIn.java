@@ -1,12 +1,7 @@
 package dev.pagetwin.spec.op;
 
-import static dev.pagetwin.spec.id.Rejection.FOLIO_LOCKED;
-import static dev.pagetwin.spec.id.Rejection.LARGE;
-import static dev.pagetwin.spec.id.Rejection.NOT_CACHED;
-import static dev.pagetwin.spec.id.Rejection.NOT_LARGE;
-import static dev.pagetwin.spec.id.Rejection.NO_SUCH_CALL;
 import static dev.pagetwin.spec.id.Rejection.NO_SUCH_MM;
-import static dev.pagetwin.spec.id.Rejection.TAGS_LOCKED;
+import static dev.pagetwin.spec.op.Ends.CALL;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
@@ -18,16 +13,13 @@ import dev.pagetwin.spec.state.Va;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Ends a swap fault as Linux 6.12 and 7.3 do ({@code do_swap_page}): an exclusive page in a writable VMA gets a clean,
+ * Ends a swap fault as Linux 6.12 and 7.3 do: an exclusive page in a writable VMA gets a clean,
  * writable PTE, even on a read. It may stay in the swap cache, so a store can outdate its saved tags without a fault. In
  * all else this is {@code swap-in.map}, {@code large-swap-in.map} or {@code swap-in-free.set-pte}, with the same locks.
  *
  * @param large whether the fault tries to map a whole large folio
  */
-@Operation(
-        text = "{mm} maps the swapped-in page, writable if exclusive",
-        ends = Ends.CALL,
-        rejects = {NO_SUCH_MM, NO_SUCH_CALL, NOT_CACHED, FOLIO_LOCKED, LARGE, NOT_LARGE, TAGS_LOCKED})
+@Operation(kernel = "do_swap_page", ends = CALL, text = "{mm} maps the swapped-in page, writable if exclusive")
 public record WritableSwapIn(MmId mm, boolean large) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {

@@ -1,6 +1,7 @@
 package dev.pagetwin.spec.op;
 
 import static dev.pagetwin.spec.id.Rejection.*;
+import static dev.pagetwin.spec.op.Ends.CALL;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
@@ -18,13 +19,10 @@ import dev.pagetwin.spec.state.Vma;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Zaps the next PTE of the range ({@code zap_pte_range}); the last one ends the call. PMD mappings across the ends of
+ * Zaps the next PTE of the range; the last one ends the call. PMD mappings across the ends of
  * the range are already split. Locks: the page table lock.
  */
-@Operation(
-        text = "a PTE of {mm} is zapped",
-        ends = Ends.CALL,
-        rejects = {NO_SUCH_MM, NO_SUCH_CALL})
+@Operation(kernel = "zap_pte_range", ends = CALL, text = "a PTE of {mm} is zapped")
 public record Zap(MmId mm) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {

@@ -1,6 +1,7 @@
 package dev.pagetwin.spec.op;
 
 import static dev.pagetwin.spec.id.Rejection.*;
+import static dev.pagetwin.spec.op.Ends.WORK;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
@@ -23,14 +24,10 @@ public final class ZeroPage {
     private ZeroPage() {}
 
     /**
-     * A first read ({@code do_anonymous_page}): a special PTE maps the zero page. Locks: {@code mmap_lock} (read), and
+     * A first read: a special PTE maps the zero page. Locks: {@code mmap_lock} (read), and
      * the page table lock.
      */
-    @Operation(
-            text = "{mm} reads the zero page at {va}",
-            weight = 2,
-            rejects = {NO_SUCH_MM, MMAP_LOCKED, NOT_MAPPED, FILE_BACKED, NOT_PERMITTED, POPULATED},
-            trigger = "a read")
+    @Operation(kernel = "do_anonymous_page", text = "{mm} reads the zero page at {va}")
     public record Fault(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -52,26 +49,13 @@ public final class ZeroPage {
     }
 
     /**
-     * A write fault on the zero page ({@code wp_page_copy}): a zeroed page takes its place, its tags zeroed with it in
+     * A write fault on the zero page: a zeroed page takes its place, its tags zeroed with it in
      * a tagged VMA. There is nothing to copy, and nothing but this fault can change the PTE meanwhile, so it is one
      * step. Locks: {@code mmap_lock} (read), and the page table lock.
      *
      * @param page the frame to use, or null if none can be allocated
      */
-    @Operation(
-            text = "{mm} writes to the zero page at {va} and gets {page}",
-            weight = 4,
-            rejects = {
-                NO_SUCH_MM,
-                MMAP_LOCKED,
-                NOT_MAPPED,
-                NOT_PERMITTED,
-                NOT_ZERO_PAGE,
-                NOT_TAGGABLE,
-                PAGE_IN_USE,
-                HOLDS_TAGS
-            },
-            trigger = "a write that changes nothing")
+    @Operation(kernel = "wp_page_copy", text = "{mm} writes to the zero page at {va} and gets {page}")
     public record Cow(MmId mm, Va va, @Nullable Pfn page) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -100,22 +84,9 @@ public final class ZeroPage {
      * does not track why a folio was isolated. Locks: folio lock and page table lock.
      */
     @Operation(
-            text = "{va} of {mm} is remapped to the zero page",
-            weight = 24,
-            ends = Ends.WORK,
-            rejects = {
-                NO_SUCH_MM,
-                NOT_MIGRATING,
-                PMD_MAPPED,
-                NOT_MAPPED,
-                NOT_MOVED,
-                TAGS_LOCKED,
-                LARGE,
-                MOVED,
-                FILE_BACKED,
-                MLOCKED,
-                DIFFERENT
-            })
+            kernel = "try_to_map_unused_to_zeropage",
+            ends = WORK,
+            text = "{va} of {mm} is remapped to the zero page")
     public record Remap(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {

@@ -82,8 +82,7 @@ record Action(int number, List<Op> ops, Machine before, Machine after) {
     private Action followedBy(Action step) throws Untranslatable {
         MmId mm = mm();
         MmId other = step.mm();
-        boolean mayFollow = List.of(Ops.kindOf(first()).facts().then())
-                .contains(step.first().getClass());
+        boolean mayFollow = ActionSteps.mayFollow(first(), step.first());
         boolean otherProcess = mm != null && other != null && !mm.equals(other);
         if (!mayFollow || otherProcess) {
             throw step.impossible("it races with " + text());
@@ -102,8 +101,9 @@ record Action(int number, List<Op> ops, Machine before, Machine after) {
 
     private void requireCausable(Result result) throws Untranslatable {
         OpKind kind = Ops.kindOf(first());
-        if (!kind.facts().impossible().isEmpty()) {
-            throw impossible(kind.facts().impossible());
+        String reason = ActionSteps.whyImpossible(kind);
+        if (reason != null) {
+            throw impossible(reason);
         }
         // KSM can be offered pages that it must not merge.
         if (result instanceof Result.Rejected rejected && !(first() instanceof Ksm.Merge)) {

@@ -8,6 +8,8 @@ import dev.pagetwin.checker.linux.calls.Feature;
 import dev.pagetwin.checker.linux.search.FakeSearch;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.spec.op.OpKind;
+import dev.pagetwin.spec.op.Ops;
 import dev.pagetwin.spec.syscall.Program;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -90,5 +92,14 @@ class TranslatorTest {
         long[] before = {0x1003};
         assertThat(evidence.shownBy(before, new long[] {happened})).isTrue();
         assertThat(evidence.shownBy(before, new long[] {missed})).isFalse();
+    }
+
+    @Test
+    void everyOperationIsEitherInAnActionOrImpossible() {
+        for (OpKind kind : Ops.KINDS) {
+            assertThat(ActionSteps.isInAnAction(kind))
+                    .as("ActionSteps lists %s in an action, unless it is impossible", kind)
+                    .isEqualTo(ActionSteps.whyImpossible(kind) == null);
+        }
     }
 }

@@ -40,8 +40,7 @@ final class DescriptionDraft {
 
     private static String phrase(Op op, Result result) {
         OpKind kind = Ops.kindOf(op);
-        String template = kind.facts().text();
-        String text = template.isEmpty() ? kind.name() : template;
+        String text = kind.text();
         for (OpKind.Arg arg : kind.args()) {
             text = text.replace("{" + arg.name() + "}", ValueText.text(arg.of(op)));
         }

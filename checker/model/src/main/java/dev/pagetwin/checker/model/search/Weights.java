@@ -7,7 +7,6 @@ import dev.pagetwin.spec.op.Migrate;
 import dev.pagetwin.spec.op.Mprotect;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.OpKind;
-import dev.pagetwin.spec.op.Operation;
 import dev.pagetwin.spec.op.Ops;
 import dev.pagetwin.spec.state.Call.Protecting;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -24,15 +23,15 @@ public final class Weights {
 
     /** Whether the operation finishes a multi-step call. Such steps are rare in runs that favour races. */
     static boolean ends(OpKind kind) {
-        return kind.facts().ends() == Ends.CALL;
+        return kind.ends() == Ends.CALL;
     }
 
     /** The weight in a cleanup run, which finishes pending work and occasionally ends a process or frees its memory. */
     static int cleanup(OpKind kind) {
-        return switch (kind.facts().ends()) {
+        return switch (kind.ends()) {
             case NOTHING -> 0;
             case MEMORY -> 1;
-            case CALL, WORK -> Operation.DEFAULT;
+            case CALL, WORK -> WeightTable.USUAL;
         };
     }
 
@@ -71,7 +70,7 @@ public final class Weights {
 
     /** The default weight of an operation, at least 1. */
     public static int of(OpKind kind) {
-        return kind.facts().weight();
+        return WeightTable.of(kind);
     }
 
     /** The test value of a rejection: lowest for a missing object, highest for contention with another task. */

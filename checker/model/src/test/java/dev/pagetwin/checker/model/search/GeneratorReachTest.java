@@ -44,4 +44,9 @@ class GeneratorReachTest {
             }
         }
     }
+
+    @Test
+    void everyOperationHasAWeight() {
+        assertThat(Ops.KINDS).allSatisfy(kind -> assertThat(Weights.of(kind)).isPositive());
+    }
 }
