@@ -122,7 +122,7 @@ static void the_first_unlock_after_a_change_reports_clean_folios(void)
 	EXPECT(event_count == 0);
 }
 
-/* As mremap does with a whole table. */
+/* mremap moves whole tables in this way. */
 static void a_table_that_moves_takes_its_entries_from_the_old_place(void)
 {
 	u64 pmd = RAM_BASE + 10 * PAGE, link = RAM_BASE + 11 * PAGE | PTE_VALID | PTE_TABLE;

@@ -374,7 +374,7 @@ struct completion {
 
 struct uffd_message {
 	u8 event;
-	/* Of a page fault, UFFD_WP or UFFD_MINOR among other bits; of a fork, the new descriptor.
+	/* A page fault's flags, such as UFFD_WP or UFFD_MINOR, or a fork's new descriptor.
 	 */
 	u64 detail;
 	u64 address;

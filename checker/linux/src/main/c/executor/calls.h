@@ -250,7 +250,7 @@ static long do_reclaim(int fd, u64 size, long longer)
 	return result == -EINTR || result == -EAGAIN ? 0 : result;
 }
 
-/* In kB. */
+/* Returns a field of a node's meminfo, in kB. */
 static long node_memory(int node, const char *key)
 {
 	char path[TEXT_SIZE];
@@ -381,11 +381,11 @@ enum {
 	HOG_TIME = 60 * MILLISECOND,
 	HOG_ROUNDS = 3,
 	HOG_PAGES = 128,
-	/* So many pages must be reclaimed before it gets another. */
+	/* The pages that must be reclaimed before the hog gets another. */
 	HOG_DEFICIT = 16
 };
 
-/* It keeps to the fuller node, so that all others can still allocate. The first rounds under
+/* The hog stays on the fuller node, so that all others can still allocate. The first rounds under
  * pressure may get by with the per-CPU lists and the page cache. */
 static void be_hog(void *unused)
 {
@@ -761,7 +761,7 @@ static long close_userfaultfd(struct resources *own)
 
 static void be_traced(void *call)
 {
-	/* That makes our memory undumpable, and leaves the tracing without capabilities. */
+	/* setuid() makes our memory undumpable, and drops the capabilities for tracing. */
 	if (((struct call *)call)->of == ARG_OF_UNDUMPABLE)
 		sys(setuid, 1);
 	sys(ptrace, PTRACE_TRACEME);

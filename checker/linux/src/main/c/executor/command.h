@@ -101,7 +101,7 @@ static int poll_command(struct thread *self, struct command *command)
 	return !pid;
 }
 
-/* Its files and what they have left in caches are no leak. */
+/* Cleans up after a user's program, so that its files and caches do not count as a leak. */
 static void clean_up_command(struct thread *self, struct command *command)
 {
 	flush_console();

@@ -114,7 +114,7 @@ static long do_coredump(struct thread *self)
 
 	advise_outside_range(MADV_DONTDUMP);
 	sys(kill, self->tracee, SIGQUIT);
-	/* It stays a zombie, so that its fail-nth can be read. */
+	/* The tracee stays a zombie, so that its fail-nth can be read. */
 	sys(waitid, P_PID, self->tracee, NULL, WEXITED | WNOWAIT);
 	advise_outside_range(MADV_DODUMP);
 	fd = open(CORE_FILE, O_RDONLY);

@@ -138,7 +138,7 @@ static long show_state(struct call *call)
 	}
 }
 
-/* Not aligned to a granule, so that a rounded si_addr shows. */
+/* The pointer is not aligned to a granule, so that a rounded si_addr shows. */
 static u64 checked_pointer(u64 tag)
 {
 	return (HELPER_PAGES + GRANULE_SIZE + 1) | tag << TAG_SHIFT;
@@ -376,7 +376,7 @@ static void run_preemptor(void *argument)
 	sys(exit, 0);
 }
 
-/* It runs at once, and again when its timer interrupts the helper. */
+/* The preemptor runs at once, and again when its timer interrupts the helper. */
 static void start_preemptor(struct helper *helper, void *stack)
 {
 	int tid = or_answer(spawn(HELPER_THREAD & ~CLONE_VFORK, stack, run_preemptor, helper));

@@ -139,7 +139,7 @@ static long start_process(struct process *process, int flags)
 	return status(spawn(flags | SIGCHLD, &process->main.message, run_process, process));
 }
 
-/* The child of a fork goes on with the program, so that call is made here and not in calls.h. */
+/* The child of a fork continues the program, so that call is made here and not in calls.h. */
 static long dispatch_call(struct thread *self)
 {
 	switch (self->call.type) {

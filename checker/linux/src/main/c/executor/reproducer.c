@@ -54,7 +54,7 @@ static void check_taint(void)
 	}
 }
 
-/* Only results are negative. */
+/* Formats an observed value. A negative one is always an errno. */
 static const char *value_text(char text[TEXT_SIZE], long value)
 {
 	if (value < 0 && -value <= ARRAY_SIZE(errno_names))

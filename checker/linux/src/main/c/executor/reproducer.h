@@ -4,7 +4,7 @@
 
 #include "protocol.h"
 
-/* What a call has to observe. Pages count from the first that the call names. */
+/* The expected observation of a call. Pages count from the first that the call names. */
 struct check {
 	int call;
 	enum {

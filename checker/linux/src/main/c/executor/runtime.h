@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What the executor needs of a C library: system calls, formatting, time and threads. */
+/* The executor's minimal C library: system calls, formatting, time and threads. */
 #pragma once
 
 #include "abi.h"
@@ -212,7 +212,7 @@ static struct timespec timespec(long nanoseconds)
 	return (struct timespec){ nanoseconds / SECOND, nanoseconds % SECOND };
 }
 
-/* By this much the kernel may prolong a sleep. */
+/* The time by which the kernel may prolong a sleep. */
 #define TIMER_SLACK (50 * MICROSECOND)
 
 /* Costs no host time: QEMU skips ahead while the guest is idle. */

@@ -22,7 +22,7 @@ enum {
 /* For mappings that last for one call. It lies apart from any range under test. */
 #define HELPER_PAGES 0x10000000UL
 #define BOUNDARY (1UL << 32)
-/* What a wide mapping adds, and where mremap.far takes it. */
+/* The extra size of a wide mapping, and the distance that mremap.far moves it. */
 #define WIDE_SIZE (1UL << 32)
 #define FAR_DISTANCE (1UL << 34)
 
@@ -65,11 +65,11 @@ struct process {
 		struct ring_layout layout;
 		struct guest {
 			int vm, vcpu;
-			/* Of its creation. */
+			/* The error from creating the guest. */
 			int error;
 			/* -1 while it has no slot for the range under test. */
 			int logging;
-			/* Its place in the firmware. */
+			/* The place of the guest's mailbox in the firmware. */
 			u64 mailbox;
 			const volatile struct guest_exit *exit;
 		} guest;
@@ -190,7 +190,7 @@ static u64 granule_offset(int granule)
 	return (granule * stride + granule * (stride - 1) / (GRANULES - 1)) * GRANULE_SIZE;
 }
 
-/* What a call adds to its data or tag in a granule of its n-th page. */
+/* The offset that a call adds to its data or tag in a granule of its n-th page. */
 static int varied(const struct call *call, int page, int granule)
 {
 	return (call->vary ? page : 0) +

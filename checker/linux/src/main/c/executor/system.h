@@ -325,7 +325,7 @@ static long remove_second_cgroup(void)
 	     i++)
 		echo(CGROUP "cgroup.procs", "%d", (int)pid);
 	result = sys(unlinkat, AT_FDCWD, SECOND_CGROUP, AT_REMOVEDIR);
-	/* It goes offline after a grace period. */
+	/* The cgroup goes offline after a grace period. */
 	if (!result)
 		sleep(0, 60 * MILLISECOND);
 	return result;
@@ -379,7 +379,7 @@ static long fill_hugetlb_pool(const struct call *setup)
 	return echo(path, "%d", wanted) ?: pool_counter(path, "nr") < wanted ? -ENOMEM : 0;
 }
 
-/* By one persistent page, which may be a surplus page so far. An ample pool would never shrink. */
+/* Adds one persistent page, perhaps a former surplus page. An ample pool would never shrink. */
 static long grow_hugetlb_pool(void)
 {
 	char path[TEXT_SIZE];
@@ -491,7 +491,7 @@ static void settle(void)
 		if (read_number(OTHER_CGROUPS "memory.current", "") > 0)
 			print(others_reclaim_fd, "%d", SWAP_SIZE);
 	}
-	/* What reclaim leaves in the swap cache is no leak either, as long as swapoff frees it. */
+	/* Pages that reclaim leaves in the swap cache are no leak if swapoff frees them. */
 	if (swap_cached())
 		switch_swap(shared->settings.swap);
 	/* Any swapoff drains the swap slot cache. */
@@ -552,7 +552,7 @@ static void commit_memory(void)
 static const char *const preferences[] = { [ARG_PREFERRED_ASYNC] = "async\n",
 	                                   [ARG_PREFERRED_SYNC] = "sync\n",
 	                                   [ARG_PREFERRED_ASYMM] = "asymm\n" };
-/* Before the user's settings. */
+/* The preferred tag check mode at boot, before the user's settings. */
 static int boot_preference;
 
 static char *preference_path(char path[TEXT_SIZE], int of_first_cpu)

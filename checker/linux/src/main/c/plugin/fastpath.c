@@ -122,23 +122,23 @@ enum {
 	/* Two fields that precede struct cpu. */
 	EXIT_REQUEST_OFFSET = -6,
 	MAY_DO_IO_OFFSET = -4,
-	/* In aarch64_translator_ops. */
+	/* Indexes into aarch64_translator_ops. */
 	TRANSLATE_INSTRUCTION = 3,
 	END_BLOCK = 4,
-	/* Of a translator's ending: the block ends, and jumps straight to the next one. */
+	/* Ways to end a translated block. The first jumps straight to the next block. */
 	FALL_THROUGH = 1,
 	ENDS_IN_WFE = 7,
 	ENDS_IN_YIELD = 10,
-	/* Of a CPU's flags. */
+	/* A bit in a CPU's flags. */
 	IN_AARCH64 = 1,
 	/* After this many WFEs and YIELDs with no hypercall, only a few of them end a CPU's turn.
 	 */
 	SHORT_WAIT = 100000,
 	WAITS_PER_TURN = 1024,
-	/* Of a translation's options. */
+	/* Bits in a translation's options. */
 	NO_DIRECT_JUMPS = 0x600,
 	POSITION_INDEPENDENT = 0x20000,
-	/* Of a system register's type. */
+	/* A bit in a system register's type. */
 	WRITE_STAYS_IN_BLOCK = 1 << 6,
 	/* QEMU has a TLB for each regime. These are EL0, and EL1 without PAN. */
 	USER_REGIMES = 1 << 0 | 1 << 2,
@@ -167,11 +167,11 @@ enum {
 	SYS_DAIF = 0xda11,
 	SYS_TPIDR_EL0 = 0xde82,
 	SYS_TPIDRRO_EL0 = 0xde83,
-	/* What QEMU adds to look one up. */
+	/* QEMU adds this to a register's encoding to look it up. */
 	KEY_BASE = 0x10130000
 };
 
-/* Nothing traps these, and no translation depends on their values. */
+/* The system registers that never trap, and on which no translation depends. */
 static const u16 plain_registers[] = { SYS_SPSR_EL1, SYS_ELR_EL1,   SYS_SP_EL0,     SYS_TPIDR_EL1,
 	                               SYS_DAIF,     SYS_TPIDR_EL0, SYS_TPIDRRO_EL0 };
 

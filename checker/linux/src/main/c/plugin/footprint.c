@@ -82,13 +82,13 @@ static void on_wfi(unsigned int cpu, void *unused)
 	idle = 1;
 }
 
-/* Without those of tags, which a memory callback breaks in QEMU 10.0. */
+/* Excludes loads and stores of tags, which a memory callback breaks in QEMU 10.0. */
 static int is_load_or_store(u32 word)
 {
 	return (word & 0x0a000000) == 0x08000000 && word >> 24 != 0xd9;
 }
 
-/* Those of tags, and DC ZVA, GVA and GZVA. */
+/* Matches loads and stores of tags, and DC ZVA, GVA and GZVA. */
 static int accesses_page(u32 word)
 {
 	u32 operation = word & ~0x1f;

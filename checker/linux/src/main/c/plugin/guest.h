@@ -50,7 +50,7 @@ u64 map_memory(int snapshots);
 typedef int register_reader(int which, u64 *value);
 void read_registers_with(register_reader *reader);
 
-/* Of the CPU whose callback is running. */
+/* Reads a register of the CPU whose callback is running. */
 u64 read_register(int which);
 
 /* NULL unless the address is in RAM. */

@@ -39,7 +39,7 @@ struct entry {
 	u64 stack[MAX_DEPTH];
 };
 
-/* Not part of QEMU's plugin interface. */
+/* This function is not part of QEMU's plugin interface. */
 int vm_stop(int state) __attribute__((weak));
 
 /* A HOOK_ value for each instruction. */
@@ -125,7 +125,7 @@ static int own_call(void)
 	return 0;
 }
 
-/* What is not mapped reads as 0. */
+/* Reads kernel memory. Unmapped bytes read as 0. */
 static void read_kernel(void *to, u64 address, u64 size)
 {
 	for (u64 i = 0; i < size; i++) {

@@ -13,7 +13,7 @@ void hooks_begin_call(int call);
 
 void hooks_end_call(int call);
 
-/* Before a block of the kernel runs. Returns whether each run of the block must come here. */
+/* Called before a kernel block runs. Returns whether each run of the block must come here. */
 int hooks_run(unsigned int cpu, u32 instruction, u32 length);
 
 #pragma GCC visibility pop

@@ -26,7 +26,7 @@ enum {
 	CACHE_SIZE = 8192,
 	/* A cached translation is its virtual unit, above the physical one. */
 	CACHE_UNIT_BITS = 26,
-	/* What DC ZVA clears on the CPUs that guests get. */
+	/* The bytes that DC ZVA clears on the CPUs that guests get. */
 	ZVA_SIZE = 64,
 	/* Kernel stacks are at least this large and aligned, and no more of one is used. */
 	STACK_BITS = 14,
@@ -43,10 +43,10 @@ enum {
 /* Tables are named by their index, and 0 is none. */
 struct table {
 	u64 address;
-	/* What its first entry translates, and the log2 of the size that each covers. */
+	/* The address of the first entry, and the log2 of the size that each entry covers. */
 	u64 va;
 	u8 shift;
-	/* Of a root: one bit for each CPU that has run it. */
+	/* A root table has one bit for each CPU that has run it. */
 	u8 cpus;
 	u16 asid;
 	u16 root;
@@ -68,7 +68,7 @@ static struct state {
 	u8 switched[MAX_CPUS];
 	/* Whether it has changed a valid entry since its last EVENT_UNLOCK. */
 	u8 updating[MAX_CPUS];
-	/* From its SVC until the kernel stack tells its thread. */
+	/* Each CPU's revoking call, from its SVC until the kernel stack tells its thread. */
 	struct event revoking[MAX_CPUS];
 	struct table tables[MAX_TABLES];
 } *state;
@@ -77,7 +77,7 @@ static u16 *first_in_unit;
 
 static u64 units;
 static int cpus;
-/* These are 0 until the first process runs. */
+/* The page size and the BBM level are 0 until the first process runs. */
 static int page_bits, bbm_level;
 
 static struct event *events;
@@ -585,7 +585,7 @@ static void on_unlock(unsigned int cpu, void *unused)
 	record(&origin);
 }
 
-/* Its arguments are a struct page and an order. */
+/* The allocator function's arguments are a struct page and an order. */
 static void on_allocator(unsigned int cpu, void *data)
 {
 	struct event event;
@@ -747,7 +747,7 @@ static cpu_callback *callback_for(u32 word)
 {
 	if (is_tlbi(word))
 		return on_tlbi;
-	/* With the bit for stores. */
+	/* A DSB that orders stores. */
 	if ((word & 0xfffff2ff) == 0xd503329f)
 		return on_dsb;
 	if ((word & 0xffffffc0) == 0xd5182000)

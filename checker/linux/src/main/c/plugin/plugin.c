@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
  * A QEMU plugin that connects the executor to the host through QEMU's stdin and stdout. The guest's
- * clock stands still while the plugin waits, so a run does not depend on the host's speed. The
+ * clock is suspended while the plugin waits, so a run does not depend on the host's speed. The
  * plugin also watches page tables, counts instructions, and records which kernel code ran. It knows
  * the arm64 architecture, and only state.c and hooks.c know Linux's structures.
  */
@@ -63,7 +63,7 @@ static void *scoreboard;
 static struct counters *counters;
 /* Instructions since the request began. */
 static u64 work;
-/* Those of all earlier requests. */
+/* The work done for all earlier requests. */
 static u64 earlier_work;
 /* Running totals, and their values when the latest call began. */
 static struct cost cost, cost_before;
@@ -120,7 +120,7 @@ static void emit_page_tables(const struct tables *tables, const struct message *
 	emit(MESSAGE_PAGE_TABLES, message->index, entries, count * sizeof(*entries));
 }
 
-/* Those below a table whose entries cover 2^shift bytes each. */
+/* Counts the tables below a table whose entries cover 2^shift bytes each. */
 static int count_tables(const struct tables *tables, u64 table, int shift, int index_bits)
 {
 	u64 *entries = shift > tables->page_bits ? physical(table) : NULL;
@@ -594,7 +594,7 @@ static int tests_register(u32 instruction)
 	return (instruction & 0x7c000000) == 0x34000000;
 }
 
-/* Of a block's last instruction. An endless loop has at least one block of which this is true. */
+/* Tests a block's last instruction. True for at least one block of any endless loop. */
 static int may_close_loop(u32 last)
 {
 	int bl = last >> 26 == 0x25, tests_bit = tests_register(last) && last >> 25 & 1;

@@ -518,7 +518,7 @@ static __attribute__((noreturn)) void leave_guest(int cpu, void (*work)(void *, 
 
 void *running_cpu(void)
 {
-	/* It is thread-local, and one thread runs all CPUs. */
+	/* current_cpu is thread-local, and one thread runs all CPUs. */
 	static void **current;
 
 	current = current ?: dlsym(RTLD_DEFAULT, "current_cpu");

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Snapshots of the guest, restored in place. */
 
-/* Or a function of QEMU's with the same name would be called instead. */
+/* Hidden, or a QEMU function with the same name would be called instead. */
 #pragma GCC visibility push(hidden)
 
 /* A QEMU that can load modules exports its internals. They are weak, so that any other loads the
  * plugin. */
 #define DECLARE_INTERNAL(type, name, suffix) extern __attribute__((weak)) type name suffix;
 
-/* In bytes, or 0 if it is not known. */
+/* Returns a symbol's size in bytes, or 0 if it is not known. */
 u64 size_of_symbol(const void *address);
 
 /* Replaces a function in QEMU's tables of addresses. Returns whether it is in one. */
@@ -28,7 +28,7 @@ u8 *snapshot_ram(int node);
  * before it or its tags are written. Both empty QEMU's TLBs. */
 void snapshot_expect_announcements(void);
 
-/* By its physical address. Does nothing without that promise. */
+/* Announces a write to a physical address. Needs snapshot_expect_announcements(). */
 void snapshot_announce(u64 address);
 
 /* Gives every granule of RAM this tag. */
@@ -37,7 +37,7 @@ void snapshot_fill_tags(int tag);
 /* Clears the tags of each page that has others than STALE_TAG. Only after the first save. */
 void snapshot_clear_tags(void);
 
-/* The number that a callback gets may be that of the CPU which has translated its block. */
+/* Returns the current CPU. A callback's own number may name the CPU that translated it. */
 void *running_cpu(void);
 
 /* Lets the next CPU run, before the instruction whose callback returns to host_pc. It does not

@@ -35,7 +35,7 @@ enum {
 static u64 layout[LAYOUT_VALUES];
 static struct tables kernel, user;
 
-/* What the step has named so far. */
+/* The step's first call, and the addresses that it has named so far. */
 static int first_call = NO_CALL;
 static u64 addresses[MAX_ADDRESSES];
 static u64 address_count;
@@ -52,7 +52,7 @@ static u64 frame_count, slot_count, mapping_count, pmd_table_count;
 static int worker_busy;
 static int nodes_left;
 
-/* For each of the frames. */
+/* The folio of each frame. */
 static struct folio {
 	u64 first, pages;
 	/* The references of its other pages, to be taken from its count. */
@@ -60,7 +60,7 @@ static struct folio {
 	int mapped_whole;
 } folios[MAX_FRAMES];
 
-/* Of a user's program. It is never saved in mid-run, so snapshots need none of this. */
+/* The sampling of a user's program. No snapshot is taken while one runs. */
 static struct {
 	u64 (*clock)(void);
 	u64 due, readings;
@@ -142,7 +142,7 @@ static u64 swap_entry_in(u64 pte)
 	                  pte >> L(PTE_OFFSET_SHIFT) & ((1UL << L(PTE_OFFSET_BITS)) - 1));
 }
 
-/* From a swp_entry_t. */
+/* Converts a swp_entry_t. */
 static u64 swap_entry_of(u64 value)
 {
 	return swap_entry(value >> L(SWAP_TYPE_SHIFT), value & ((1UL << L(SWAP_TYPE_SHIFT)) - 1));

@@ -28,7 +28,7 @@ void state_stored(u64 va, u64 old_pte);
  * include every address space that has run and still exists. */
 void state_returning(u64 thread, int (*complete)(const u64 *roots, int count));
 
-/* For a step that does not end. */
+/* Drops the notes of a step that does not end. */
 void state_forget(void);
 
 /* Whether every allocation and free of pages calls the function at this address. */
@@ -45,7 +45,7 @@ enum context {
 	IN_INTERRUPT
 };
 
-/* Of the kernel code that is running, by its preempt_count. */
+/* The context of the running kernel code, from its preempt_count. */
 enum context state_context(void);
 
 /* Whether no other thread has a use for this address: the stack, the task or per-CPU data. */

@@ -249,7 +249,7 @@ public final class TagDesigns {
         }
     }
 
-    /** Also keeps tags by address, and zap does not remove those. */
+    /** Keeps a second copy of the tags by address, which zap does not remove. */
     public static class LeaksAtZap extends Plain {
         private final Map<String, byte[]> byAddress = new TreeMap<>();
 
@@ -306,7 +306,7 @@ public final class TagDesigns {
         }
     }
 
-    /** Its property returns nothing. */
+    /** A design whose property returns void. */
     public static class BadProperty extends Plain {
         @Always
         void isEmpty() {}
@@ -484,7 +484,7 @@ public final class TagDesigns {
         }
     }
 
-    /** Its comparator has captured an array. */
+    /** A design whose comparator has captured an array. */
     public static class CapturesState extends Plain {
         @Override
         Map<Integer, byte[]> newMap() {

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** What holds for the whole kernel, whichever store it has and however it is tuned. */
+/** Properties of the whole kernel, with each tag store and tuning. */
 class KernelTest {
     private static final Geometry SMALL = new Geometry(3, 3, 5, 3, 5, 2, 1);
     /** The tags of frames 1 to 9 are in 10 to 13, in blocks of two. */

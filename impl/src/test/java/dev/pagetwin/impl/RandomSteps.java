@@ -9,7 +9,7 @@ import java.util.function.ToLongFunction;
 
 /** Steps with random arguments, for runs that must be the same for the same seed. */
 public final class RandomSteps {
-    /** What is tried, each as often as the others. */
+    /** The operations to draw from, all with equal weight. */
     private final List<ToLongFunction<Kernel>> steps;
 
     private final Random random;

@@ -54,7 +54,7 @@ import net.jqwik.api.Provide;
 import net.jqwik.api.ShrinkingMode;
 import org.junit.jupiter.api.Test;
 
-/** What holds on every random run, in every preset. A run is a preset and a seed, so there is nothing to shrink. */
+/** Properties of every random run, in every preset. A run is a preset and a seed, so there is nothing to shrink. */
 class MachinePropertyTest {
     private static final int STEPS = 120;
 

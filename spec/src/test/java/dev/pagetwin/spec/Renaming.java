@@ -44,7 +44,7 @@ public record Renaming(List<Integer> mms, List<Integer> pages, List<Integer> slo
                 keepingFirst(b.tags(), random));
     }
 
-    /** What is aligned and in a row stays so: only whole groups as large as the largest folio change places. */
+    /** Permutes only whole groups of the largest folio's size, so aligned runs stay aligned and contiguous. */
     private static List<Integer> groups(int count, int order, Random random) {
         List<Integer> places = shuffled(0, count >> order, random);
         List<Integer> names = new ArrayList<>();

@@ -183,7 +183,7 @@ public final class Scenario {
         return s;
     }
 
-    /** What the call in flight has begun to zap is gone. */
+    /** Zaps PTEs until the call in flight has ended. */
     public Scenario zapAll(MmId mm) {
         Scenario s = this;
         while (s.machine.alive(mm) && s.call(mm) != null) {

@@ -110,7 +110,7 @@ final class Settle {
         throw new AssertionError("stuck, none of " + ops + " can happen: " + m);
     }
 
-    /** Everything that programs have is given back. The machine is at rest. */
+    /** Releases everything that the processes hold. The machine is at rest. */
     static Machine giveBack(Machine start) {
         Machine m = start;
         for (MmId mm : start.mms().keys()) {

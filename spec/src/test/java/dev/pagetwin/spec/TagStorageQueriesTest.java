@@ -28,7 +28,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Which block has whose tags, and what the claim policy changes. */
+/** The mapping from pages to tag blocks, and the effect of the claim policy. */
 class TagStorageQueriesTest {
     private static final Region PLAIN = new Region(0, 8, 8, 2, 1, 4);
     private static final Pfn P8 = Pfn.of(8);

@@ -16,7 +16,7 @@ import dev.pagetwin.spec.state.Va;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What every state of the specification is by construction, beside the invariants. */
+/** The structural conditions that every state of the specification meets, besides the invariants. */
 final class WellFormed {
     private final Machine m;
     private final List<String> faults = new ArrayList<>();
@@ -25,7 +25,7 @@ final class WellFormed {
         this.m = m;
     }
 
-    /** What is wrong; empty if nothing is. */
+    /** Returns the conditions that a state breaks. */
     static List<String> faults(Machine m) {
         WellFormed judge = new WellFormed(m);
         m.folios().forEach(judge::folio);

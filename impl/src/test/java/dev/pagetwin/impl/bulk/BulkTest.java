@@ -135,7 +135,7 @@ class BulkTest {
         }
     }
 
-    /** The calls in flight come to an end if they can, and a program writes to much of its memory and tags it. */
+    /** Finishes the calls in flight where possible, then writes and tags much of a process's memory. */
     private void prepare(Kernel k, Geometry g) {
         for (int mm = 0; mm < g.mms(); mm++) {
             for (int i = 0; i < 3 * g.vas(); i++) {

@@ -11,7 +11,7 @@ import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.id.SlotState;
 import java.util.function.LongSupplier;
 
-/** What the whole calls of {@link Bulk} are by definition: steps, one after the other. */
+/** The definition of each call of {@link Bulk}, as a sequence of single steps. */
 final class StepByStep {
     private final Kernel k;
     private final KernelView view;

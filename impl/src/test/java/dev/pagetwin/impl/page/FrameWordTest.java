@@ -8,7 +8,7 @@ import dev.pagetwin.spec.id.PfnNo;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** What a word tells, and what becomes of it, is what the fields tell and what becomes of them one by one. */
+/** Queries and updates of a packed frame word agree with those of its separate fields. */
 class FrameWordTest {
     private static final int CASES = 200_000;
     private static final int[] COUNTS = {0, 1, 1, 1, 2, 2, 3, 126, 127, 128, 200, 254, 300};

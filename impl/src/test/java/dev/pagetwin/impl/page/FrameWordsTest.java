@@ -39,7 +39,7 @@ class FrameWordsTest {
         }
     }
 
-    /** Which still has what it had 32 changes ago. */
+    /** Continues in the other instance, whose contents are 32 changes old. */
     private void goOnInTheOther() {
         Snapshot.Writer out = new Snapshot.Writer();
         words.save(out);

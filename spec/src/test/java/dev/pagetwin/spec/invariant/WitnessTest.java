@@ -110,7 +110,7 @@ class WitnessTest {
     private static final Scenario CLEARING_SHARED =
             clearing(BLANK.fork(A, B)).then(new Mprotect(B, V0, 1, Prot.RW, true));
 
-    /** Its page under migration, as it is at each step. */
+    /** The owner's page at each step of a migration. */
     private static final Scenario MIGRATING =
             OWNER.then(new Migrate.Isolate(P0)).then(new Migrate.Unmap(A, V0));
 

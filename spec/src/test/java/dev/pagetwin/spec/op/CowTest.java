@@ -30,7 +30,7 @@ class CowTest extends PathTest {
     private static final Scenario OWNER =
             Scenario.boot().tagged(A, V0, P0).store(A, V0, 5).stg(A, V0, 6);
     private static final Scenario SHARED = OWNER.fork(A, B);
-    /** What a child has left: one owner, read-only, not marked as exclusive. */
+    /** The page after the child's exit: one owner, read-only, not marked as exclusive. */
     private static final Scenario LEFT = SHARED.then(new Exit(B)).zapAll(B);
 
     private static final Scenario LEFT_CACHED = LEFT.addToSwap(P0, S0).putback(P0);

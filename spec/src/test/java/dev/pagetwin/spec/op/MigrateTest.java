@@ -297,7 +297,7 @@ class MigrateTest extends PathTest {
         ahead.then(FINISH).mapCached(A, V0).readsTag(A, V0, 6);
     }
 
-    /** What a NUMA hint does to an entry. */
+    /** NUMA hinting makes a PTE {@code PROT_NONE} in the same way. */
     @Test
     void aPageMovesWhileItsPteIsProtNone() {
         Scenario closed = OWNER.protect(A, V0, Prot.NONE, true).then(ISOLATE).then(UNMAP);

@@ -11,8 +11,8 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.TestFactory;
 
 /**
- * What the tests of one kernel path share: a table of what its guards refuse. Where two guards would say no, the
- * situation names both reasons, and the table says which one is given.
+ * The base class for the tests of one kernel path, with a table of its guards' rejections. Where two guards would say
+ * no, the situation names both reasons, and the table says which one is given.
  */
 abstract class PathTest {
     /** One refusal: the operation, where, and what it answers. */

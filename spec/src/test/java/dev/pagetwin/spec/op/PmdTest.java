@@ -363,7 +363,7 @@ class PmdTest extends PathTest {
                         Rejection.SHARED));
     }
 
-    /** What other paths answer where they want one page. */
+    /** The rejections of other paths that need a single page. */
     private static List<Row> others() {
         Scenario reclaimed = HUGE_PAGE.addToSwap(P0, S0);
         return List.of(

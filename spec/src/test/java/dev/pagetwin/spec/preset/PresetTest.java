@@ -91,7 +91,7 @@ class PresetTest {
                 });
     }
 
-    /** By the text of the operation, and so by other means than the preset's own. */
+    /** Decides from an operation's text whether it is frozen, independently of the preset's own code. */
     private static Predicate<Op> frozen(Preset preset, OpKind kind) {
         boolean off = Preset.MORE.contains(kind.path()) && !preset.paths().contains(kind.path());
         boolean unmanaged =

@@ -164,7 +164,7 @@ record Refinement(Machine machine, Oracle oracle, List<Call> pending) {
                 .with(Flag.WIPEONFORK, vma.wipeOnFork());
     }
 
-    /** From the page frame or swap slot. The machine's one data value stands in granule 0. */
+    /** Reads a page's content from its page frame or swap slot. The machine's one data value stands in granule 0. */
     private Content content(MmId id, Va va, Vma vma) {
         Mm mm = machine.mm(id);
         Pfn frame = mm.migration(va) == null ? mm.page(va) : machine.migrationTarget(mm.page(va));

@@ -108,7 +108,7 @@ final class CheckCommand extends Command {
         }
         UserTests own = target.tests(tests, false);
         if (resume != null) {
-            // Before a kernel is built.
+            // Reject an unwritable directory before a kernel is built.
             Output.checkWritable(resume);
         }
         // Only a campaign is meant to differ from the last run.

@@ -6,7 +6,7 @@ import picocli.CommandLine;
 
 /** The commands of {@code pagetwin}. */
 public final class Commands {
-    /** In the order of the help. Those for maintainers come last, and are hidden. */
+    /** All commands, in the order of the help. The commands for maintainers come last, and are hidden. */
     private static final List<Class<?>> ALL = List.of(
             CheckCommand.class,
             RunCommand.class,

@@ -10,7 +10,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 final class KeptKernel implements AutoCloseable {
     private final Function<RunContext, OpenKernel> opener;
     private @Nullable OpenKernel kernel;
-    /** The progress of the present run. The kernel's tools outlive that of the run that has opened it. */
+    /**
+     * The progress of the present run. The kernel's tools outlive the run that opened it, and so its progress reporter.
+     */
     private volatile Progress progress = Progress.NONE;
 
     KeptKernel(Function<RunContext, OpenKernel> opener) {

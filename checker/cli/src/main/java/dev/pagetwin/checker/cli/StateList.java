@@ -95,7 +95,7 @@ final class StateList {
         return new Catalog(lines, json);
     }
 
-    /** Empty if the state cannot be built. */
+    /** Builds a start state and returns its pages, or none if it cannot be built. */
     private static List<PageState> pages(Runner runner, Capabilities kernel, StartState start) {
         AddressSpace space = AddressSpace.of(kernel, new State(start));
         if (space == null) {

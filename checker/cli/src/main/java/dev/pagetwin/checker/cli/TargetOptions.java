@@ -163,7 +163,7 @@ final class TargetOptions {
         return UserTests.read(files, exhaustive, design.tree());
     }
 
-    /** What {@code --watch} follows: these tests, and the files that the kernel is made from. */
+    /** The inputs of {@code --watch}: these tests, and the files that the kernel is made from. */
     Watch.Inputs watched(List<Path> tests) {
         List<Path> kernelFiles = new ArrayList<>(kernel.paths());
         Path patch = design.patch();

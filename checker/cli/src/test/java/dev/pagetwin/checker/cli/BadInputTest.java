@@ -10,7 +10,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Whatever is wrong with what the user gave: exit code 2, one line that says it, and nothing else. */
+/** Bad input gives exit code 2 and one line that explains it, and no other output. */
 class BadInputTest {
     private static final String BUG = "unuse-forgets-restore";
 

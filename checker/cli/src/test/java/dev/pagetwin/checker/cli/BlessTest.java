@@ -12,7 +12,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What somebody wrote into a committed file is not lost to a hunt. */
+/** {@code hunt --bless} keeps the text that somebody wrote into a committed counterexample. */
 class BlessTest {
     private static final String BUG = "free-keeps-flag";
     private static final String ROOT = "pagetwin.root";
@@ -37,7 +37,7 @@ class BlessTest {
         System.setProperty(ROOT, before);
     }
 
-    /** What became of the file. */
+    /** Runs {@code hunt --bless}, and returns what it did with the file. */
     private static String bless(long seed) {
         CliRun result = CliRun.of("hunt", BUG, "--bless", "--seed", seed, "--steps", 50_000);
         assertThat(result.code()).as(result.err()).isEqualTo(ExitCode.PASS);

@@ -58,7 +58,7 @@ class CheckLinuxTest {
         linux.close();
     }
 
-    /** It shows no bug, so the search has to find each. */
+    /** Writes a regression test that triggers no bug, so the search has to find each bug itself. */
     @BeforeEach
     void writeRegressionTest() {
         Finding fixed = new Finding(

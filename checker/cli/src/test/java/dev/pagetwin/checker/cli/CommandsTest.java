@@ -43,7 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What the commands do when all is well with their input. */
+/** The commands on valid input. */
 @Tag("slow")
 class CommandsTest {
     private static final List<String> FAST =

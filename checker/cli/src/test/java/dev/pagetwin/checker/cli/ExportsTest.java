@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.w3c.dom.Element;
 import org.xml.sax.InputSource;
 
-/** What the commands write for others to read. */
+/** The report files that the commands export. */
 class ExportsTest {
     private static final String BUG = "free-keeps-flag";
 

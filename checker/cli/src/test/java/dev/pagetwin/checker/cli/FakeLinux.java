@@ -80,7 +80,7 @@ final class FakeLinux implements AutoCloseable {
         createCache("cache");
     }
 
-    /** From now on, commands use an empty cache at this path below the root. */
+    /** Makes later commands use an empty cache at this path below the root. */
     void startNewCache(String path) throws IOException {
         server.close();
         createCache(path);
@@ -88,7 +88,7 @@ final class FakeLinux implements AutoCloseable {
 
     private void createCache(String path) throws IOException {
         cache = root.resolve(path);
-        // Nothing is to be fetched for a C reproducer.
+        // An existing libc directory keeps the C reproducer from fetching one.
         Files.createDirectories(cache.resolve("libc"));
         server = new FakeVmServer(cache);
         FakeCache.addExecutor(cache, root.resolve("bin/aarch64-linux-gnu-gcc"));

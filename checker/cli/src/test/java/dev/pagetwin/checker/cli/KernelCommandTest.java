@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Without a network and without QEMU. */
+/** The kernel commands, as far as they work without a network and without QEMU. */
 class KernelCommandTest {
     @TempDir
     private Path directory = Path.of("");

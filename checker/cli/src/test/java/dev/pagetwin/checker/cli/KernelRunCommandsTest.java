@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the commands that run kernels say when they cannot. */
+/** The error messages of the commands that run kernels. */
 final class KernelRunCommandsTest {
     private static final Path FILE =
             Path.of(System.getProperty("pagetwin.root"), "counterexamples", "mte", "unuse-forgets-restore.cex");

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What a command on {@code --linux} says about the build. */
+/** The build messages of a command with {@code --linux}. */
 @Tag("slow")
 class LinuxBuildTest {
     @TempDir

@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What cannot be written costs nothing but the file, and no file is half-written. */
+/** An unwritable report loses no other output, and no file is left half-written. */
 class UnwrittenTest {
     @TempDir
     private Path directory;

@@ -38,7 +38,7 @@ final class Watching {
         new Thread(exitCode).start();
     }
 
-    /** Both streams until the command waits again, without the lines of the watch itself. */
+    /** Returns stdout and stderr until the command waits again, without the lines of the watch itself. */
     String next() throws InterruptedException {
         return answers.take().replaceAll("(?m)^watch: .*\n", "").strip();
     }

@@ -14,7 +14,7 @@ final class AsmCalls {
     private static final Pattern ASM = Pattern.compile(
             "((?:tail )?call) (\\S+) asm (?:sideeffect )?" + TEXT + ", " + TEXT + "\\((.*?)\\)(?: #\\d+)?(.*)");
 
-    /** What follows the type of an argument. */
+    /** The value that follows an argument's type. */
     private static final Pattern VALUE = Pattern.compile(" (?:%|@|-?\\d|undef|poison|null|true|false).*");
 
     private AsmCalls() {}

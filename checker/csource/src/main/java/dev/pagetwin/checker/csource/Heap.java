@@ -18,7 +18,10 @@ final class Heap {
         /** To any byte of an allocation, as with an embedded list head. */
         ANYWHERE,
 
-        /** Only to the first byte. Tags and user addresses often look like pointers into a large allocation. */
+        /**
+         * Only a pointer to the first byte counts. Tags and user addresses often look like pointers into a large
+         * allocation.
+         */
         TO_START
     }
 

@@ -100,7 +100,7 @@ public final class SourceDesign implements Design {
         }
     }
 
-    /** Also accepts a path relative to the kernel tree. */
+    /** Resolves a source file, which may be given relative to the kernel tree. */
     private static Path found(Path file, @Nullable Path linux) {
         return linux == null || Files.exists(file) ? file : linux.resolve(file);
     }

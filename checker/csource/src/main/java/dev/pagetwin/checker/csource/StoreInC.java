@@ -37,7 +37,7 @@ class StoreInC extends Mte {
                 || code.functions().keySet().stream().anyMatch(Shim::isSwapHook);
     }
 
-    /** For read-only calls. Use {@link #change} for calls that may modify saved tags. */
+    /** The C functions, for read-only calls. Use {@link #change} for calls that may modify saved tags. */
     final TagCalls calls() {
         TagCalls tagCalls = calls;
         if (tagCalls == null) {

@@ -33,7 +33,7 @@ final class StubLimits {
      * The failure as a limit if the stubs explain it, otherwise unchanged.
      *
      * @param file the user's file, as diagnostics name it
-     * @param text its text
+     * @param text the contents of that file
      * @param stubs the text of the stub header
      */
     static SourceException classify(SourceException failure, String file, String text, String stubs) {

@@ -24,7 +24,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * that replaces the property's own failure.
  */
 final class ChainStatistics implements Observer {
-    /** Those of the property that this thread runs. A chain from {@code sample()} may run outside a property. */
+    /**
+     * The statistics of the property that this thread runs. A chain from {@code sample()} may run outside a property.
+     */
     static final ThreadLocal<@Nullable ChainStatistics> CURRENT = new ThreadLocal<>();
 
     private static final String REJECTED = "(rejected)";
@@ -61,7 +63,7 @@ final class ChainStatistics implements Observer {
         return design.conditionsNeverMet();
     }
 
-    /** What a property that passes must say about the design. */
+    /** The notes on the design that a passing property prints. */
     List<String> notes() {
         List<String> lines = new ArrayList<>(notes);
         if (!design.differing().isEmpty()) {

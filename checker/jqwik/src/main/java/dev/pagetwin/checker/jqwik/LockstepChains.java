@@ -195,7 +195,7 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
         return copy;
     }
 
-    /** Also fails where the design keeps its promises, but chooses otherwise than the reference. */
+    /** Returns chains that also fail where the design keeps its promises, but differs from the reference. */
     public LockstepChains strict() {
         return comparing(Compare.STATE);
     }

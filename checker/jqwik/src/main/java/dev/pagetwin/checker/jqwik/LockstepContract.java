@@ -63,8 +63,9 @@ public abstract class LockstepContract {
     protected abstract Class<? extends DesignHooks> design();
 
     /**
-     * What to search: combinations of features such as {@code swapoff+mremap}, or names from {@code pagetwin list presets}.
-     * With none, which is the default, chains run in the presets of {@code pagetwin check}, and some small ones are exhausted.
+     * The presets to search: combinations of features such as {@code swapoff+mremap}, or names from {@code pagetwin
+     * list presets}. With none, which is the default, chains run in the presets of {@code pagetwin check}, and some
+     * small ones are exhausted.
      */
     protected List<String> presets() {
         return List.of();

@@ -29,7 +29,7 @@ import net.jqwik.api.state.ActionChain;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the author of a property sees. */
+/** The chains as the author of a jqwik property uses them. */
 class LockstepChainsTest {
     private static final String BUG = "free-keeps-flag";
     private static final Design BUGGY = SeededBugs.named(BUG).design();

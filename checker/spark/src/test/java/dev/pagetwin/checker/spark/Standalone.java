@@ -151,7 +151,7 @@ final class Standalone implements Closeable {
             List<ProcessHandle> family =
                     Stream.concat(Stream.of(parent), parent.descendants()).toList();
             family.forEach(ProcessHandle::destroyForcibly);
-            // They write to the directory up to their end.
+            // The processes write to the directory until they exit.
             family.forEach(member -> member.onExit().join());
         }
     }

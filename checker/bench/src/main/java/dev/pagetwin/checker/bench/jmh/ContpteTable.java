@@ -50,7 +50,7 @@ public final class ContpteTable {
         return result.getParams().getParam(name);
     }
 
-    /** By order, then by operation. */
+    /** The sort key of a row: its folio order, then its operation. */
     private static String key(String row) {
         String[] words = row.split(" ");
         return words[1] + words[0];

@@ -30,7 +30,7 @@ final class Region {
 
     /**
      * @param tables off, on or per-page
-     * @param order of each folio
+     * @param order the order of each folio
      */
     Region(String tables, int order) {
         Geometry geometry = new Geometry(2, VAS, 2 * PAGES, 1, GRANULES, 0, order, 1, CONT);

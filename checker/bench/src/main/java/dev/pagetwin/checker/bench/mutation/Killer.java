@@ -21,7 +21,7 @@ enum Killer {
         this.heading = heading;
     }
 
-    /** Its column of the table. */
+    /** The heading of this killer's column. */
     String heading() {
         return heading;
     }

@@ -13,7 +13,7 @@ public enum TagDistribution {
     ALL_ZERO {
         @Override
         void fill(SplittableRandom random, int granules, byte[] packed) {
-            // Nothing is set.
+            // All tags stay 0.
         }
     },
 
@@ -106,7 +106,7 @@ public enum TagDistribution {
         return packed;
     }
 
-    /** Its name in tables: {@code one-tag}. */
+    /** The distribution's name in tables: {@code one-tag}. */
     public String text() {
         return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }

@@ -86,7 +86,7 @@ public final class Converters {
         OFF
     }
 
-    /** On or off. */
+    /** Parses {@code on} or {@code off}. */
     public static final class Switch implements ITypeConverter<OnOff> {
         @Override
         public OnOff convert(String text) {
@@ -114,7 +114,7 @@ public final class Converters {
         }
     }
 
-    /** What to compare. */
+    /** Parses the value of {@code --compare}. */
     public static final class What implements ITypeConverter<Compare> {
         @Override
         public Compare convert(String text) {

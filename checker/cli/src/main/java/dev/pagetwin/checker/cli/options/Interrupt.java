@@ -14,7 +14,7 @@ import java.util.Objects;
 public final class Interrupt implements Stop {
     private static final List<String> SIGNALS = List.of("INT", "TERM", "HUP");
 
-    /** What shells add to the number of the signal that ended a program. */
+    /** A program that a signal ends exits with this plus the signal's number, as in a shell. */
     private static final int BY_SIGNAL = 128;
 
     private final PrintWriter err;
@@ -65,7 +65,7 @@ public final class Interrupt implements Stop {
                         .invoke(null, signal.getConstructor(String.class).newInstance(name), own);
             }
         } catch (ReflectiveOperationException e) {
-            // Nothing is lost but what was reached so far: every file is written whole.
+            // Without a handler, a signal loses only the partial results, since files are written atomically.
         }
     }
 

@@ -43,7 +43,7 @@ public final class Names {
                 .toList();
     }
 
-    /** For {@code completionCandidates}. */
+    /** The seeded bugs, for shell completion. */
     public static final class OfBugs implements Iterable<String> {
         @Override
         public Iterator<String> iterator() {
@@ -51,7 +51,7 @@ public final class Names {
         }
     }
 
-    /** For {@code completionCandidates}. */
+    /** The designs, for shell completion. */
     public static final class OfDesigns implements Iterable<String> {
         @Override
         public Iterator<String> iterator() {
@@ -59,7 +59,7 @@ public final class Names {
         }
     }
 
-    /** For {@code completionCandidates}. */
+    /** The presets, for shell completion. */
     public static final class OfPresets implements Iterable<String> {
         @Override
         public Iterator<String> iterator() {
@@ -67,7 +67,7 @@ public final class Names {
         }
     }
 
-    /** For {@code completionCandidates}. */
+    /** The reviewed patch series, for shell completion. */
     public static final class OfSeries implements Iterable<String> {
         @Override
         public Iterator<String> iterator() {
@@ -75,7 +75,7 @@ public final class Names {
         }
     }
 
-    /** For {@code completionCandidates}. */
+    /** The features, for shell completion. */
     public static final class OfFeatures implements Iterable<String> {
         @Override
         public Iterator<String> iterator() {

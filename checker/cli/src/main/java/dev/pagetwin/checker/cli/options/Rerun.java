@@ -6,7 +6,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.OptionSpec;
 
-/** What a report says for running its command again. */
+/** The lines of a report that say how to run its command again. */
 public final class Rerun {
     /** The options that can change what a command on a kernel finds. The others concern only this machine, or the output. */
     private static final List<String> OPTIONS = List.of(

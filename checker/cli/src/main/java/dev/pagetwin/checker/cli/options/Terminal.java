@@ -19,7 +19,9 @@ public final class Terminal {
         return PRESENT && (noColor == null || noColor.isEmpty()) && !"dumb".equals(System.getenv("TERM"));
     }
 
-    /** From Java 22 on there is a console without a terminal too, and a method that tells. */
+    /**
+     * Whether there is a terminal. Since Java 22 a console may exist without one, so this asks {@code isTerminal()}.
+     */
     private static boolean isPresent() {
         Console console = System.console();
         if (console == null) {

@@ -118,7 +118,7 @@ public record ExhaustiveCheck(
                     .comparing(compare)
                     .within(depth)
                     .upTo(maxStates);
-            // What only results show is preceded by a state that differs, and nothing is looked at beyond that.
+            // A wrong result follows a state that already differs, and the search does not go past such a state.
             boolean stops = wanted == null || wanted.compare() == Compare.RESULTS;
             questions.add(wanted == null || stops ? unbounded : unbounded.onlyMatching(wanted::shownBy));
         }

@@ -50,7 +50,10 @@ final class DirectoryEvents implements AutoCloseable {
         }
     }
 
-    /** Watches a directory and all below it but those of git, and returns their files. Each is listed after its watch has begun. */
+    /**
+     * Watches a directory and its subdirectories except {@code .git}, and returns their files. Each is listed after its
+     * watch has begun.
+     */
     List<Path> addBelow(Path directory) {
         add(directory);
         List<Path> files = new ArrayList<>();

@@ -41,7 +41,7 @@ final class CexTarget implements FuzzTarget {
         return true;
     }
 
-    /** What the bytes hold, or null if they are refused as they should be. */
+    /** Parses the input. Returns null if it is rejected with a proper error. */
     static Counterexample parsed(byte[] input) {
         try {
             return Counterexamples.parse("some/file.cex", input);

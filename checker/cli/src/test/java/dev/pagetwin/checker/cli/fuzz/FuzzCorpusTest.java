@@ -11,7 +11,7 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
-/** What the fuzzer has found, and what it starts from, handed to every reader again in every build. */
+/** Replays the fuzzer's seeds and findings on every fuzz target. */
 class FuzzCorpusTest {
     private static final int DAMAGED = 300;
 

@@ -13,7 +13,7 @@ public interface FuzzTarget {
     /** The longest input, in bytes, that is of interest. */
     int longest();
 
-    /** What it should read, to begin with. */
+    /** The valid inputs that fuzzing starts from. */
     List<byte[]> seeds() throws Exception;
 
     /** Whether the input was read; if not, it was refused as it should be. */

@@ -3,7 +3,7 @@ package dev.pagetwin.checker.cli.fuzz;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Everything that reads what it did not write itself in the same run. */
+/** The fuzz targets: all code that reads untrusted input. */
 final class FuzzTargets {
     static final List<FuzzTarget> ALL =
             List.of(new CexTarget(), new ReplayTarget(), new ShowTarget(), new WritersTarget());

@@ -7,7 +7,7 @@ public final class Fuzzer {
 
     private Fuzzer() {}
 
-    /** What is done once only, such as that classes are loaded, is no input's. */
+    /** Warms up, so that one-time work such as class loading is not charged to an input. */
     public static void fuzzerInitialize() throws Exception {
         for (FuzzCorpus.Input input : FuzzCorpus.of(TARGET)) {
             TARGET.take(input.bytes());

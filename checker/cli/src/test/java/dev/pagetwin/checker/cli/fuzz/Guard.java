@@ -46,7 +46,7 @@ final class Guard {
         return taken;
     }
 
-    /** What came of it, in one line, for {@code fuzz.sh}. */
+    /** The statistics of the run in one line, for {@code fuzz.sh}. */
     String summary() {
         return String.format(
                 Locale.ROOT,

@@ -5,8 +5,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A damaged counterexample whose steps are counted anew, so that more of what a fuzzer makes gets past the parser: a
- * line that was put in or taken out is then another run, and not an error.
+ * Renumbers the steps of a mutated counterexample, so that more inputs get past the parser. An added or removed line
+ * then gives another run instead of a parse error.
  */
 final class InputRepair {
     private static final String RULE = "---";
@@ -19,7 +19,7 @@ final class InputRepair {
         int to = from + lines.subList(from, lines.size()).indexOf(RULE);
         int steps = 0;
         for (int i = from; i < to; i++) {
-            // A line that begins with a space goes on with the step before it.
+            // A line that begins with a space continues the step before it.
             if (!lines.get(i).startsWith("#") && !lines.get(i).startsWith(" ")) {
                 steps++;
                 lines.set(i, steps + " " + lines.get(i).replaceFirst("^[0-9 ]+", ""));

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.cli.fuzz;
 
-/** What every error and every finding has to be: one line that a terminal can be shown. */
+/** Checks that an error message is one line, and safe to print on a terminal. */
 public final class OneLine {
     private static final int MAX = 2_000;
 

@@ -18,7 +18,7 @@ import java.util.List;
 
 /** Replaying and shrinking whatever the parser reads, as the commands do it. */
 final class ReplayTarget implements FuzzTarget {
-    /** What is harmless in a command, with seconds to spare, would keep a fuzzer from its next input. */
+    /** The limit on a replay's cost. A command can spare seconds, but a fuzzer cannot. */
     private static final long MAX = 2_000_000;
 
     private static final int MAX_SHRUNK = 3;

@@ -21,7 +21,7 @@ import java.util.Arrays;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Everything that is written of a counterexample: every format is well-formed, whatever the file says. */
+/** Checks that each export format of a counterexample is well-formed, whatever the file contains. */
 final class ShowTarget implements FuzzTarget {
     private static final long MAX = 150;
 

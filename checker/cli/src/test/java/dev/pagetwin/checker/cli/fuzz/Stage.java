@@ -12,7 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** What a counterexample is about, as the command line looks it up: by name alone, in what is built in. */
+/** Looks up a counterexample's design as the command line does: by name, among the built-in ones. */
 final class Stage {
     private static final Path COMMITTED = Path.of(System.getProperty("pagetwin.root", ".."), "counterexamples");
 

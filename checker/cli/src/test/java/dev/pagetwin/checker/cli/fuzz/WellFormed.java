@@ -25,7 +25,7 @@ public final class WellFormed {
             Pattern.compile("digraph pagetwin \\{|  rankdir=LR;|  node \\[shape=box, style=rounded\\];|}"
                     + "|  \\w+( -> \\w+)? \\[label=\"([^\"\\\\\\n]|\\\\[\\\\\"n])*\"[a-z0-9=, ]*\\];");
 
-    /** What our templates are made of; anything else came from somewhere else. */
+    /** The HTML elements of our templates. Any other element was injected. */
     private static final Set<String> ELEMENTS = Set.of(
             "html",
             "head",
@@ -135,7 +135,9 @@ public final class WellFormed {
         });
     }
 
-    /** A page of ours: no error, no element and no script but those of the templates, nothing that is loaded. */
+    /**
+     * Parses an HTML report. It must have no errors, load nothing, and have only the templates' elements and scripts.
+     */
     public static Document page(String html, String title) {
         Parser parser = Parser.htmlParser().setTrackErrors(10);
         Document page = parser.parseInput(html, "");

@@ -24,7 +24,10 @@ public record Sandbox(String bubblewrap, List<Path> readable, List<Path> writabl
     private static final List<String> SYSTEM =
             words("/usr /bin /sbin /lib /lib32 /lib64 /nix/store /etc/alternatives /etc/ld.so.cache");
 
-    /** What a program in {@code PREFIX/bin} needs of its prefix. The rest, as in {@code ~/.local}, may be private. */
+    /**
+     * The directories below PREFIX that a program in {@code PREFIX/bin} needs. The rest, as in {@code ~/.local}, may be
+     * private.
+     */
     private static final List<String> PREFIX =
             words("lib lib64 libexec include share/qemu share/bison aarch64-linux-gnu aarch64-none-linux-gnu");
 

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import run.endive.runtime.ByteArrayMemory;
 
-/** From a line of C to what a Java program hears of it. */
+/** Compiles and runs small C programs, and checks the results and traps that Java sees. */
 @Tag("tools")
 class WasmInstanceTest {
     private static final List<String> OPTIONS =

@@ -8,7 +8,7 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * What a kernel can be asked to do.
+ * The features of a kernel.
  *
  * @param release as {@code uname -r} prints it
  * @param pageSize in bytes

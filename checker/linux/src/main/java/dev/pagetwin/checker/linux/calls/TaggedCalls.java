@@ -14,7 +14,7 @@ public final class TaggedCalls {
     /** Any tag but 0 would do. */
     private static final int TAG = 9;
 
-    /** What precedes a call whose row has no {@code after} line. */
+    /** The program that precedes a call whose row has no {@code after} line. */
     private static final Program USUAL_START = Program.parse("setup; mmap mte=yes; store data=1");
 
     /** The arguments that choose among system calls. */

@@ -20,9 +20,9 @@ import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
 /**
- * What the specification lets each access of a translated program observe. Such a program has no race, userfaultfd or
- * injected failure, so its VMAs decide which accesses fault. Where a page has several possible contents, each granule is
- * checked alone: that is weaker than the oracle, and never stricter.
+ * The observations that the specification allows for each access of a translated program. Such a program has no race,
+ * userfaultfd or injected failure, so its VMAs decide which accesses fault. Where a page has several possible contents,
+ * each granule is checked alone: that is weaker than the oracle, and never stricter.
  */
 final class Expectations {
     private static final List<Long> NO_FAULT = List.of((long) Observation.Fault.NONE.ordinal());

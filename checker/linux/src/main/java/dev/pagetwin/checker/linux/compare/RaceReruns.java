@@ -71,7 +71,7 @@ final class RaceReruns {
         Race swapped = race.swapped();
         List<Race> orders = swapped == null ? List.of(race) : List.of(race, swapped);
         for (Race order : orders) {
-            // What the calls leave one after the other needs no race.
+            // An outcome that the calls also have in sequence is not due to the race.
             dropShownBy(worker.tested(), List.of(order.at(NO_PREEMPTION, 0)));
             dropShownBy(base, withDelays(order, IntStream.of(NO_PREEMPTION, 0)));
         }

@@ -7,7 +7,7 @@ import java.util.List;
 /**
  * A known way in which the model differs from a release. {@code limits.txt} has them.
  *
- * @param titles those of the mismatches that it explains
+ * @param titles the titles of the mismatches that it explains
  */
 public record ModelLimit(String reason, List<String> titles) {
     /** The limits that apply to a release. */

@@ -26,7 +26,7 @@ record Section(String heading, List<String> body) {
         return sections;
     }
 
-    /** What follows the key in each of its lines. */
+    /** The text after the key, from each line that starts with it. */
     List<String> values(String key) {
         return body.stream()
                 .filter(line -> line.startsWith(key + " "))

@@ -206,7 +206,7 @@ final class Knobs {
                 .filter(function -> !oldWords.contains(function.name()));
     }
 
-    /** What a statement may store to, with the flags that it sets. */
+    /** The variables that a statement may store to, and the flags that it sets. */
     private static Set<String> written(Unit unit) {
         List<String> words = unit.words();
         int equals = words.indexOf("=");

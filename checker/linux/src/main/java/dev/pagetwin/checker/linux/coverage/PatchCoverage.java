@@ -104,7 +104,7 @@ public final class PatchCoverage {
         knobs.replaceAll(known -> known.equals(knob) ? known.withFile(file) : known);
     }
 
-    /** From now on, the measurements include a search with these files or kernel parameters set. */
+    /** Records that a search has run with these files or kernel parameters set. */
     public void searchedWith(List<String> moreSettings) {
         settings.addAll(moreSettings);
     }

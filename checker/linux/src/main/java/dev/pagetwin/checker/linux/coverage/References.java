@@ -13,7 +13,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** What calls the functions of a built kernel, and whose address it takes. Macros hide nothing from this. */
+/**
+ * The callers of each function of a built kernel, and the functions whose address is taken. Macros hide nothing from
+ * this.
+ */
 final class References {
 
     /** A function, from its first instruction to that of the next symbol, as {@link Trace#instruction} counts. */

@@ -37,7 +37,7 @@ public record GdbSession(VmConfig config, Recorder recorder, List<String> comman
     /**
      * Returns when the last program has ended, gdb has killed the guest, or {@code stop} is requested.
      *
-     * @param call of the last program, counted from 1
+     * @param call the call of the last program to stop at, counted from 1
      * @param ready gets the script for {@code gdb -x} when the guest has stopped before that call
      * @throws GuestException if the guest has not reached that call, or the script cannot be written
      */

@@ -14,7 +14,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Where the first call of a race stood when the second thread began its call.
  *
  * @param call the first call of the race, counted from 1
- * @param frames its kernel stack, innermost first; never empty
+ * @param frames that call's kernel stack, innermost first; never empty
  */
 public record Preemption(int call, List<Frame> frames) {
     private static final Pattern SCHEDULER = Pattern.compile("_*schedule|\\w*preempt_schedule\\w*");

@@ -16,7 +16,7 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * What a kernel has logged and entered during a program.
+ * The kernel's log and function entries during a program.
  *
  * @param stacks by call: for each entry of a traced function, the traced functions on the stack, outermost first. The
  *     stack of an entry that is not shown is empty.

@@ -19,7 +19,7 @@ public final class CompileError extends BadInput {
         this.sources = sources;
     }
 
-    /** What the compiler, the linker or make said, with paths relative to the tree. */
+    /** The output of the compiler, the linker or make, with paths relative to the tree. */
     public List<String> output() {
         return lines().subList(1, lines().size());
     }

@@ -33,7 +33,9 @@ record ConfigRequest(String origin, Map<String, String> user, boolean full, Debu
     private static final Pattern SET = Pattern.compile("CONFIG_\\w+=([\\w-]*|\".*\")");
     private static final Pattern UNSET = Pattern.compile("# CONFIG_\\w+ is not set");
 
-    /** What a full config gets besides the required options: their dependencies, /proc files and swap devices. */
+    /**
+     * The options that a full config gets besides the required ones: their dependencies, /proc files and swap devices.
+     */
     private static final List<String> BASICS = options(
             "ARM64_PAN MULTIUSER SYSCTL PROC_SYSCTL PROC_PAGE_MONITOR ZSMALLOC ZRAM CRYPTO CRYPTO_LZO BLK_DEV_RAM BLK_DEV_LOOP");
 

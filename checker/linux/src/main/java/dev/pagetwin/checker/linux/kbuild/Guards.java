@@ -145,7 +145,7 @@ public final class Guards {
         return guards;
     }
 
-    /** What the Makefiles of its directories require of a source file. {@code tree} gives their text. */
+    /** The condition under which the Makefiles build a source file. {@code tree} gives their text. */
     public static Formula ofFile(String path, UnaryOperator<String> tree) {
         List<Formula> guards = new ArrayList<>();
         String object = path.replaceFirst("\\.[cS]$", ".o");

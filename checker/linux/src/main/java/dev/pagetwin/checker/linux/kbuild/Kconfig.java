@@ -26,9 +26,9 @@ public final class Kconfig {
 
     /** The options that would spoil a check if they were switched on unasked. */
     private static final Pattern DISTURBING = Pattern.compile("CONFIG_("
-            // They slow the guest severalfold, or keep freed memory, which would count as leaked.
+            // These options slow the guest severalfold, or keep freed memory, which would count as leaked.
             + "KASAN|KCSAN|KFENCE|UBSAN|KCOV|GCOV_KERNEL|LOCKDEP|FUNCTION_TRACER|DEBUG_(KMEMLEAK|OBJECTS)"
-            // They hide stale data, or change what the checks count on.
+            // These options hide stale data, or change what the checks count on.
             + "|\\w+_(DEFAULT_ON|ENABLE_DEFAULT|ENABLED_BY_DEFAULT)|NO_PAGE_MAPCOUNT|SLUB_(TINY|DEBUG_ON)"
             + "|(RANDOM_KMALLOC|KMALLOC_PARTITION)_CACHES|SLAB_BUCKETS|PREEMPT_RT|ARM64_SW_TTBR0_PAN"
             // Tests warn on purpose, and the rest needs tools that set-up does not fetch.
@@ -47,7 +47,7 @@ public final class Kconfig {
     /**
      * A prompt, a default or a select.
      *
-     * @param dependencies those of its entry, which may follow it
+     * @param dependencies the dependencies of the Kconfig entry, which may come after this property
      */
     private record Property(boolean prompt, List<String> conditions, List<String> dependencies) {}
 

@@ -168,7 +168,7 @@ public final class KernelBuilder implements AutoCloseable {
         try (cache) {
             cache.trim(cacheLimit);
         } catch (IOException | UncheckedIOException e) {
-            // That must not cost the user a verdict. The next run tries again.
+            // This error must not cost the user a verdict. The next run tries again.
         }
     }
 }

@@ -12,7 +12,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
-/** What one make has printed, with paths relative to the tree, and its exit status. */
+/** The output of one make, with paths relative to the tree, and its exit status. */
 record MakeOutput(String text, int status) {
     /** The statuses of cached-headers: a compiler's own, a file that was only parsed, and one that was skipped. */
     static final int FAILED = 1;

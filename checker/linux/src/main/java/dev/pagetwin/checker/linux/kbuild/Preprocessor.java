@@ -33,7 +33,7 @@ record Preprocessor(Make make, Path directory, String version) {
     private static final String OPTIONS = " -Wno-error -ftrack-macro-expansion=0 -D__COUNTER__=" + Preprocessed.COUNTER;
     private static final Pattern WARNING = Pattern.compile("warning: .*");
 
-    /** What gcc has printed. The warnings are without their positions. */
+    /** The output of gcc. The warnings are without their positions. */
     record Printed(String code, List<String> warnings) {}
 
     private String key(CommonHeaders common) {

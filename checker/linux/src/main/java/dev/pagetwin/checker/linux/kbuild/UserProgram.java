@@ -23,7 +23,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * A program that the user has named, or a selftest of the series.
  *
- * @param file of a selftest: its C file, relative to the tree
+ * @param file the C file or binary; for a selftest, its C file relative to the tree
  * @param moreSources the further C files of the program
  * @param tree where a selftest is; null for a C file or a binary
  */

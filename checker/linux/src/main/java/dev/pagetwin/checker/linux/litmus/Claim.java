@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * What a litmus test says about its outcomes.
+ * An assertion about the outcomes of a litmus test.
  *
  * @param line the claim's line in the file, from 1
  * @param limits for each variable that the claim names, the values to which it is limited

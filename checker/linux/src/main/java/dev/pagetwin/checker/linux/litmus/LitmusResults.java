@@ -12,9 +12,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** What the jobs of a litmus test have shown on one kernel. */
+/** The results of a litmus test's jobs on one kernel. */
 public final class LitmusResults {
-    /** By the values of the variables, which name a case with any page size. */
+    /** The runs of each case, keyed by its variables' values, which identify it with any page size. */
     private final Map<Map<String, String>, CaseRuns> cases = new HashMap<>();
 
     private final Statistics statistics = new Statistics();

@@ -81,7 +81,7 @@ final class LitmusSource implements Source {
         return races;
     }
 
-    /** What was left out or is not judged, a statement each. */
+    /** Notes on the runs that were left out or are not judged. */
     Set<String> notes() {
         return notes;
     }

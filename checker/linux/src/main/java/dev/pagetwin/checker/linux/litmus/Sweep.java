@@ -206,7 +206,7 @@ public final class Sweep {
         return cases.stream().anyMatch(testCase -> testCase.program().uses(Arg.FAIL_NTH));
     }
 
-    /** What ran and what did not, a statement each. */
+    /** Describes the runs that were made and left out, one statement per line. */
     public List<String> extent() {
         Statistics statistics = results.statistics();
         List<String> lines = new ArrayList<>();

@@ -15,7 +15,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param interrupted whether an interrupt hit the call on one kernel and not on the other. Its handler is in the counts.
  */
 public record Costs(List<Long> now, List<Long> was, boolean interrupted) {
-    /** What a call costs. A loss is 1 if a page lacks what it has on the other kernel. Exemptions count their uses. */
+    /**
+     * The kinds of cost of a call. A loss is 1 if a page lacks what it has on the other kernel. Exemptions count their
+     * uses.
+     */
     public enum Metric {
         INSTRUCTIONS("instruction"),
         INVALIDATIONS("TLB invalidation"),

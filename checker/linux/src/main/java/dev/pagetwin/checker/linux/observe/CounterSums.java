@@ -23,7 +23,7 @@ final class CounterSums {
     static final String REMOVED_CHARGES = "bytes charged to removed cgroups";
     static final String BRD_PAGES = "/sys/kernel/debug/ramdisk_pages/ram0";
 
-    /** What precedes a quantity in the name of its fall, unless {@link #NAMED_FALLS} has a better name. */
+    /** The prefix that names a quantity's decrease, unless {@link #NAMED_FALLS} has a better name. */
     static final String DECREMENTS = "decrements of ";
 
     private static final String COMMITTED = "committed memory";

@@ -136,7 +136,7 @@ public record LeakCounter(String quantity, Type type, Direction direction, List<
         return direction == Direction.DOWN && (path.endsWith("vmstat") || path.endsWith("memory.stat"));
     }
 
-    /** What follows an amount: {@code " kB"} or nothing. */
+    /** The unit of an amount: {@code " kB"} or nothing. */
     public String unit() {
         return terms.get(0).path().equals(CounterFiles.MEMINFO) ? " kB" : "";
     }

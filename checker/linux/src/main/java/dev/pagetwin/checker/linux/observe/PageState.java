@@ -16,7 +16,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * What a kernel says about one page of a process, without the numbers of its frame and swap slot.
+ * The kernel's view of one page of a process, without the numbers of its frame and swap slot.
  *
  * @param page counted from the start of the test range
  * @param pte the bits of the last-level descriptor that {@link #PTE} names
@@ -115,7 +115,10 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
         return call.type() == CallType.OBSERVE && !call.has(Arg.VIEW) ? samples(call.va(), call.len()) : List.of();
     }
 
-    /** What call {@code index} of a program, counted from 1, has reported. Empty unless it observed pages. */
+    /**
+     * The page states that call {@code index} of a program, counted from 1, has reported. Empty unless it observed
+     * pages.
+     */
     public static List<PageState> of(Program program, Trace trace, int index) {
         long[] words = trace.pageStates(index);
         long[] descriptors = trace.pageTables(index);

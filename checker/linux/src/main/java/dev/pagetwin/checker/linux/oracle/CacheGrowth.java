@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.linux.oracle;
 
-/** What a counter does after many runs of the programs that raise it. */
+/** Whether a counter still grows after many runs of the programs that raise it. */
 public enum CacheGrowth {
     STOPS,
     CONTINUES,

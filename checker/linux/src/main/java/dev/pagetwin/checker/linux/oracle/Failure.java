@@ -61,7 +61,7 @@ public record Failure(
         }
     }
 
-    /** What went wrong. The first seven are those of {@link Violation.Kind}. */
+    /** The kind of failure. The first seven mirror {@link Violation.Kind}. */
     public enum Kind {
         LOST_DATA(Source.OBSERVATION, "lost data"),
         LOST_TAGS(Source.OBSERVATION, "lost tags"),
@@ -101,7 +101,7 @@ public record Failure(
             return this == BROKEN_PROMISE || source != Source.OBSERVATION && source != Source.PAGE_TABLES;
         }
 
-        /** What precedes the subject in a title. */
+        /** The text before the subject in a title. */
         private String prefix() {
             return text.isEmpty() ? "" : text + (source == Source.CRASH ? " in " : " ");
         }

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** What the specification's monitors and invariants say about a trace since its last pause. */
+/** The results of the specification's monitors and invariants on a trace since its last pause. */
 public record Monitoring(MmuChecks rules, StateChecks invariants) {
     static final Monitoring NONE = new Monitoring(MmuChecks.of(List.of(), 0, Set.of()), StateChecks.NONE);
 

@@ -47,7 +47,7 @@ public final class ProgramMonitor {
     /** The console output that has not been searched for a crash yet. */
     private String console = "";
 
-    /** What the kernel printed while it settled after the last run. */
+    /** The console output while the kernel settled after the last run. */
     private String settlingConsole = "";
 
     private String unfinished = "";

@@ -32,10 +32,10 @@ public final class Runner implements AutoCloseable {
     /** The readings that suffice to pick a suspect, or while shrinking. */
     public static final int FEW_LEAK_READINGS = 2;
 
-    /** What a reading of the leak counters costs, in calls. */
+    /** The cost of reading the leak counters, in calls. */
     private static final int READING_COST = 30;
 
-    /** What the start of a program costs, in calls. */
+    /** The cost of starting a program, in calls. */
     private static final int START_COST = 5;
 
     /** The instructions of an average call. */

@@ -21,7 +21,7 @@ public record Series(
     /** {@code after} is the kernel with this patch and all before it. */
     public record Patch(String subject, Overlay after) {}
 
-    /** A changed file, with its whole text before and after; that of a file that does not exist is empty. */
+    /** A changed file, with its whole text before and after; a missing file has the empty text. */
     public record FileChange(String path, String before, String after, List<Hunk> hunks) {
         private FileChange reversed() {
             return new FileChange(

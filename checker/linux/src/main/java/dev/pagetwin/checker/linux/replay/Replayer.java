@@ -58,7 +58,7 @@ public record Replayer(Runner runner, @Nullable Runner base, Capabilities kernel
         return need == null ? replayCalls(cex, wanted) : new Result(Verdict.SKIP, "needs " + need);
     }
 
-    /** What a counterexample needs and this kernel lacks, or null. */
+    /** A feature that a counterexample needs and this kernel lacks, or null. */
     private @Nullable String unmetNeed(KernelCex cex) {
         for (Program program : cex.finding().programs()) {
             Feature missing = kernel.lacks(program);

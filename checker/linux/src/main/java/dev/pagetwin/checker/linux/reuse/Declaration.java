@@ -5,7 +5,7 @@ import java.util.List;
 /**
  * A top-level declaration of preprocessed C, or a pragma.
  *
- * @param text its tokens
+ * @param text the declaration's tokens
  * @param layout where its lines begin in the text, with numbers relative to the first line
  * @param headLength the length of the text before the first brace
  * @param name what it declares, if it has no effect unless other code names it; otherwise empty

@@ -13,7 +13,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The output of {@code gcc -E}, split into top-level declarations. */
 public final class Preprocessed {
-    /** What {@code __COUNTER__} must be defined as. Otherwise one more use would rename all that follows. */
+    /** The fixed definition of {@code __COUNTER__}. Otherwise one more use would rename all that follows. */
     public static final String COUNTER = "PAGETWIN_COUNTER";
 
     private static final String OPERATORS = "+-<>=&|!/%^.:";

@@ -22,7 +22,7 @@ final class BaseKernel {
     private final Runner runner;
     private final DeletedLines deletedLines;
 
-    /** Null until the base was probed. */
+    /** The base's features, or null until it is probed. */
     private @Nullable Capabilities features;
 
     private BaseKernel(VmConfig vm, Runner runner, DeletedLines deletedLines) {

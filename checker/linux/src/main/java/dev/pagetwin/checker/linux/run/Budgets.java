@@ -15,7 +15,7 @@ record Budgets(Budget given, Set<Purpose> planned) {
     /** The default steps of a further search that follows known paths. */
     private static final long SHORT_SEARCH = SearchBudget.FOR_PATCH.steps() / 4;
 
-    /** What a search is for, with its weight in {@code --steps}. */
+    /** The purpose of a search, with its weight in {@code --steps}. */
     enum Purpose {
         FIRST(2),
         KNOBS(2),

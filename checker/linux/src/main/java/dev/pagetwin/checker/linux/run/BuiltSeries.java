@@ -31,7 +31,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param builder builds the versions between them
  * @param base null if there is no patch, or the base does not build
- * @param stacks of the patched kernel
+ * @param stacks the symbolizer of the patched kernel
  * @param coverages the results of {@link #coverage} so far, since reading a line table takes seconds
  */
 record BuiltSeries(

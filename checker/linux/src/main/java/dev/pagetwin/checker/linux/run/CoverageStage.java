@@ -33,7 +33,8 @@ record CoverageStage(KernelPair pair) {
             return results;
         }
         BitSet executed = (BitSet) results.ranOnBase().clone();
-        // What the base's own runner has run depends on whether the index was cached. A new one takes over its guests.
+        // The coverage of the base's own runner depends on whether the index was cached. A new one takes over its
+        // guests.
         base.runner().close();
         try (Runner runner = new Runner(base.runner().image())) {
             base.deletedLines()

@@ -8,7 +8,7 @@ import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * What the user wants to see of a program, besides the kernel log.
+ * The debugging aids that the user has asked for, besides the kernel log.
  *
  * @param trace whether to list the functions that each call enters
  * @param gdb null for no stop

@@ -20,9 +20,8 @@ final class Extension {
                 .forEach(transition -> sitesOfCalls.addAll(transition.reach().sites()));
     }
 
-    /** Null if there is none. */
-    @Nullable
     /** Returns why the search should go on, as the report words it, or null if it should end. */
+    @Nullable
     String reason(Corpus corpus, boolean unconfirmedFailure, boolean linesLeft) {
         if (unconfirmedFailure || corpus.changesBehaviour()) {
             return "a difference from the base";

@@ -33,7 +33,7 @@ final class Guests implements AutoCloseable {
         }
     }
 
-    /** Takes the guests back from all runners, for those of the next run. */
+    /** Takes the guests back from all runners, so that the next run can use them. */
     void release() {
         pools.keySet().forEach(Runner::close);
         pools.clear();

@@ -65,7 +65,7 @@ record KernelPair(
     SeriesResults test(Consumer<KernelRun> command) {
         KernelRun run = session.run(vm, patched, base, command);
         OverallProgress.stage(session.context(), 0.9);
-        // What the blame runs is no test of the series.
+        // Copy the coverage first: the runs that assign blame do not count as tests of the series.
         BitSet executed = (BitSet) patched.coverage().clone();
         List<TestResult> tests = new ArrayList<>(new Blame(this, executed).explain(run));
         if (tests.stream().allMatch(test -> test.verdict() == Verdict.SKIP)) {
@@ -99,12 +99,12 @@ record KernelPair(
         run.hits().addAll(new KernelSearch(run).check(tree));
     }
 
-    /** Boots the patched kernel anew for a further session, and searches it against the same base. */
+    /** Boots the patched kernel again for a further session, and searches it against the same base. */
     SeriesResults searchAgain(Session further, KernelSearch.Indexing index, SeriesResults earlier, List<State> seeds) {
         return testAgain(further, earlier, (pair, run) -> pair.search(run, index, earlier, seeds));
     }
 
-    /** Boots the patched kernel anew for a further session, and runs a command against the same base. */
+    /** Boots the patched kernel again for a further session, and runs a command against the same base. */
     SeriesResults testAgain(Session further, SeriesResults earlier, BiConsumer<KernelPair, KernelRun> command) {
         try (Guests guests = new Guests()) {
             VmConfig furtherVm = further.vm(further.kernels().patched()).withChangedCode(vm.changedCode());
@@ -116,7 +116,7 @@ record KernelPair(
         }
     }
 
-    /** What a search does with behaviour changes. Other values of the knobs are meant to cause them. */
+    /** The search's policy for behaviour changes. Other values of the knobs are meant to cause them. */
     SearchReport.Policy policy() {
         boolean strict = session.request().noFunctionalChange();
         if (strict && base == null) {

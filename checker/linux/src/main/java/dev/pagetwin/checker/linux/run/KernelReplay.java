@@ -24,7 +24,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The commands {@code replay} and {@code shrink}. */
 final class KernelReplay {
-    /** What a PASS of {@link #shrink} says. */
+    /** The message of a PASS of {@link #shrink}. */
     static final String SHRUNK = "the shrunk counterexample fails from the initial state";
 
     private final KernelRun run;

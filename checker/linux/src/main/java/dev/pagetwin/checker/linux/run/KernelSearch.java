@@ -49,7 +49,7 @@ final class KernelSearch {
     private static final int MAX_SAMPLE_RANK = 2;
 
     /**
-     * What the check of a source tree needs beyond that of a kernel image.
+     * The additional inputs of a search on a source tree, as opposed to a kernel image.
      *
      * @param indexing null to search without an index
      * @param features gives the features of the base, from those of the tested kernel

@@ -88,7 +88,7 @@ final class KernelSummary {
             detail(Topic.SEARCHED, name + ": " + search.extent());
         }
         further.notes.stream().filter(note -> note.topic() == Topic.KNOWN).forEach(notes::add);
-        // That it has no changes does not show that anything was compared.
+        // An empty list of changes does not show that anything was compared.
         if (!furtherChanges.isEmpty()) {
             compared(furtherChanges, false);
         }
@@ -108,7 +108,7 @@ final class KernelSummary {
         searches.add(kernel.searches);
     }
 
-    /** From now on, the tables of litmus tests go to a comparison of kernels, and not into their own results. */
+    /** Sends the tables of later litmus tests to a comparison of kernels, and not into their own results. */
     void divertTables(Consumer<OutcomeTable> comparison) {
         tables = comparison;
     }
@@ -200,7 +200,7 @@ final class KernelSummary {
             return;
         }
         if (searches.get(Counter.STATES) == 0) {
-            // It cannot fail unless folios can be read.
+            // This rule cannot fail unless folios can be read.
             checks.remove(MmuRule.DIRTY_STATE_IS_KEPT.title());
         }
         Map<String, Long> invariants = searches.group(CounterGroup.INVARIANT);

@@ -55,7 +55,7 @@ final class KnobSurvey {
     private final BitSet executed = new BitSet();
     private final Map<Knob, List<String>> files = new LinkedHashMap<>();
 
-    /** What the file of each knob holds after the boot. */
+    /** The contents of each knob's file after the boot. */
     private final Map<Knob, String> shown = new HashMap<>();
 
     /** The writes that the kernel has accepted. */
@@ -256,7 +256,7 @@ final class KnobSurvey {
         return more.files().size() <= room ? more : values;
     }
 
-    /** What became of a knob, given the assignments that the searches have made. */
+    /** Describes how a knob was tested, given the assignments that the searches have made. */
     String describe(Knob knob, List<String> searched) {
         Choices choices = choices(knob);
         List<String> parts = new ArrayList<>();

@@ -37,7 +37,7 @@ record KnobValues(List<Setting> files, List<String> parameters) {
                 : files.get(0).value();
     }
 
-    /** What the signature of a failure gains, so that a baseline accepts it only with these values. */
+    /** The suffix of a failure's signature, so that a baseline accepts it only with these values. */
     String signature() {
         return " with " + String.join(" ", assignments());
     }

@@ -26,7 +26,7 @@ final class LockdepStage {
 
     private final Session session;
 
-    /** Null if the series changes no locking, or its kernels have lockdep anyway. */
+    /** The series' change to locking. Null if there is none, or its kernels have lockdep anyway. */
     private final @Nullable LockChange change;
 
     LockdepStage(Session session) {

@@ -19,9 +19,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 final class OpenSeries implements OpenKernel {
     private final LinuxTarget target;
     private final Guests guests = new Guests();
-    /** What the build has to say, which each report repeats. */
+    /** The notes of the build, which each report repeats. */
     private KernelSummary buildNotes = new KernelSummary();
-    /** Null until a build has succeeded. Their builder stays open, so that they are not evicted from the cache. */
+    /**
+     * The built kernels, or null until a build has succeeded. Their builder stays open, so that they are not evicted
+     * from the cache.
+     */
     private @Nullable BuiltSeries kernels;
 
     OpenSeries(LinuxTarget target) {

@@ -16,7 +16,7 @@ final class Redaction {
 
     private Redaction() {}
 
-    /** What a failure may show of a released kernel. */
+    /** How much a failure may reveal about a released kernel. */
     enum Exposure {
         /** The series under test is shown to cause it, or it is no bug. */
         NONE,

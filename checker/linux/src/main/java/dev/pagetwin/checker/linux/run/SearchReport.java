@@ -60,7 +60,7 @@ record SearchReport(
     private static final int MIN_TESTS = 100;
 
     /**
-     * What becomes of a behaviour change.
+     * How a behaviour change is reported.
      *
      * @param strict whether it is a failure
      * @param culprit names the patch that causes it

@@ -10,7 +10,8 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * What the sessions on a series have found and run. Each stage of {@link LinuxRun} takes this value, and returns a larger one.
+ * The failures and coverage of all sessions on a series. Each stage of {@link LinuxRun} takes this value, and returns a
+ * larger one.
  *
  * @param ran the instructions that the patched kernel has run; never modified
  * @param ranOnBase the instructions that the base has run; never modified

@@ -35,14 +35,14 @@ public record UserTests(
         List<CompiledProgram> compiled) {
     public static final UserTests NONE = new UserTests(List.of(), false, DebugRequest.NONE, List.of(), List.of());
 
-    /** What a PASS of {@code run} says. */
+    /** The message of a PASS of {@code run}. */
     static final String PASSED = "no new failure";
 
     /** The part of the progress that the tests take if a search follows. */
     private static final double SHARE_BEFORE_SEARCH = 0.2;
 
     /**
-     * What {@code --linux} knows about its kernel.
+     * The build of a kernel from {@code --linux}.
      *
      * @param coverage null without a series
      * @param ranOnBase receives the instructions that programs run on the base

@@ -57,7 +57,10 @@ public final class Corpus {
     private final Map<Distance, BitSet> codeByDistance = new EnumMap<>(Distance.class);
     private final Map<Call, Distance> distances = new HashMap<>();
 
-    /** By the id of a value: how many calls that can reach the patch were made with it, and how many took each path. */
+    /**
+     * Indexed by the id of a dimension's value: how many calls that can reach the patch were made with it, and how many
+     * took each path.
+     */
     private final int[] tries = new int[Dimension.VALUES.size()];
 
     private final Map<Integer, int[]> takenByPath = new HashMap<>();

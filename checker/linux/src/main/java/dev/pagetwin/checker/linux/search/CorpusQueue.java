@@ -21,7 +21,7 @@ public final class CorpusQueue {
     /** Programs of fewer steps count as equally cheap. */
     private static final int CHEAP_STEPS = 8;
 
-    /** These are added to an item's {@link #penalty}. Its distance from the patch outweighs all else. */
+    /** The terms of an item's {@link #penalty}. The distance from the patch outweighs all else. */
     private static final int PER_DISTANCE = Short.MAX_VALUE, IF_UNCHECKED = 2, IF_BASE_DIFFERS = -2;
 
     /** A transition, and how many turns it has had before. */

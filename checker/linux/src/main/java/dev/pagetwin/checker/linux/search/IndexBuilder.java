@@ -71,7 +71,7 @@ public final class IndexBuilder implements Scheduler.Listener {
         }
     }
 
-    /** What has entered one function. The keys are values of {@link Code#path}. */
+    /** The tests that have entered one function. The keys are values of {@link Code#path}. */
     private static final class Visitors {
         final Map<Integer, FunctionPath> paths = new LinkedHashMap<>();
 

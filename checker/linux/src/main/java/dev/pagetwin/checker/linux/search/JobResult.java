@@ -18,7 +18,7 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * What a {@link Job} has found and done. The worker fills it.
+ * The findings and statistics of a {@link Job}. The worker fills it.
  *
  * @param transitions each with the kernel code that its call ran
  * @param randomCalls the calls of whole programs, each with the code that it was the first of its program to run
@@ -107,7 +107,7 @@ public record JobResult(
      *
      * @param earlier the programs that ran before it
      * @param ours the failures of the kernel under test
-     * @param theirs that of the base, or null if it has passed or was not asked
+     * @param theirs the failure of the base, or null if it has passed or was not asked
      */
     public record Failed(
             List<Program> earlier,

@@ -33,7 +33,7 @@ public final class Scheduler {
     public record Share(Strategy strategy, int weight, Source source) {}
 
     /**
-     * What one strategy has done.
+     * The statistics of one strategy.
      *
      * @param run the number of tests, in {@link Strategy#unit}
      * @param possible see {@link Source#possible}

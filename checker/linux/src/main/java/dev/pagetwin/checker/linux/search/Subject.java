@@ -137,7 +137,7 @@ public final class Subject {
     }
 
     /**
-     * By how many instructions the interrupt of a race comes after its delay. It takes a median: a tick or a kernel
+     * The instructions between a race's delay and its interrupt. It takes a median: a tick or a kernel
      * thread can delay one by more than most calls take. This work does not count, so the result may be kept.
      */
     public int latency(Call setup) {

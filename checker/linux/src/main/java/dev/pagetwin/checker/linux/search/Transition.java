@@ -34,7 +34,7 @@ public record Transition(
         List<Behaviour.Difference> differences,
         @Nullable Costs cost) {
 
-    /** What the search did with a transition. Of two results, the later in this order counts. */
+    /** How far a transition was tested. Of two results, the later in this order counts. */
     public enum Result {
         /** The call did not run the patch, so its effect was not looked at. */
         MISSED_PATCH,

@@ -25,7 +25,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Makes calls in one state, each from the same snapshot. */
 public final class Visit {
-    /** What follows a call. The rules and invariants judge the call itself in any case. */
+    /** The checks that follow a call. The rules and invariants judge the call itself in any case. */
     public enum Checks {
         /** If the call ran the patch, the pages are swapped out and read back. */
         DIRECTED,
@@ -281,7 +281,7 @@ public final class Visit {
         return now.outcome();
     }
 
-    /** What the call has cost on both kernels, or null if that cannot be compared. */
+    /** The call's costs on both kernels, or null if that cannot be compared. */
     private @Nullable Costs costs(
             Transition bare, Subject.Observed now, Subject.Observed was, List<Behaviour.Difference> differences) {
         Trace.Cost ours = now.outcome().trace().cost(callNumber());

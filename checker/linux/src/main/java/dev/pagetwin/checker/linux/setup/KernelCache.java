@@ -82,7 +82,7 @@ public record KernelCache(Path root) {
         return root.resolve("private");
     }
 
-    /** The temporary directory of whoever holds the {@link SetupLock}. It may not exist yet. */
+    /** The temporary directory of the process that holds the {@link SetupLock}. It may not exist yet. */
     Path scratch() {
         return root.resolve("setup");
     }

@@ -21,7 +21,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * {@code linux-modules} and the config in {@code linux-base}. A part that was not named is looked for beside the first.
  */
 final class KernelPackages {
-    /** What precedes the release in the name of a package's file. */
+    /** The prefix before the release in the name of a package's file. */
     private static final String KIND = "^linux-[a-z-]+?-(?=\\d)";
 
     private static final Predicate<String> IMAGE = name -> name.startsWith("vmlinuz");

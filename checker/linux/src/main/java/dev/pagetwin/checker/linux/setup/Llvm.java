@@ -16,7 +16,7 @@ import java.util.List;
  * @param variable the value of kbuild's {@code LLVM}, with an absolute directory
  */
 public record Llvm(String variable, Path clang, Path lld) {
-    /** What every C file of a kernel is compiled with. Older binutils misread clang's DWARF 5. */
+    /** The compiler flags for every C file of a kernel. Older binutils misread clang's DWARF 5. */
     public static final String FLAGS = "-gdwarf-4 -g1";
 
     /** A script that compiles and links for arm64. Its arguments are clang and lld. */

@@ -75,20 +75,20 @@ public final class Setup {
         return cache;
     }
 
-    /** From now on, builds and guests are not confined. */
+    /** Turns the sandbox off for builds and guests. */
     public Setup withoutSandbox() {
         sandbox = Sandbox.NONE;
         return this;
     }
 
-    /** From now on, kernels are built with clang and lld, or with gcc if {@code llvm} is null. */
+    /** Builds kernels with clang and lld, or with gcc if {@code llvm} is null. */
     public Setup buildingWith(@Nullable Llvm llvm) {
         this.llvm = llvm;
         toolchain = null;
         return this;
     }
 
-    /** From now on, QEMU, the cross compiler and bubblewrap are fetched even if PATH has them. */
+    /** Fetches QEMU, the cross compiler and bubblewrap even if PATH has them. */
     public Setup ignoringPath() {
         usesPath = false;
         return this;
@@ -110,7 +110,7 @@ public final class Setup {
                 Qemu.use(qemu.toAbsolutePath(), cache.qemuDirectory());
             }
             if (!missing(true).isEmpty()) {
-                // Whoever has to install something wants to do so once.
+                // Report all missing tools together, so that the user installs them in one go.
                 require(missingForBuilds());
             }
             Path program = host().qemu();

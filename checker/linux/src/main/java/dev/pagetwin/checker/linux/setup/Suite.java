@@ -6,7 +6,7 @@ import java.util.List;
 
 /** A Debian suite and its security suite, as named in sources.list. */
 enum Suite {
-    /** Only for its keys. */
+    /** This suite is used only for its signing keys. */
     BULLSEYE,
     BOOKWORM,
     BOOKWORM_BACKPORTS,

@@ -19,7 +19,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public record Toolchain(
         String prefix, Sandbox sandbox, @Nullable Llvm llvm) {
-    /** What gcc compiles every C file of a kernel with. Coverage needs line tables with statement marks. */
+    /** gcc's flags for every C file of a kernel. Coverage needs line tables with statement marks. */
     public static final String FLAGS = "-g1 -gstatement-frontiers -pipe";
 
     /** The paths that kbuild can pass on unquoted, as a regular expression. */
@@ -41,7 +41,7 @@ public record Toolchain(
         return llvm == null ? prefix + "gcc" : llvm.clang().toString();
     }
 
-    /** What every C file of a kernel is compiled with. */
+    /** The compiler flags for every C file of a kernel. */
     public String flags() {
         return llvm == null ? FLAGS : Llvm.FLAGS;
     }

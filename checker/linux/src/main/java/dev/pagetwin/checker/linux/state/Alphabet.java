@@ -31,7 +31,10 @@ public record Alphabet(List<Move> all, List<Move> builders) {
     /** A call with more variants makes only its plain one on parts of a folio. */
     private static final int FEW_VARIANTS = 4;
 
-    /** What moves store. Both differ from the contents of a start state, so that a lost write shows. */
+    /**
+     * The data and the tag that moves store. Both differ from the contents of a start state, so that a lost write
+     * shows.
+     */
     private static final int NEW_DATA = 40, NEW_TAG = 12;
 
     /** The arguments that make no variants of a call. */

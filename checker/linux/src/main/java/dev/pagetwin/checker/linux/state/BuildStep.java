@@ -17,7 +17,7 @@ public record BuildStep(Scope scope, Action action, Move move) {
         BOTH
     }
 
-    /** What a step does. The head of {@code dimensions.txt} describes the macros. */
+    /** The kind of a step. The head of {@code dimensions.txt} describes the macros. */
     public enum Action {
         CALL,
         WRITE,

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * What the kernel should report about one page of a start state: a word after {@code shows} in {@code dimensions.txt}.
+ * An expected property of one page of a start state: a word after {@code shows} in {@code dimensions.txt}.
  *
  * @param property see {@link PageState#has}
  * @param expected whether the page should have the property

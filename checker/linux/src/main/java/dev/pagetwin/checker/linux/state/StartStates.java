@@ -21,7 +21,7 @@ public final class StartStates {
     private static final int HALF = StartState.DEFAULT.get("half").dimension();
     private static final List<Condition> ALWAYS = List.of();
 
-    /** By the id of a value: the combinations of conditions that rule it out. */
+    /** The combinations of conditions that rule out each value, indexed by its id. */
     private final List<List<List<Condition>>> conflicts = new ArrayList<>();
 
     private final Map<Value, Feature> unsupported = new LinkedHashMap<>();

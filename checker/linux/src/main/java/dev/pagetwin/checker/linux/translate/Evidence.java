@@ -4,8 +4,8 @@ import dev.pagetwin.checker.linux.oracle.PageTables;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * What a PTE must show if a triggered step happened. A kernel is free not to take the step, so missing evidence is no
- * bug.
+ * The PTE state which shows that a triggered step happened. A kernel is free not to take the step, so missing evidence
+ * is no bug.
  *
  * @param call the call after which it shows, from 1
  */

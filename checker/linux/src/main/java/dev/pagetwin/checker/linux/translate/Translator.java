@@ -79,7 +79,7 @@ public final class Translator {
                 .with(Arg.SWAP, asynchronous ? "loop" : kernel.anySwapDevice());
     }
 
-    /** By how much real folio orders exceed the model's. */
+    /** The difference between real folio orders and the model's. */
     private static int scaleOrder(Bounds bounds, List<Op> ops, Capabilities kernel) throws Untranslatable {
         int smallest = ops.stream()
                 .mapToInt(Translator::createdOrder)

@@ -69,7 +69,7 @@ public final class Bugs {
         }
         Judgement.Known known = judge.alreadyKnown(raw);
         if (known != null) {
-            // Its program is not shrunk, so its traits mean nothing.
+            // The finding's program is not shrunk, so its traits mean nothing.
             return merged(Signature.of(raw.failure()), known);
         }
         List<Bug> alike = bugs.stream()

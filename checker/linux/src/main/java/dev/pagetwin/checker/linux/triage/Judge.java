@@ -66,7 +66,7 @@ public final class Judge {
         this.stop = stop;
     }
 
-    /** From now on, {@code watcher} is told what the judge is doing, for a progress line. */
+    /** Reports the judge's current activity to {@code watcher}, for a progress line. */
     public void watch(Consumer<String> watcher) {
         this.watcher = watcher;
     }
@@ -76,7 +76,7 @@ public final class Judge {
         known.addExample(finding);
     }
 
-    /** What the base has shown so far, for the judge of a further search. */
+    /** The base's failures so far, for the judge of a further search. */
     public BaseFailures baseFailures() {
         return known.failures();
     }

@@ -27,7 +27,7 @@ public sealed interface Judgement {
 
     /** Every excuse that there is. A report names the rule for each known failure. */
     enum Rule {
-        /** Only without a base. */
+        /** The baseline lists the failure. This applies only without a base. */
         BASELINE("the baseline lists it"),
         SAME_ON_BASE("the base fails in the same way"),
         /** A patch may add a slab cache that holds more objects than a leak check makes runs. */
@@ -51,7 +51,7 @@ public sealed interface Judgement {
             this.text = text;
         }
 
-        /** Such as {@code same-on-base}. */
+        /** The name in reports, such as {@code same-on-base}. */
         public String id() {
             return Output.lower(this).replace('_', '-');
         }

@@ -19,7 +19,7 @@ import java.util.stream.Stream;
 
 /** The programs that differ from one program by a call that is dropped, narrowed, moved or added. A race counts as one call. */
 final class NearbyPrograms {
-    /** What an added call stores. Shrunk programs store 1. */
+    /** The value that an added call stores. Shrunk programs store 1. */
     private static final int STORED_VALUE = 2;
 
     private final Program program;

@@ -30,7 +30,7 @@ public final class Noise {
         }
     }
 
-    /** What explains a difference. */
+    /** The cause of a difference. */
     public enum Cause {
         /** The difference is real. */
         PATCH,

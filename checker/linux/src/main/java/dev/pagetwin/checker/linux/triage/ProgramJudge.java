@@ -55,7 +55,7 @@ public record ProgramJudge(Execution run, @Nullable Execution onBase, List<Probl
     /** Runs the program, and finds whose fault each of its problems is. {@code base} is null without a patch. */
     public static ProgramJudge of(Kernel tested, @Nullable Kernel base) {
         Execution run = tested.run(0, true);
-        // Such a failure may have needed the repetitions of the leak check.
+        // A failure of a program that ran to its end may have needed the repetitions of the leak check.
         boolean leaks = ended(run) && !run.failures().isEmpty();
         Runs patched = new Runs(tested, leaks, new ArrayList<>(List.of(run)));
         Runs unpatched = base == null ? null : new Runs(base, leaks, new ArrayList<>());
@@ -103,7 +103,7 @@ public record ProgramJudge(Execution run, @Nullable Execution onBase, List<Probl
         return execution.waitStatus() >= 0;
     }
 
-    /** What a program says has gone wrong, by name. */
+    /** The problems that a program reports itself, by name. */
     private static Map<String, String> complaints(Execution execution, TestOutput reference) {
         return ended(execution) ? TestOutput.of(execution).problems(reference) : Map.of();
     }

@@ -221,7 +221,7 @@ public final class Shrinker {
     }
 
     private void dropEarlier() {
-        // What shows only after a batch need not come from its last programs.
+        // A failure that shows only after a batch may come from any of its programs.
         for (int i = 0; failure.call() == 0 && i < earlier.size(); i++) {
             attempt(earlier.subList(0, i), earlier.get(i));
         }

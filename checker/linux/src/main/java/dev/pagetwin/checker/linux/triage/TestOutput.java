@@ -12,7 +12,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What a user's program says of itself: its top-level KTAP lines, and how it ended. The format is that of the kernel's
+ * The result of a user's program: its top-level KTAP lines, and how it ended. The format is that of the kernel's
  * {@code Documentation/dev-tools/ktap.rst}.
  *
  * @param cases the result lines, by their number. Names will not do: they repeat, and change with the result.
@@ -91,7 +91,7 @@ public record TestOutput(SortedMap<Integer, Case> cases, String ending, boolean 
         return cases.isEmpty() ? ending.isEmpty() && !skipped : count(Verdict.PASS) > 0;
     }
 
-    /** What fails here, or is skipped although it passes in {@code reference}: a text for each name. */
+    /** The cases that fail here, or are skipped although they pass in {@code reference}: a text for each name. */
     Map<String, String> problems(TestOutput reference) {
         Map<String, String> problems = new LinkedHashMap<>();
         cases.forEach((number, result) -> {
@@ -120,7 +120,7 @@ public record TestOutput(SortedMap<Integer, Case> cases, String ending, boolean 
                 .count();
     }
 
-    /** Such as {@code 3 passed, 0 failed, 1 skipped}, for a program that has ended. */
+    /** A summary such as {@code 3 passed, 0 failed, 1 skipped}, for a program that has ended. */
     public String summary() {
         if (cases.isEmpty()) {
             if (!ending.isEmpty()) {

@@ -16,7 +16,7 @@ public record GuestState(List<Frame> frames, List<Slot> slots, List<Mapping> map
     /** The width of a swap entry's offset. The device's number is above it. */
     private static final int OFFSET_BITS = 48;
 
-    /** What {@code struct page} and its folio say. */
+    /** The flags of a {@code struct page} and its folio. */
     public enum Flag {
         FREE,
         ANONYMOUS,
@@ -28,7 +28,7 @@ public record GuestState(List<Frame> frames, List<Slot> slots, List<Mapping> map
         OWNERLESS
     }
 
-    /** What {@code swap_map} or the swap table says. */
+    /** The state of a slot in {@code swap_map} or the swap table. */
     public enum Use {
         FREE,
         /** The slot has no swap entry, and is in the swap cache or in the swap slot cache. */
@@ -59,7 +59,7 @@ public record GuestState(List<Frame> frames, List<Slot> slots, List<Mapping> map
     /**
      * A PTE, the part of a PMD mapping for one page, or a swap entry.
      *
-     * @param process its place in the kernel's list, among those that have an address space
+     * @param process the process's index in the kernel's list, among those that have an address space
      * @param exclusive whether a swap entry is marked exclusive
      * @param blockFolios 1 or 2, as the ends of its contpte block or PMD mapping are in one folio or not; else 0
      */

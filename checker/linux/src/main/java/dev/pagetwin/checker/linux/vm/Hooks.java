@@ -3,7 +3,7 @@ package dev.pagetwin.checker.linux.vm;
 import java.util.Map;
 
 /**
- * What the plugin does at the entries of some kernel functions. The guest cannot notice that, whereas a higher log
+ * The plugin's actions at the entries of some kernel functions. The guest cannot notice that, whereas a higher log
  * level or ftrace would move every race. The coverage of such a run lacks the first block of these functions.
  *
  * @param points by the first instruction of a function, numbered as by {@link Trace#instruction}
@@ -14,7 +14,7 @@ public record Hooks(Map<Integer, Hooks.Kind> points, int call, Runnable stopped)
     /** The most entries that one program reports. */
     public static final int MAX_ENTRIES = 200_000;
 
-    /** What happens at a point. */
+    /** The action at a hooked instruction. */
     public enum Kind {
         NONE,
         /** Adds to {@link Trace#entries}, if a call is under way. */

@@ -45,7 +45,7 @@ public record MemoryOptions(boolean initOnAlloc, int cmaMegabytes, boolean mglru
             words.append("init_on_alloc=1 page_poison=0 ");
         }
         if (cmaMegabytes > 0) {
-            // By default the area lies in the last node, but programs get their pages from the first.
+            // By default the CMA area lies in the last node, but programs get their pages from the first.
             int start = VmConfig.RAM_BASE_MEGABYTES;
             words.append("cma=" + cmaMegabytes + "M@" + start + "M-" + (start + nodeMegabytes) + "M ");
         }

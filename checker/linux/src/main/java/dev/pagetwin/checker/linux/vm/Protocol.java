@@ -35,7 +35,7 @@ public final class Protocol {
     /** The instruction by which the executor calls the plugin: {@code movz xzr, 0x7e57}, which does nothing. */
     public static final int HYPERCALL = 0xd28fcaff;
 
-    /** What every byte of a free page holds in the initial state, and every slot of a loop device. */
+    /** The initial value of every byte of a free page, and of a loop device's slots. */
     public static final int STALE_DATA = 99;
 
     /** The tag of every granule of a free page in the initial state. */
@@ -126,7 +126,7 @@ public final class Protocol {
             """;
 
     enum Request {
-        /** Pauses before the call whose number is the argument. A paused program goes on with these calls. */
+        /** Pauses before the call whose number is the argument. A paused program continues with these calls. */
         RUN,
         SETTLE,
         READ,
@@ -305,7 +305,7 @@ public final class Protocol {
                 .collect(Collectors.joining(", ", "enum { ", " };\n"));
     }
 
-    /** What the plugin reads first: the changed instructions and the settings, each after its size in bytes. */
+    /** Encodes the plugin's first input: the changed instructions and the settings, each after its size in bytes. */
     static byte[] boot(BitSet changedCode, List<Setting> settings) {
         byte[] bits = changedCode.toByteArray();
         int size = settings.size() * (SETTING_PATH_SIZE + SETTING_LINE_SIZE);

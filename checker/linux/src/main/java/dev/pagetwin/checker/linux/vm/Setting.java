@@ -71,7 +71,7 @@ public record Setting(String path, String value) {
         return new BadInput(Output.oneLine("--set " + text + ": " + reason));
     }
 
-    /** What is written: the value as {@code echo} prints it. */
+    /** The text to write: the value as {@code echo} prints it. */
     public String line() {
         return value + "\n";
     }

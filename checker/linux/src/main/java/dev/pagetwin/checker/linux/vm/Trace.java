@@ -14,7 +14,7 @@ import java.util.TreeMap;
 import java.util.stream.LongStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** What a guest reported in answer to one request. */
+/** A guest's reply to one request. */
 public final class Trace {
     /** See {@link #interrupt}. */
     public static final int NO_INTERRUPT = -1;
@@ -57,7 +57,7 @@ public final class Trace {
     }
 
     /**
-     * What the CPUs did from the start of a call to its end.
+     * The CPUs' work from the start of a call to its end.
      *
      * @param invalidations TLBI instructions
      * @param faults the aborts that a CPU took at the pages of the call
@@ -144,7 +144,7 @@ public final class Trace {
         return pageTables.get(call);
     }
 
-    /** What {@code observe} has reported about its pages: for each, the words of {@code struct page_state}. */
+    /** The pages that {@code observe} has reported: for each, the words of {@code struct page_state}. */
     public long @Nullable [] pageStates(int call) {
         return pageStates.get(call);
     }
@@ -185,7 +185,7 @@ public final class Trace {
         return fastPaths;
     }
 
-    /** What the kernel has done to user page tables and to the TLBs since the last pause. */
+    /** The kernel's operations on user page tables and TLBs since the last pause. */
     public MmuTrace mmu() {
         return mmu;
     }
@@ -302,7 +302,7 @@ public final class Trace {
         return end;
     }
 
-    /** What the kernel printed. */
+    /** The kernel's console output. */
     public String console() {
         return console;
     }

@@ -49,7 +49,7 @@ public interface Vm extends AutoCloseable {
         }
     }
 
-    /** What the boot reported, which may be a crash. */
+    /** The trace of the boot, which may end in a crash. */
     Trace bootTrace();
 
     /** The kernel's page size in bytes. */

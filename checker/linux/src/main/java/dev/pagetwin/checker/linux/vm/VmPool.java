@@ -90,7 +90,7 @@ public final class VmPool implements Vm.Image, AutoCloseable {
                 return;
             }
         } catch (GuestException ended) {
-            // Its user has met this failure already, or does not need the VM any more.
+            // The VM's user has met this failure already, or does not need the VM any more.
         }
         vm.close();
     }

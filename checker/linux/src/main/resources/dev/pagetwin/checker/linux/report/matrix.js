@@ -3,7 +3,7 @@
 const data = JSON.parse(document.getElementById("data").textContent);
 const dialog = document.getElementById("program");
 
-// In the order of Matrix.Mark.
+// The marks of a cell, in the order of Matrix.Mark.
 const MARKS = [
   { sign: "·", text: "did not run the patch", look: "missed" },
   { sign: "○", text: "passed", look: "passed" },

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** From source to verdict. A "+" marks what the series adds, and "hot" what ran. */
+/** Tests the coverage gate from C source to verdict. A "+" marks what the series adds, and "hot" what ran. */
 @Tag("tools")
 class CoverageGateTest {
     private static final CoverageGate GATE = new CoverageGate(75);

@@ -124,7 +124,7 @@ class KernelBuilderTest {
                 tree, config, DebugOptions.NONE, directory, new Toolchain(prefix, sandbox), Progress.NONE, stop);
     }
 
-    /** As a check does. */
+    /** Builds a series as {@code check} does: the changed files first. */
     private Build build(Series series) {
         try (KernelBuilder builder = builder("")) {
             builder.compileChanged(series);
@@ -357,7 +357,7 @@ class KernelBuilderTest {
 
     @Test
     void concurrentBuildsTakeTurnsAndCanBeCleaned() throws IOException {
-        // Not the common pool: on JDK 25 it may have one thread, which Process.onExit() needs.
+        // Avoid the common pool: on JDK 25 it may have one thread, which Process.onExit() needs.
         var other = CompletableFuture.supplyAsync(
                 () -> build(patch("mm/a.c", adds("2"))), work -> new Thread(work).start());
         assertEquals("7", sum(build(patch("mm/a.c", adds("3")))));

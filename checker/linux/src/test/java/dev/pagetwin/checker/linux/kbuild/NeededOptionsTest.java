@@ -16,7 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** From changed lines to the options that are switched on. */
+/** Tests which config options are switched on for changed lines. */
 class NeededOptionsTest {
     private static final String KCONFIG = """
             config A

@@ -31,7 +31,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What is compiled, and reported, in a tiny tree whose Makefiles descend and link in sub-makes as kbuild's do. */
+/**
+ * Incremental builds and their messages, in a tiny tree whose Makefiles descend and link in sub-makes as kbuild's do.
+ */
 @Tag("tools")
 class RebuildTest {
     private static final String TOP = """

@@ -32,7 +32,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** What calls do to Debian's kernels. The specification lets many do nothing, so no check would notice if they did. */
+/**
+ * Checks that each call has its effect on Debian's kernels. The specification lets many do nothing, so no check would
+ * notice if they did.
+ */
 @Tag("qemu")
 class CallEffectsTest {
     /** The features that some version lacks. */

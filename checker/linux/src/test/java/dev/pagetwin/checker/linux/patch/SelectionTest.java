@@ -14,7 +14,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Which patches of a thread, a file or a directory are applied, and in which order. */
 class SelectionTest extends SeriesFixture {
-    /** From {@code ID PARENT DAY SUBJECT}, where - is no parent. It adds a file that is named after the id. */
+    /**
+     * Builds a mail from {@code ID PARENT DAY SUBJECT}, where - is no parent. It adds a file that is named after the
+     * id.
+     */
     private static String mail(String description) {
         String[] fields = description.strip().split(" ", 4);
         return """

@@ -37,7 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What the user reads during and after a run. */
+/** The progress and the summary that a kernel run prints. */
 class KernelSummaryTest {
     private static final TestResult LOST =
             TestResult.of("a", Verdict.FAIL, "lost tags at call 5").withSignature("lost tags with swapoff");

@@ -32,12 +32,12 @@ import net.jqwik.api.statistics.StatisticsReport;
  */
 @PropertyDefaults(tries = 5, afterFailure = AfterFailureMode.RANDOM_SEED, edgeCases = EdgeCasesMode.NONE)
 class BlameTest {
-    /** In steps. A search that ends at its first bug needs a small part of the second. */
+    /** Search budgets, in steps. A search that ends at its first bug needs a small part of the second. */
     private static final int SHORT = 600;
 
     private static final int LONG = 60_000;
 
-    /** What goes wrong after a call, which stands for {@code CALL}. */
+    /** The seeded bugs, in which {@code CALL} stands for the triggering call. */
     private static final List<String> EFFECTS = List.of(
             "lost-data on CALL, read",
             "wrong-data on CALL, read",

@@ -39,7 +39,7 @@ import java.util.stream.Stream;
 public final class FakeSearch implements Scheduler.Listener {
     public static final Capabilities FEATURES = new Capabilities("fake", FakeVm.PAGE_SIZE, Map.of(), true);
 
-    /** In steps. A search that ends at its first bug needs a small part of it. */
+    /** A search budget, in steps. A search that ends at its first bug needs a small part of it. */
     public static final long AMPLE = 150_000;
 
     /** Small folios, since the fake takes time for each page. */

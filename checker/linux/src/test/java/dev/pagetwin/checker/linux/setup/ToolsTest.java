@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What is tried before it is used. The mirror is empty, so that every attempt to fetch fails. */
+/** Host tools are probed before they are used. The mirror is empty, so that every attempt to fetch fails. */
 @Tag("tools")
 class ToolsTest {
     @TempDir

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** From the executor's messages to the differences between two kernels. */
+/** Tests how the executor's messages become differences between two kernels. */
 class BehaviourTest {
     private static final Program OBSERVE = Program.parse("setup; observe");
 

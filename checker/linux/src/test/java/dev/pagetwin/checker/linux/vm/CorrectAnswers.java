@@ -55,7 +55,7 @@ final class CorrectAnswers {
         return seen;
     }
 
-    /** What the file holds is found by repair. */
+    /** Guesses a page's content. A wrong guess at the file's content is repaired later. */
     private static Content content(Memory memory, Call call, int page) {
         if (!call.type().takes(Arg.VA)) {
             return Content.ZERO;

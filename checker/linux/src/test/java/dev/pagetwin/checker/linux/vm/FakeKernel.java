@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 public record FakeKernel(List<FakeBug> bugs, int shift) implements Vm.Image {
     public static final FakeKernel CORRECT = new FakeKernel(List.of(), 0);
 
-    /** In instructions, like all times. */
+    /** The duration of a call, in instructions like all times here. */
     static final int CALL_DURATION = 40_000;
 
     /** The subject of a race at a changed line, whose calls have no conflict when each runs alone. */

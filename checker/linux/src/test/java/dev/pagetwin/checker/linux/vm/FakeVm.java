@@ -35,7 +35,7 @@ public final class FakeVm implements Vm {
     /** One message of the protocol. */
     record Message(Protocol.Message type, int call, byte[] payload) {}
 
-    /** What the guest sends and prints for one request. The last message is READY, STEP, STALL or RESET. */
+    /** The guest's messages and console output for one request. The last message is READY, STEP, STALL or RESET. */
     static final class Answer {
         final List<Message> messages = new ArrayList<>();
         final StringBuilder console = new StringBuilder();
@@ -66,7 +66,7 @@ public final class FakeVm implements Vm {
     }
 
     /**
-     * What programs leave behind. Immutable.
+     * The state that outlives a program. Immutable.
      *
      * @param armed the bugs whose earlier program has run
      * @param stopped by a panic or a stall
@@ -236,7 +236,7 @@ public final class FakeVm implements Vm {
         }
     }
 
-    /** By the index of the call. */
+    /** The bugs that each call triggers, by the call's index. */
     private Map<Integer, List<FakeBug>> striking(List<Call> calls) {
         Map<Integer, List<FakeBug>> striking = new HashMap<>();
         for (FakeBug bug : kernel.bugs()) {

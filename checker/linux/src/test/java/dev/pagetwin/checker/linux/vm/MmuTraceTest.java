@@ -7,7 +7,7 @@ import dev.pagetwin.spec.monitor.MmuEvent.Barrier;
 import dev.pagetwin.spec.monitor.MmuEvent.Invalidated;
 import org.junit.jupiter.api.Test;
 
-/** The instruction words are those of GNU as. */
+/** Tests the decoding of the plugin's events. The instruction words come from GNU as. */
 class MmuTraceTest {
     private static final int ANY = Invalidated.ANY;
     private static final long ALL = Long.MAX_VALUE;

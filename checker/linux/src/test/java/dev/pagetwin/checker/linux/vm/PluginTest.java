@@ -27,7 +27,10 @@ class PluginTest {
 
     private static final Path KERNEL = Path.of(System.getProperty("pagetwin.root"), "checker/linux");
 
-    /** It sees no header of a later file, and the linker must find all but QEMU's and GLib's symbols. */
+    /**
+     * Links one file of the plugin. The file sees no header of a later file, and the linker must find all but QEMU's
+     * and GLib's symbols.
+     */
     private static final String LINK_SCRIPT = """
             cp src/main/c/plugin/qemu.h "src/main/c/plugin/$1".[ch] "$0" && cd "$0" &&
             cc -fPIC -c "$1.c" && cc -shared -o all.so *.o && nm -u all.so > undefined &&

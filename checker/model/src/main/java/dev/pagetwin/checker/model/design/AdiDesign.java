@@ -22,7 +22,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param paths creates the core mm code
  */
 public record AdiDesign(String name, Supplier<ArchHooks> hooks, Paths paths) implements Design {
-    /** As merged in 2018, up to Linux 5.17: the swap count leaks if {@code arch_unmap_one()} fails. */
+    /** The design as merged in 2018, up to Linux 5.17: the swap count leaks if {@code arch_unmap_one()} fails. */
     public static final Design POSTED =
             new AdiDesign("adi", Adi::new, Paths.REFERENCE.with(Reclaim.class, k -> new Reclaim(k) {
                 @Override
@@ -33,8 +33,8 @@ public record AdiDesign(String name, Supplier<ArchHooks> hooks, Paths paths) imp
     public static final Design REPAIRED = new AdiDesign("adi-repaired", AdiRepaired::new, Paths.REFERENCE);
 
     /**
-     * As merged, with the author's proposal from the review: try to clear PG_anon_exclusive before saving the tags. A
-     * failed save does not set the flag again.
+     * The design as merged, with the author's proposal from the review: try to clear PG_anon_exclusive before saving
+     * the tags. A failed save does not set the flag again.
      */
     public static final Design CHECK_FIRST =
             new AdiDesign("adi-check-first", Adi::new, Paths.REFERENCE.with(Reclaim.class, k -> new Reclaim(k) {

@@ -20,16 +20,16 @@ import java.util.function.Supplier;
  * @param paths creates the core mm code
  */
 public record Mte2020Design(String name, Supplier<ArchHooks> hooks, Paths paths) implements Design {
-    /** As posted, in a kernel that sets the PTE before {@code swap_free()}. */
+    /** The design as posted, in a kernel that sets the PTE before {@code swap_free()}. */
     public static final Design POSTED = new Mte2020Design("mte-2020", Mte2020::new, Paths.REFERENCE);
 
-    /** As posted, but sets PG_mte_tagged after writing the tags, so that this bug does not mask others. */
+    /** The design as posted, but sets PG_mte_tagged after writing the tags, so that this bug does not mask others. */
     public static final Design FLAG_LAST = new Mte2020Design("mte-2020-flag-last", FlagLast::new, Paths.REFERENCE);
 
-    /** As posted, but sets PG_mte_tagged last, restores tags only once, and clears them under a lock. */
+    /** The design as posted, but sets PG_mte_tagged last, restores tags only once, and clears them under a lock. */
     public static final Design FIXED = new Mte2020Design("mte-2020-fixed", RestoredOnce::new, Paths.REFERENCE);
 
-    /** As in Linux 6.1.20 to 6.1.51: tags are restored once, but the swap slot is freed first. */
+    /** The design as in Linux 6.1.20 to 6.1.51: tags are restored once, but the swap slot is freed first. */
     public static final Design IMPLICIT =
             new Mte2020Design("mte-implicit", RestoredOnce::new, Paths.REFERENCE.with(SwapIn.class, FreedFirst::new));
 

@@ -17,7 +17,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * For each level, all threads expand their slices into messages, and then accept the messages sent to them.
  */
 public final class Search {
-    /** As on Spark, so that both choose the same one of several shortest traces. */
+    /** The same number of partitions as on Spark, so that both choose the same one of several shortest traces. */
     static final int PARTITIONS = 64;
 
     private static final long REPORT_NANOS = 200_000_000;

@@ -24,7 +24,7 @@ public final class Slice implements Serializable {
     long[] fresh = {};
     long[] report = {};
 
-    /** For the serializer. */
+    /** The serializer needs a constructor without arguments. */
     private Slice() {}
 
     /** An empty slice whose first partition is {@code from}. */

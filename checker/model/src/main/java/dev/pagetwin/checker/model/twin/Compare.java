@@ -2,7 +2,7 @@ package dev.pagetwin.checker.model.twin;
 
 import dev.pagetwin.spec.refinement.Refinement;
 
-/** What is compared after each step. */
+/** The scope of the comparison after each step. */
 public enum Compare {
     /** Results, states, invariants, hardware event monitors and the implementation's internal consistency. */
     STATE,

@@ -36,7 +36,7 @@ public interface Design {
     /** Throws {@code Unsupported} if the design is known to have infinitely many states. */
     default void checkFinite() {}
 
-    /** What a PASS of this design must add about what was judged. */
+    /** The notes that a PASS of this design adds on what was judged. */
     default List<String> notes() {
         return List.of();
     }

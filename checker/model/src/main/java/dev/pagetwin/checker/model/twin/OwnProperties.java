@@ -6,7 +6,7 @@ import java.util.Map;
 
 /** The invariants and conditions that a user has written for one instance of a design. */
 public interface OwnProperties {
-    /** For a design without any. */
+    /** The value for a design that declares no properties. */
     OwnProperties NONE = new OwnProperties() {};
 
     /** The names of the invariants that do not hold now. */

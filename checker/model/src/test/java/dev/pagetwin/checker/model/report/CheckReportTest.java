@@ -28,7 +28,7 @@ class CheckReportTest {
                 "mte", 0, "37 steps", replayed, List.of(), rows, coverage, null, 1_000_000, false, List.of());
     }
 
-    /** Everything once, but for the operations with these names. */
+    /** Returns coverage in which everything was reached once, except the named operations. */
     private static Coverage everything(String... without) {
         Preset preset = Objects.requireNonNull(Presets.named("small-mix"));
         Coverage coverage = new Coverage();

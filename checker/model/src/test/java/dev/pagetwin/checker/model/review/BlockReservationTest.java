@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What was posted against what its fact sheet says of it. */
+/** Checks the posted reservation formulas against their known errors. */
 class BlockReservationTest {
     private static final int ORDERS = 11;
     private static final int SIZES = 33;

@@ -45,7 +45,7 @@ class SavedTagStoreTest {
     private static byte[] tags(Random random, int size) {
         byte[] packed = new byte[size];
         int borders = 1 << random.nextInt(9);
-        // From the end, so that each byte is written once.
+        // Fill from the end, so that each byte is written once.
         for (int i = 0, end = size; i < borders; i++) {
             int from = random.nextInt(size);
             if (from >= end) {
@@ -137,7 +137,7 @@ class SavedTagStoreTest {
 
     // ---- the account
 
-    /** What is not a record nor a way to one: buffers, and the tables of the code. */
+    /** The bytes of a store's fixed overhead: buffers and coding tables. */
     private static final long OWN = 9_000;
 
     @ParameterizedTest(name = "{0}")

@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Which records go to the file, what comes back when, and what happens if the file cannot be written. */
+/** Spilling saved tags to the file, reading them back, and write errors. */
 class SpillingTagStoreTest {
     private static final int SIZE = 128;
 

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What goes in comes out, whatever it is. */
+/** Any tags survive encoding and decoding. */
 class TagRunsTest {
     private static final int INLINE_BITS = 62;
     private static final int[][] TRIPLES = {

@@ -40,7 +40,7 @@ public final class FaultInjection implements Source {
     private static final int KILLS = 4;
     private static final int SWEEP_STEPS = 4 * SearchBudget.JOB;
 
-    /** What fails, in the order of a transition's turns. */
+    /** The kinds of injected failure, in the order of a transition's turns. */
     enum Injection {
         ALLOCATION_OR_IO,
         KILL,

@@ -26,7 +26,7 @@ import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
 
-/** What the checker finds out about a design's class, and does for each of its instances. Thread-safe. */
+/** Analyses a design's class, and inspects its instances. Thread-safe. */
 public final class Inspector {
     /** After this many equal rounds, a bounded state has repeated. */
     private static final int ROUNDS = 1_100;
@@ -82,7 +82,7 @@ public final class Inspector {
         return sometimes.names();
     }
 
-    /** What a PASS must say about leaks and the design's own properties. */
+    /** The notes of a PASS on leaks and the design's own properties. */
     public List<String> notes() {
         List<String> notes = new ArrayList<>(
                 leaks == null

@@ -39,23 +39,23 @@ import java.util.stream.Stream;
 final class LeakRule {
     private static final int PAGES = SwapWorkload.PAGES;
 
-    /** What still grows after this many equal rounds, or 4,096 pages, is taken to grow for ever. */
+    /** A place that still grows after this many equal rounds, or 4,096 pages, is taken to grow for ever. */
     private static final int REPEATS = 16;
 
-    /** What one workload shows about a place. */
+    /** How one workload uses a place. */
     private enum Use {
-        /** Its size does not follow the number of pages. */
+        /** The place's size does not follow the number of pages. */
         BOUNDED,
-        /** It gets an object for each page in swap, and gives it up afterwards. */
+        /** The place gets an object for each page in swap, and gives it up afterwards. */
         FREED,
-        /** It gets an object for each page, and keeps it for the next page or as a table's entry. */
+        /** The place gets an object for each page, and keeps it for the next page or as a table's entry. */
         REUSED,
-        /** It gets an object for each page, and neither frees nor reuses it. */
+        /** The place gets an object for each page, and neither frees nor reuses it. */
         LEAKED
     }
 
     /**
-     * What a place may hold while swap is empty.
+     * The number of objects that a place may hold while swap is empty.
      *
      * @param whileResident whether a page may also keep its object while it is in memory
      */
@@ -96,7 +96,7 @@ final class LeakRule {
             return new Trial(variant, boot, singles, first, newSlots, oldSlots, repeats, workload.hasAllocated());
         }
 
-        /** By how much a place grew in each repeat of the last round. */
+        /** The growth of a place in each repeat of the last round. */
         IntSummaryStatistics growth(Place place) {
             return IntStream.range(1, repeats.size())
                     .map(i -> repeats.get(i).at(place) - repeats.get(i - 1).at(place))

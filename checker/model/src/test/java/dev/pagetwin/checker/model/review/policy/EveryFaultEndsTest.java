@@ -50,7 +50,7 @@ class EveryFaultEndsTest {
     /** Where B has what lies in tag storage, a page for each frame. */
     private static final int STORED = 1 << LARGE;
 
-    /** What becomes of one block that a fault wants. */
+    /** The behaviour of one tag block that a fault needs. */
     private enum Fate {
         EMPTY(0, null),
         MOVES(0, null),
@@ -80,7 +80,7 @@ class EveryFaultEndsTest {
         private FaultHandler handler;
 
         /**
-         * @param fates of the blocks that the folio at frame 0 needs
+         * @param fates the behaviour of the blocks that the folio at frame 0 needs
          * @param pinned whether the page is pinned itself
          * @param room whether there is another place with storage
          */
@@ -136,7 +136,7 @@ class EveryFaultEndsTest {
             }
         }
 
-        /** What is tagged goes to the other half of the data, whose blocks nobody needs. */
+        /** A tagged page migrates to the other half of the data, whose blocks nobody needs. */
         private @Nullable Pfn target(boolean tagged) {
             int size = tagged ? order : 0;
             for (int i = tagged ? DATA / 2 : DATA + TAGS; i < (tagged ? DATA : bounds.pages()); i += 1 << size) {
@@ -181,7 +181,7 @@ class EveryFaultEndsTest {
             }
         }
 
-        /** As v2 did: the entry stays as it is, the access is tried again, and faults again. */
+        /** The behaviour of v2: the PTE is unchanged, so the access is retried and faults again. */
         private final class Replayed extends FailureInjector {
             @Override
             protected End migrateFaultingPage(MmId mm, Va va, Pfn page) {

@@ -78,6 +78,6 @@ final class NaiveSearch implements Sink {
 
     @Override
     public void count(int counter) {
-        // Not of interest here.
+        // The naive search ignores this event.
     }
 }
