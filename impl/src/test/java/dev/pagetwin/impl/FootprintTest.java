@@ -36,7 +36,7 @@ class FootprintTest {
     }
 
     @Test
-    void aKernelOfThisSizeRefusesToBeASnapshot() {
+    void snapshotRejectsAHugeKernel() {
         Geometry large = new Geometry(1, 1, 1 << 20, 1, GRANULES);
         Kernel k = new Kernel(large, new Tuning(false, false), new MteSwapTags());
         assertThat(k.canSnapshot()).isFalse();

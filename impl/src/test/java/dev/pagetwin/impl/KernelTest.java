@@ -181,7 +181,7 @@ class KernelTest {
     }
 
     @Test
-    void aFrameIsHandedOutThenTaggedThenFlagged() {
+    void aFrameIsAllocatedThenTaggedThenFlagged() {
         Kernel k = new Kernel(SMALL, new Tuning(false, true), new MteSwapTags());
         List<String> heard = new ArrayList<>();
         k.setListener(new HardwareListener() {

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class ResultCodeTest {
     @Test
-    void okIsNothingElse() {
+    void okIsDistinctFromAllOtherResults() {
         assertThat(ResultCode.isValue(ResultCode.OK)).isFalse();
         assertThat(ResultCode.isRejected(ResultCode.OK)).isFalse();
         assertThat(ResultCode.isFailed(ResultCode.OK)).isFalse();

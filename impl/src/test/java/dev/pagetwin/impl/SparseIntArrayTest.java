@@ -10,7 +10,7 @@ class SparseIntArrayTest {
     private static final int DEFAULT = -1;
 
     @Test
-    void aMapAnswersAsAnArrayDoes() {
+    void behavesLikeADenseArray() {
         Random random = new Random(2);
         SparseIntArray array = new SparseIntArray(N, DEFAULT, false);
         SparseIntArray map = new SparseIntArray(N, DEFAULT, true);

@@ -219,7 +219,7 @@ class EndToEndScenarioTest {
     }
 
     @Test
-    void aPageRetaggedBehindReclaimsBackBringsTheNewTags() {
+    void aPageRetaggedDuringReclaimKeepsTheNewTags() {
         owner(SYNC)
                 .addToSwap(P0, S0)
                 .stg(A, V0, NEW)
@@ -330,7 +330,7 @@ class EndToEndScenarioTest {
     }
 
     @Test
-    void twoProcessesThatClearOnePageDoSoOneAfterTheOther() {
+    void tagInitialisationOfASharedPageIsSerialised() {
         Scenario race = Scenario.boot()
                 .untagged(A, V0, P0)
                 .fork(A, B)
@@ -480,7 +480,7 @@ class EndToEndScenarioTest {
     // ---- what a path finds changed
 
     @Test
-    void cowMapNoticesThatReclaimTookTheEntry() {
+    void cowMapNoticesThatReclaimTookThePte() {
         owner(SYNC)
                 .fork(A, B)
                 .then(new Cow.Copy(A, V0, P1, false))
@@ -493,7 +493,7 @@ class EndToEndScenarioTest {
     }
 
     @Test
-    void swapInMapNoticesThatSwapoffTookTheEntry() {
+    void swapInMapNoticesThatSwapoffTookThePte() {
         owner(SYNC)
                 .swapOut(A, V0, S0)
                 .then(new SwapIn.Lookup(A, V0))
@@ -508,7 +508,7 @@ class EndToEndScenarioTest {
     }
 
     @Test
-    void swapInMapNoticesThatItsSlotChangedHandsTwice() {
+    void swapInMapNoticesThatItsSlotWasReusedTwice() {
         Scenario lookedUp = owner(DIRECT)
                 .fork(A, B)
                 .then(new Cow.Copy(B, V0, P1, false))
@@ -538,7 +538,7 @@ class EndToEndScenarioTest {
     }
 
     @Test
-    void theFaultThatLostTheRaceForASlotLooksAgain() {
+    void theFaultThatLostTheRaceForASlotRetries() {
         owner(SYNC)
                 .swapOut(A, V0, S0)
                 .fork(A, B)

@@ -163,7 +163,7 @@ class MachinePropertyTest {
     }
 
     @Test
-    void aRenamingMovesWhatItNames() {
+    void aRenamingPermutesIds() {
         Renaming other = new Renaming(List.of(0, 2, 1), List.of(3, 0, 1, 2), List.of(1, 0), tagsButThreeAndFour());
         Machine original = Scenario.boot()
                 .fork(A, B)
@@ -260,7 +260,7 @@ class MachinePropertyTest {
     }
 
     @Property(seed = "10", tries = 400, shrinking = ShrinkingMode.OFF, edgeCases = EdgeCasesMode.NONE)
-    void everythingCanBeGivenBack(@ForAll("walks") Walk walk) {
+    void allResourcesCanBeFreed(@ForAll("walks") Walk walk) {
         Machine end = walk.steps(1 + walk.random().nextInt(STEPS)).machine();
         Machine m = Settle.giveBack(Settle.finish(end));
         Machine empty = Machine.boot(m.bounds());
@@ -288,7 +288,7 @@ class MachinePropertyTest {
     // ---- the tables in the javadoc of the states
 
     @Property(seed = "12", tries = 300, shrinking = ShrinkingMode.OFF, edgeCases = EdgeCasesMode.NONE)
-    void slotsAndTagsGoTheirWaysAsTheTablesSay(@ForAll("walks") Walk walk) {
+    void slotAndTagTransitionsAreInTheTables(@ForAll("walks") Walk walk) {
         for (int i = 0; i < STEPS; i++) {
             Machine before = walk.machine();
             String kind = Ops.kindOf(walk.step()).name();
@@ -299,7 +299,7 @@ class MachinePropertyTest {
     }
 
     @Test
-    void everyWayInTheTablesIsGone() {
+    void everyTransitionInTheTablesIsTaken() {
         Set<String> seen = new TreeSet<>();
         for (Preset preset : Presets.DEFAULT) {
             Walk walk = new Walk(preset, 1);

@@ -51,7 +51,7 @@ class TagStorageQueriesTest {
     // ---- where tags go
 
     @Test
-    void withoutRegionsEveryPageHasItsPlace() {
+    void withoutRegionsEveryPageHasTagStorage() {
         Machine m = boot(Claim.ON_DEMAND, 10).machine();
         assertThat(m.managed()).isFalse();
         assertThat(m.bounds().pfns())
@@ -61,7 +61,7 @@ class TagStorageQueriesTest {
     }
 
     @Test
-    void aRegionThatBeginsAtTwoHasItsFirstPagesTagsInItsFirstTagPage() {
+    void tagPagesAreCountedFromTheStartOfTheRegion() {
         Machine m = boot(Claim.ON_DEMAND, 12, new Region(2, 8, 10, 2, 1, 4)).machine();
         assertThat(pages(0, 1, 10, 11)).noneMatch(m::taggable);
         assertThat(pages(2, 3, 4, 5)).allMatch(page -> m.block(page).index() == 10);
@@ -162,7 +162,7 @@ class TagStorageQueriesTest {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("impossible")
-    void regionsOfOneMachineLieInItAndApart(String wrong, int pages, List<Region> regions) {
+    void regionsMustBeInRangeAndDisjoint(String wrong, int pages, List<Region> regions) {
         assertThatThrownBy(() -> Region.requireApart(regions, pages))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageStartingWith("region: " + wrong);
@@ -171,7 +171,7 @@ class TagStorageQueriesTest {
     }
 
     @Test
-    void regionsMayMeet() {
+    void regionsMayBeAdjacent() {
         Region.requireApart(List.of(PLAIN, new Region(10, 4, 14, 1, 1, 4), new Region(16, 4, 15, 1, 1, 4)), 24);
     }
 }

@@ -66,7 +66,7 @@ class OwnDesignTest {
     }
 
     @Test
-    void tagsSurviveInAnOwnStore() {
+    void tagsSurviveInAUserDefinedStore() {
         Kernel k = new Kernel(new Geometry(1, 1, 1, 1, 2), new Tuning(false, true), new OwnStore());
         k.mmap.mmap(0, 0, 1, Prot.RW, true);
         k.fault.fault(0, 0, true, 0);

@@ -84,14 +84,14 @@ class BulkTest {
     private final Map<Call, Integer> done = new EnumMap<>(Call.class);
 
     @Test
-    void aWholeCallIsItsStepsInSmallKernelsWhateverHappenedBefore() {
+    void bulkCallsMatchTheirStepsFromRandomSmallStates() {
         compare(SMALL, SMALL_CASES, 40);
         assertThat(done.keySet()).containsExactlyInAnyOrder(Call.values());
         assertThat(done.values()).allMatch(n -> n > SMALL_CASES / 200);
     }
 
     @Test
-    void aWholeCallIsItsStepsAcrossTheBlocksOfLargerKernels() {
+    void bulkCallsMatchTheirStepsAcrossBlockBoundaries() {
         compare(LARGE, LARGE_CASES, 20);
         assertThat(done.keySet()).containsExactlyInAnyOrder(Call.values());
     }
@@ -277,7 +277,7 @@ class BulkTest {
     }
 
     @Test
-    void ordinaryEntriesAreTakenByTheBlock() {
+    void ordinaryPtesAreProcessedInBlocks() {
         Geometry g = new Geometry(2, PAGES, PAGES, PAGES, 256);
         ArchHooks design = new MteSwapTags();
         Core core = new Core(g, new Tuning(false, false), design, Paths.REFERENCE);

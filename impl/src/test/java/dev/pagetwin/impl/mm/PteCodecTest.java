@@ -30,7 +30,7 @@ class PteCodecTest {
     }
 
     @Test
-    void everyFieldOfAPresentEntryRoundTrips() {
+    void everyFieldOfAPresentPteRoundTrips() {
         everyPresent((pte, pfn, prot, tagged, dirty) -> {
             assertThat(PteCodec.isPresent(pte)).isTrue();
             assertThat(PteCodec.isSwap(pte)).isFalse();
@@ -61,19 +61,19 @@ class PteCodecTest {
     }
 
     @Test
-    void theEmptyEntryIsNeitherPresentNorSwap() {
+    void theEmptyPteIsNeitherPresentNorSwap() {
         assertThat(PteCodec.isPresent(PteCodec.NONE)).isFalse();
         assertThat(PteCodec.isSwap(PteCodec.NONE)).isFalse();
         assertThat(PteCodec.malformed(PteCodec.NONE)).isEmpty();
     }
 
     @Test
-    void theHardwareWalksAllButProtNoneEntries() {
+    void theHardwareWalksAllButProtNonePtes() {
         everyPresent((pte, pfn, prot, tagged, dirty) -> assertThat(pte & 1).isEqualTo(prot == Prot.NONE ? 0 : 1));
     }
 
     @Test
-    void aWritableEntryIsReadOnlyToTheHardwareUntilItIsDirty() {
+    void aWritablePteIsReadOnlyToTheHardwareUntilItIsDirty() {
         long rdonly = 1L << 7;
         assertThat(PteCodec.present(3, Prot.RW, false, false) & rdonly).isNotZero();
         assertThat(PteCodec.present(3, Prot.RW, false, true) & rdonly).isZero();
@@ -87,13 +87,13 @@ class PteCodecTest {
     }
 
     @Test
-    void writeProtectingKeepsDirtinessAndNeverRaises() {
+    void writeProtectingKeepsDirtinessAndNeverAddsAccess() {
         everyPresent((pte, pfn, prot, tagged, dirty) ->
                 assertThat(PteCodec.wrprotect(pte)).isEqualTo(PteCodec.present(pfn, prot.min(Prot.RO), tagged, dirty)));
     }
 
     @Test
-    void theAccessFlagIsKeptByAllThatDoesNotNameIt() {
+    void unrelatedUpdatesPreserveTheAccessFlag() {
         everyPresent((pte, pfn, prot, tagged, dirty) -> {
             long old = PteCodec.mkOld(pte);
             assertThat(PteCodec.isYoung(pte)).isTrue();
@@ -133,7 +133,7 @@ class PteCodecTest {
     }
 
     @Test
-    void anEntryOfTheZeroPageIsMappedAndNothingElse() {
+    void aPteOfTheZeroPageIsMappedAndNothingElse() {
         for (boolean readable : BOTH) {
             for (boolean tagged : BOTH) {
                 long pte = PteCodec.zero(readable, tagged);
@@ -162,7 +162,7 @@ class PteCodecTest {
     }
 
     @Test
-    void theMarkerThatIsKeptForLaterIsMalformed() {
+    void theReservedMarkerIsMalformed() {
         long entry = PteCodec.migration(3, PteCodec.MIGRATION_WRITE, true);
         assertThat(PteCodec.malformed(entry | 1L << 44)).as("young").isNotEmpty();
     }

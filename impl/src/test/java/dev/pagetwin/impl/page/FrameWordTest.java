@@ -35,7 +35,7 @@ class FrameWordTest {
     }
 
     @Test
-    void aPageThatCanBeSharedAtOnceIsSharedAsItIsFieldByField() {
+    void packedShareMatchesFieldUpdates() {
         int taken = 0;
         for (int i = 0; i < CASES; i++) {
             long word = word();
@@ -59,7 +59,7 @@ class FrameWordTest {
     }
 
     @Test
-    void aPageThatCanBeDroppedAtOnceIsDroppedAsItIsFieldByField() {
+    void packedDropMatchesFieldUpdates() {
         int sole = 0;
         int shared = 0;
         for (int i = 0; i < CASES; i++) {
@@ -85,7 +85,7 @@ class FrameWordTest {
     }
 
     @Test
-    void aPageThatIsMappedAtOnceIsAsOneThatIsMadeFieldByField() {
+    void packedMapMatchesFieldUpdates() {
         for (int i = 0; i < 64; i++) {
             boolean exclusive = (i & 1) != 0;
             boolean dirty = (i & 2) != 0;
@@ -109,7 +109,7 @@ class FrameWordTest {
     }
 
     @Test
-    void noneIsLargeWhenEveryLargeFolioIsSplitOrFreed() {
+    void noLargeFolioRemainsAfterAllAreSplitOrFreed() {
         assertThat(frames.noneLarge()).isTrue();
         frames.allocate(Ids.pfn(0));
         frames.allocate(Ids.pfn(1));

@@ -24,7 +24,7 @@ class FrameWordsTest {
     private final int[][] plain = new int[FRAMES][FLAGS + 1];
 
     @Test
-    void everyPartIsTheNumberThatWasPutInHoweverLargeTheOthersAre() {
+    void fieldsDoNotOverflowIntoEachOther() {
         for (int[] frame : plain) {
             frame[SLOT] = Ids.NO_SLOT;
         }

@@ -19,7 +19,7 @@ class NibbleTagsTest {
     }
 
     @Test
-    void aPageBeginsWhereItsBytesBegin() {
+    void tagsAreAddressedFromThePagesByteOffset() {
         byte[] packed = new byte[6];
         NibbleTags.set(packed, 2, 0, 15);
         NibbleTags.set(packed, 2, 3, 8);

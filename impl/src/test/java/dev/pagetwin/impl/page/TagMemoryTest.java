@@ -14,7 +14,7 @@ class TagMemoryTest {
 
     @ParameterizedTest
     @ValueSource(ints = {7, 8, 9, 64, 255, 256})
-    void aSlabHoldsWhatAnArrayDoes(int granules) {
+    void slabsBehaveLikeAFlatArray(int granules) {
         Geometry g = new Geometry(1, 1, FRAMES, 1, granules);
         TagMemory array = new TagMemory(g, TagMemory.FLAT);
         TagMemory slab = new TagMemory(g, 0);

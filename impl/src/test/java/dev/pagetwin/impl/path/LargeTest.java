@@ -63,7 +63,7 @@ class LargeTest {
     }
 
     @Test
-    void everyPageNamesTheFolio() {
+    void everyPagePointsToItsFolio() {
         Kernel k = owner();
         assertThat(k.view().head(7)).isEqualTo(4);
         assertThat(k.view().order(7)).isEqualTo(2);
@@ -116,7 +116,7 @@ class LargeTest {
     }
 
     @Test
-    void aSnapshotHasTheFolios() {
+    void aSnapshotPreservesFolios() {
         Kernel k = owner();
         Snapshot whole = k.snapshot();
         ok(k.munmap.munmap(0, 0, 4));

@@ -103,7 +103,7 @@ class MigrateTest {
     }
 
     @Test
-    void aCallThatHoldsThePageLetsTheMoveFail() {
+    void anExtraReferenceFailsTheMove() {
         Kernel k = tagged(new MteSwapTags());
         ok(k.fork.fork(0, 1));
         ok(k.fork.copyPte(0, false));
@@ -150,7 +150,7 @@ class MigrateTest {
     }
 
     @Test
-    void anArchitectureThatCannotSaveKeepsTheOldEntry() {
+    void anArchitectureThatCannotSaveKeepsTheOldPte() {
         Kernel k = tagged(new MteSwapTags() {
             @Override
             public boolean migrateOne(int mm, int va, long oldPte, int pfn) {

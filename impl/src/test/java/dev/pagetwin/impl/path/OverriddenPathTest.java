@@ -147,7 +147,7 @@ class OverriddenPathTest {
 
     @ParameterizedTest
     @MethodSource("breakers")
-    void theCheckOfABrokenStateFailsInNoOtherWay(Paths paths) {
+    void checkingACorruptStateThrowsNoOtherException(Paths paths) {
         boolean broken = false;
         for (int seed = 0; seed < 600 || (!broken && seed < 6000); seed++) {
             Kernel k = new Kernel(SMALL, new Tuning(false, true), new MteSaveAtUnmap(), paths);

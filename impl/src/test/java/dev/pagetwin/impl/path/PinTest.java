@@ -100,7 +100,7 @@ class PinTest {
     }
 
     @Test
-    void unsharingLeavesTheEntryReadOnly() {
+    void unsharingLeavesThePteReadOnly() {
         pinned();
         ok(k.fork.fork(0, 1));
         ok(k.fork.copyPte(0, false));

@@ -43,7 +43,7 @@ class PmdTest {
     }
 
     @Test
-    void oneEntryHoldsOneReferenceAndBeginsAtOnePage() {
+    void aPmdMappingHoldsOneReferenceAndStartsAtOnePage() {
         Kernel k = owner();
         assertThat(k.view().refcount(6)).isEqualTo(1);
         assertThat(k.view().mapcount(6)).isEqualTo(1);
@@ -63,7 +63,7 @@ class PmdTest {
     }
 
     @Test
-    void aPartIsUnmappedFromASplitEntry() {
+    void aPartialUnmapSplitsThePmd() {
         Kernel k = owner();
         ok(k.munmap.munmap(0, FIRST + 1, 2));
         assertThat(k.view().pteHuge(0, FIRST)).isFalse();
@@ -75,7 +75,7 @@ class PmdTest {
     }
 
     @Test
-    void itIsZappedInOneStep() {
+    void aPmdIsZappedInOneStep() {
         Kernel k = owner();
         ok(k.munmap.munmap(0, FIRST, 4));
         ok(k.zap.zap(0));
@@ -85,7 +85,7 @@ class PmdTest {
     }
 
     @Test
-    void itMovesWholeToAnAlignedPlaceAndPageByPageElsewhere() {
+    void mremapMovesAPmdWholeOnlyIfAligned() {
         Kernel k = owner();
         ok(k.mremap.mremap(0, FIRST, 4, 4, 8));
         ok(k.mremap.movePte(0, false));
@@ -100,7 +100,7 @@ class PmdTest {
     }
 
     @Test
-    void forkSharesItAndAWriteSplitsItUnlessTheOtherHasGone() {
+    void forkSharesAPmdAndAWriteSplitsItWhileShared() {
         Kernel k = owner();
         ok(k.fork.fork(0, 1));
         ok(k.fork.copyPte(0, false));
@@ -116,7 +116,7 @@ class PmdTest {
     }
 
     @Test
-    void itMigratesWithTheTagsOfEachPage() {
+    void aThpMigratesWithTheTagsOfEachPage() {
         Kernel k = owner();
         ok(k.migrate.isolate(4));
         ok(k.pmd.unmap(0, FIRST));
@@ -132,7 +132,7 @@ class PmdTest {
     }
 
     @Test
-    void aFrozenEntryIsSplitWithItsFolio() {
+    void aFrozenPmdIsSplitWithItsFolio() {
         Kernel k = owner();
         ok(k.migrate.isolate(4));
         ok(k.pmd.split(0, FIRST, true));
@@ -146,7 +146,7 @@ class PmdTest {
     }
 
     @Test
-    void aSnapshotKnowsHowAPageIsMapped() {
+    void aSnapshotPreservesPmdMappings() {
         Kernel k = owner();
         Snapshot huge = k.snapshot();
         ok(k.pmd.split(0, FIRST, false));

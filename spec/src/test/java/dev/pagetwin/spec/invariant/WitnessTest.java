@@ -758,7 +758,7 @@ class WitnessTest {
     }
 
     @Test
-    void aSlotIsWantedIfNamedOrCachedOrClaimed() {
+    void aSlotIsInUseIfReferencedCachedOrClaimed() {
         Machine claimed = CLAIMED.machine();
         Machine claimedAlone = claimed.withMm(A, claimed.mm(A).withoutPte(V0));
         for (Machine wanted : List.of(SWAPPED.machine(), CACHED.machine(), claimedAlone)) {
@@ -769,7 +769,7 @@ class WitnessTest {
     }
 
     @Test
-    void whereNothingIsAtStakeOnlyTheBooksAreJudged() {
+    void anEmptyMachineReachesOnlyAccountingInvariants() {
         Machine m = BOOT.machine();
         assertThat(Invariants.ALL.stream()
                         .filter(i -> reached(i.name(), m).reached() > 0)
@@ -783,7 +783,7 @@ class WitnessTest {
     }
 
     @Test
-    void aBrokenPlaceIsNamedByItsIds() {
+    void aViolationNamesItsIds() {
         Machine bad = OWNER.machine().withPage(P0, OWNER.machine().page(P0).withData(4));
         assertThat(reached("ProgramReadsItsData", bad).broken()).containsExactly("A v0");
     }
@@ -812,7 +812,7 @@ class WitnessTest {
     }
 
     @Test
-    void aCountThatIsLeftOnSomethingFreeIsReported() {
+    void reportsACountOnAFreeObject() {
         Machine m = BOOT.machine();
         Accounting books = Accounting.of(m);
         assertThat(Scenario.broken(
@@ -990,7 +990,7 @@ class WitnessTest {
     }
 
     @TestFactory
-    Stream<DynamicTest> monitorsJudgeTheOrder() {
+    Stream<DynamicTest> monitorsCheckTheOrderOfEvents() {
         return sequences().stream()
                 .map(s -> DynamicTest.dynamicTest(s.monitor() + ": " + s.description(), () -> {
                     Checks checks = new Checks();
@@ -1021,7 +1021,7 @@ class WitnessTest {
     }
 
     @Test
-    void noTwoPropertiesSayTheSame() {
+    void propertiesAreDistinct() {
         assertThat(sentences().toList()).doesNotHaveDuplicates();
         assertThat(Invariants.ALL.stream().map(Invariant::name).toList()).doesNotHaveDuplicates();
     }

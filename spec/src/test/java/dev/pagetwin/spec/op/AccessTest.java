@@ -78,7 +78,7 @@ class AccessTest extends PathTest {
     }
 
     @Test
-    void storesMakeTheEntryDirty() {
+    void storesMakeThePteDirty() {
         Scenario clean = OWNER.swapOut(A, V0, S0).swapIn(A, V0, P0).reuse(A, V0);
         // The write fault that opened the entry has made it dirty; a store keeps it so.
         assertThat(clean.store(A, V0, 1).machine().mm(A).presentAt(V0).dirty()).isTrue();
@@ -97,13 +97,13 @@ class AccessTest extends PathTest {
     }
 
     @Test
-    void accessesGoOnWhileACallIsInFlight() {
+    void accessesProceedWhileACallIsInFlight() {
         Scenario unmapping = OWNER.then(new Munmap(A, V0, 1));
         unmapping.store(A, V0, 4).stg(A, V0, 4).reads(A, V0, 4).readsTag(A, V0, 4);
     }
 
     @Test
-    void onlyTheEntryWhosePageIsBeingClearedWaits() {
+    void onlyThePteWhosePageIsBeingClearedWaits() {
         Scenario clearing = Scenario.boot()
                 .untagged(A, V0, P0)
                 .untagged(A, V1, P1)

@@ -58,14 +58,14 @@ class AgeTest extends PathTest {
     }
 
     @Test
-    void reclaimTakesNoticeOfAWholeFolioAndChangesNothingElse() {
+    void reclaimAgesAWholeFolioAndChangesNothingElse() {
         assertThat(ages(owner(), V0, V1)).containsExactly(YOUNG, YOUNG);
         assertThat(ages(old(), V0, V1)).containsExactly(OLD, OLD);
         assertThat(old().then(TOUCH).then(new Age.Touch(A, V1)).machine()).isEqualTo(owner().machine());
     }
 
     @Test
-    void anAccessIsNotedForItsPageAndPerhapsForTheOthersOfItsFolio() {
+    void anAccessMarksItsPageYoungAndPossiblyItsWholeFolio() {
         assertThat(ages(old().then(TOUCH), V0, V1)).containsExactly(YOUNG, UNKNOWN);
         assertThat(ages(old().store(A, V1, 1), V0, V1)).containsExactly(UNKNOWN, YOUNG);
         assertThat(ages(old().stg(A, V1, 1), V0, V1)).containsExactly(UNKNOWN, YOUNG);
@@ -79,7 +79,7 @@ class AgeTest extends PathTest {
     }
 
     @Test
-    void aLookLeavesNoTrace() {
+    void anObservationDoesNotChangeTheAge() {
         assertThat(old().reads(A, V0, 3).machine()).isEqualTo(old().machine());
     }
 
@@ -102,7 +102,7 @@ class AgeTest extends PathTest {
     }
 
     @Test
-    void aWriteInTheMiddleOfTheAdviceStaysNoted() {
+    void aWriteDuringMadviseIsNotForgotten() {
         Scenario clean = owner().then(new Batch.Free(A, V0)).then(TOUCH);
         Scenario raced = clean.then(new Age.Cold(A, V0, true));
         assertThat(ages(raced, V0, V1)).containsExactly(OLD, OLD);
@@ -123,7 +123,7 @@ class AgeTest extends PathTest {
     }
 
     @Test
-    void aChildHasYoungEntriesAndItsParentKeepsItsOwn() {
+    void aChildHasYoungPtesAndItsParentKeepsItsOwn() {
         Scenario forked = old().fork(A, B);
         assertThat(ages(forked, V0, V1)).containsExactly(OLD, OLD);
         assertThat(entry(forked, B, V0).age()).isEqualTo(YOUNG);
@@ -142,7 +142,7 @@ class AgeTest extends PathTest {
     }
 
     @Test
-    void reclaimInTheMiddleOfAForkLeavesNoOldEntryBesideANewOne() {
+    void reclaimInTheMiddleOfAForkLeavesNoOldPteBesideANewOne() {
         Op next = new Fork.CopyPte(A, Alloc.OK);
         Scenario half = owner().then(new Fork(A, B))
                 .then(next)
@@ -162,7 +162,7 @@ class AgeTest extends PathTest {
     }
 
     @Test
-    void aBatchThatMovesIsYoungIfOneOfItIs() {
+    void aMovedBatchIsYoungIfAnyPteIs() {
         Scenario moved = old().then(TOUCH).then(new Mremap(A, V0, 2, 2, V2)).then(new Batch.Move(A));
         assertThat(ages(moved, V2, V3)).containsExactly(YOUNG, YOUNG);
     }

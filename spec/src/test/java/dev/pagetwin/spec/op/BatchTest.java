@@ -50,7 +50,7 @@ class BatchTest extends PathTest {
     }
 
     @Test
-    void aBatchOfForkIsItsEntriesOneAfterTheOther() {
+    void batchedForkEqualsItsSingleSteps() {
         Scenario forking = owner().then(new Fork(A, B));
         Op singleStep = new Fork.CopyPte(A, Alloc.OK);
         assertThat(forking.then(new Batch.Fork(A)).machine())
@@ -58,14 +58,14 @@ class BatchTest extends PathTest {
     }
 
     @Test
-    void aBatchOfZapIsItsEntriesOneAfterTheOther() {
+    void batchedZapEqualsItsSingleSteps() {
         Scenario zapping = owner().then(new Munmap(A, V0, 2));
         assertThat(zapping.then(new Batch.Zap(A)).machine())
                 .isEqualTo(zapping.zapAll(A).machine());
     }
 
     @Test
-    void aBatchOfMoveIsItsEntriesOneAfterTheOther() {
+    void batchedMremapEqualsItsSingleSteps() {
         Scenario moving = owner().then(new Mremap(A, V0, 2, 2, V2));
         Op singleStep = new Mremap.MovePte(A, Alloc.OK);
         Scenario moved = moving.then(new Batch.Move(A)).reads(A, V2, 3).readsTag(A, V3, 6);
@@ -74,7 +74,7 @@ class BatchTest extends PathTest {
     }
 
     @Test
-    void aBatchOfMprotectIsItsEntriesOneAfterTheOther() {
+    void batchedMprotectEqualsItsSingleSteps() {
         Scenario protecting = owner().then(new Mprotect(A, V0, 2, Prot.RO, true));
         Op singleStep = new Mprotect.ChangePte(A);
         Scenario done = protecting.then(new Batch.Protect(A)).reads(A, V1, 4).readsTag(A, V0, 5);
@@ -83,7 +83,7 @@ class BatchTest extends PathTest {
     }
 
     @Test
-    void aBatchOfMprotectEndsWhereFirstTagsAreNeeded() {
+    void batchedMprotectStopsAtAPageThatNeedsTagInitialisation() {
         boot().then(new Mmap(A, V0, 2, Prot.RW, false))
                 .then(new Large.Fault(A, V0, 1, P0))
                 .fork(A, B)
@@ -95,7 +95,7 @@ class BatchTest extends PathTest {
     }
 
     @Test
-    void entriesOfWhichOneIsWritableAreTakenTogetherUnlessTheyStay() {
+    void ptesOfWhichOneIsWritableAreTakenTogetherUnlessTheyStay() {
         Scenario mixed = owner().then(new MadviseFork(A, V0, 1, ForkAdvice.DONTFORK))
                 .fork(A, B)
                 .then(new Exit(B))

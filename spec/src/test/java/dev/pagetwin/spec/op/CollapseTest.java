@@ -89,7 +89,7 @@ class CollapseTest extends PathTest {
     }
 
     @Test
-    void abortedItLeavesEverythingAsItWas() {
+    void anAbortedCollapseChangesNothing() {
         assertThat(two().then(BEGIN).then(COPY).then(ABORT).machine()).isEqualTo(two().machine());
         assertThat(one().then(BEGIN).then(ABORT).machine()).isEqualTo(one().machine());
     }

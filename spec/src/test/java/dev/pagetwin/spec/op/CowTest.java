@@ -49,7 +49,7 @@ class CowTest extends PathTest {
     private static final Op MAP = new Cow.Map(A);
 
     @Test
-    void reuseOpensTheEntryOfTheSoleOwner() {
+    void reuseMakesTheSoleOwnersPteWritable() {
         Machine m = OWNER.migrateUnmap(A, V0)
                 .protect(A, V0, Prot.RW, false)
                 .then(new Migrate.Remap(A, V0))
@@ -82,7 +82,7 @@ class CowTest extends PathTest {
     }
 
     @Test
-    void forkTakesTheMarkAndACopyHasItsOwn() {
+    void forkClearsExclusiveAndACopyIsExclusive() {
         assertThat(OWNER.machine().page(P0).exclusive()).isTrue();
         assertThat(SHARED.machine().page(P0).exclusive()).isFalse();
         Machine m = SHARED.then(COPY).then(MAP).machine();

@@ -23,7 +23,7 @@ class ExitTest extends PathTest {
     private static final Scenario SHARED = OWNER.fork(A, B);
 
     @Test
-    void takesTheVmasAtOnceAndTheProcessWithItsLastEntry() {
+    void removesVmasAtOnceAndTheProcessWithItsLastPte() {
         Scenario inSwapoff = SHARED.then(new Exit(B));
         assertThat(inSwapoff.machine().mm(B).vmas().isEmpty()).isTrue();
         assertThat(inSwapoff.machine().writeLocked(B)).isTrue();
@@ -34,7 +34,7 @@ class ExitTest extends PathTest {
     }
 
     @Test
-    void aProcessWithoutEntriesIsGoneAtOnce() {
+    void aProcessWithoutPtesIsGoneAtOnce() {
         Machine m = Scenario.boot().fork(A, B).then(new Exit(A)).machine();
         assertThat(m.mms().keys()).containsExactly(B);
     }

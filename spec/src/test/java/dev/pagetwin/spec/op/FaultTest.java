@@ -48,7 +48,7 @@ class FaultTest extends PathTest {
     }
 
     @Test
-    void withoutAFrameItFailsAndChangesNothing() {
+    void withoutAFrameTheFaultFailsAndChangesNothing() {
         Scenario s = vma(Prot.RW, true);
         assertThat(s.fails(new Fault(A, V0, true, null), Errno.ENOMEM).machine())
                 .isEqualTo(s.machine());

@@ -46,7 +46,7 @@ class ForkCopyTest extends PathTest {
     }
 
     @Test
-    void theChildOfAReadOnlyVmaGetsAReadOnlyEntry() {
+    void theChildOfAReadOnlyVmaGetsAReadOnlyPte() {
         Machine m = PINNED.protect(A, V0, Prot.RO, false)
                 .then(new Fork(A, B))
                 .then(COPY)

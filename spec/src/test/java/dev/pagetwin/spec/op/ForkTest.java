@@ -42,7 +42,7 @@ class ForkTest extends PathTest {
     }
 
     @Test
-    void forkOfAnEmptyProcessIsOverAtOnce() {
+    void forkOfAnEmptyProcessFinishesAtOnce() {
         Machine m = Scenario.boot()
                 .then(new Mmap(A, V0, 3, Prot.RW, true))
                 .then(new Fork(A, B))
@@ -52,7 +52,7 @@ class ForkTest extends PathTest {
     }
 
     @Test
-    void aPresentEntryIsWriteProtectedOnBothSides() {
+    void aPresentPteIsWriteProtectedOnBothSides() {
         Machine m = FORKING.then(ENTRY).machine();
 
         Pte.Present entry = new Pte.Present(P0, Prot.RO, true, true);
@@ -78,21 +78,21 @@ class ForkTest extends PathTest {
     }
 
     @Test
-    void anEntryThatReclaimTakesInBetweenIsCopiedAsASwapEntry() {
+    void aPteThatReclaimTakesInBetweenIsCopiedAsASwapEntry() {
         Machine m = FORKING.addToSwap(P0, S0).unmap(A, V0).then(ENTRY).machine();
         assertThat(m.users(S0)).isEqualTo(2);
         assertThat(m.mappings(P0)).isZero();
     }
 
     @Test
-    void entriesAreCopiedInTheOrderOfAddresses() {
+    void ptesAreCopiedInTheOrderOfAddresses() {
         Scenario s = OWNER.tagged(A, V1, P1).then(new Fork(A, B)).then(ENTRY);
         assertThat(s.machine().mm(A).call()).isEqualTo(new Forking(B, V1));
         assertThat(s.then(ENTRY).machine().mm(A).call()).isNull();
     }
 
     @Test
-    void aCountThatCannotBeRaisedTearsTheChildDown() {
+    void aFailedSwapDuplicateTearsTheChildDown() {
         Machine m = OWNER.tagged(A, V1, P1)
                 .swapOut(A, V1, S0)
                 .then(new Fork(A, B))
@@ -106,7 +106,7 @@ class ForkTest extends PathTest {
     }
 
     @Test
-    void aChildWithoutEntriesIsGoneAtOnceWhenForkFails() {
+    void aChildWithoutPtesIsGoneAtOnceWhenForkFails() {
         Machine m =
                 SWAPPED.then(new Fork(A, B)).fails(ENTRY_FAILS, Errno.ENOMEM).machine();
         assertThat(m.alive(B)).isFalse();

@@ -73,7 +73,7 @@ class GuardTableTest {
     }
 
     @Test
-    void everyKindOfOperationIsRefusedSomewhere() {
+    void everyKindOfOperationIsRejectedSomewhere() {
         assertThat(rows().map(Row::kind).distinct())
                 .containsExactlyInAnyOrderElementsOf(
                         Ops.KINDS.stream().map(OpKind::name).toList());

@@ -38,14 +38,14 @@ class KsmTest extends PathTest {
     }
 
     @Test
-    void protectMakesTheEntryReadOnlyAndTheFolioDirty() {
+    void protectMakesThePteReadOnlyAndTheFolioDirty() {
         Machine m = READY.rejects(new Store(A, V0, 6), Rejection.NOT_ACCESSIBLE).machine();
         assertThat(m.mm(A).presentAt(V0)).isEqualTo(new Pte.Present(P0, Prot.RO, false, false));
         assertThat(m.folio(P0).dirty()).isTrue();
     }
 
     @Test
-    void equalPagesBecomeOne() {
+    void equalPagesMerge() {
         Machine m = MERGED.reads(A, V0, 5).reads(A, V1, 5).machine();
         assertThat(m.free(P0)).isTrue();
         assertThat(m.mappings(P1)).isEqualTo(2);
@@ -53,7 +53,7 @@ class KsmTest extends PathTest {
     }
 
     @Test
-    void aWritePartsThemAgain() {
+    void aWriteUnmergesThePage() {
         Scenario parted = MERGED.rejects(new Cow.Reuse(A, V0), Rejection.SHARED)
                 .then(new Cow.Copy(A, V0, P0, false))
                 .then(new Cow.Map(A))
@@ -87,7 +87,7 @@ class KsmTest extends PathTest {
     }
 
     @Test
-    void whoHoldsThePageStopsIt() {
+    void anExtraReferencePreventsMerging() {
         Scenario s = TWO.fails(new Ksm.Protect(A, V0, true), Errno.EBUSY);
         assertThat(s.machine()).isEqualTo(TWO.machine());
     }

@@ -76,7 +76,7 @@ class LargeTest extends PathTest {
     }
 
     @Test
-    void anOrderThatNoFrameHoldsIsNoBound() {
+    void boundsRejectAnOrderLargerThanMemory() {
         assertThatThrownBy(() -> Scenario.BOUNDS.withOrder(3)).hasMessageContaining("order=3");
         assertThatThrownBy(() -> Scenario.BOUNDS.withOrder(-1)).hasMessageContaining("order=-1");
     }
@@ -98,7 +98,7 @@ class LargeTest extends PathTest {
     }
 
     @Test
-    void withoutFramesItFailsAndChangesNothing() {
+    void withoutFramesTheFaultFailsAndChangesNothing() {
         Scenario s = boot().then(new Mmap(A, V0, 2, Prot.RW, true));
         assertThat(s.fails(new Large.Fault(A, V0, 1, null), Errno.ENOMEM).machine())
                 .isEqualTo(s.machine());
@@ -126,7 +126,7 @@ class LargeTest extends PathTest {
     }
 
     @Test
-    void theReferencesOfALargeFolioProveNothing() {
+    void theRefcountOfALargeFolioDoesNotProveExclusivity() {
         Scenario half = owner().then(new Munmap(A, V1, 1))
                 .zapAll(A)
                 .fork(A, B)

@@ -30,7 +30,7 @@ class LazyFreeTest extends PathTest {
     private static final Scenario MARKED = OWNER.then(MARK);
 
     @Test
-    void aMarkedPageIsCleanAndStillThere() {
+    void aLazyFreePageIsCleanAndStillMapped() {
         Machine m = MARKED.reads(A, V0, 5).readsTag(A, V0, 6).machine();
         assertThat(m.folio(P0).lazyFree()).isTrue();
         assertThat(m.folio(P0).dirty()).isFalse();
@@ -39,7 +39,7 @@ class LazyFreeTest extends PathTest {
     }
 
     @Test
-    void itVanishesDataAndTagsTogether() {
+    void discardDropsDataAndTagsTogether() {
         Scenario discarded = MARKED.then(DISCARD);
         assertThat(discarded.machine().free(P0)).isTrue();
         assertThat(discarded.machine().mm(A).ghost().at(V0)).isEqualTo(Content.zero(2));
@@ -47,13 +47,13 @@ class LazyFreeTest extends PathTest {
     }
 
     @Test
-    void aTagStoreKeepsIt() {
+    void aTagStorePreventsTheDiscard() {
         Scenario kept = MARKED.stg(A, V0, 7).fails(DISCARD, Errno.EBUSY);
         kept.readsTag(A, V0, 7).reads(A, V0, 5).then(new Reclaim.AddToSwap(P0, S0));
     }
 
     @Test
-    void aStoreKeepsItsTagsToo() {
+    void aDataStorePreservesTheTagsToo() {
         Scenario kept = MARKED.store(A, V0, 8).fails(DISCARD, Errno.EBUSY);
         assertThat(kept.machine().mm(A).ghost().at(V0)).isEqualTo(new Content(8, Tags.of((byte) 6, (byte) 0)));
         kept.rejects(DISCARD, Rejection.NOT_LAZY_FREE).readsTag(A, V0, 6);
@@ -76,28 +76,28 @@ class LazyFreeTest extends PathTest {
     }
 
     @Test
-    void aPageOfTheSwapCacheLeavesIt() {
+    void madvFreeRemovesAPageFromTheSwapCache() {
         Machine m = OWNER.addToSwap(P0, S0).putback(P0).then(MARK).machine();
         assertThat(m.folio(P0).cached()).isFalse();
         assertThat(m.folio(P0).lazyFree()).isTrue();
     }
 
     @Test
-    void aPageThatIsBeingReclaimedIsPassedOver() {
+    void aPageThatIsBeingReclaimedIsSkipped() {
         Machine m = OWNER.addToSwap(P0, S0).then(MARK).machine();
         assertThat(m.folio(P0).lazyFree()).isFalse();
         assertThat(m.folio(P0).cached()).isTrue();
     }
 
     @Test
-    void aPageThatOthersMapIsPassedOver() {
+    void aPageThatOthersMapIsSkipped() {
         Machine m = OWNER.fork(A, B).then(MARK).machine();
         assertThat(m.folio(P0).lazyFree()).isFalse();
         assertThat(m.mm(B).ghost().at(V0).discardable()).isFalse();
     }
 
     @Test
-    void nothingHappensWhereNothingIs() {
+    void madvFreeOfAnEmptyPteChangesNothing() {
         Scenario vma = Scenario.boot().then(new Mmap(A, V0, 1, Prot.RW, true));
         assertThat(vma.then(MARK).machine()).isEqualTo(vma.machine());
     }
@@ -110,7 +110,7 @@ class LazyFreeTest extends PathTest {
     }
 
     @Test
-    void forkAndMremapPassOverAnEntryThatIsDiscardedMeanwhile() {
+    void forkAndMremapSkipAPteThatIsDiscardedMeanwhile() {
         Machine forked = MARKED.then(new Fork(A, B))
                 .then(DISCARD)
                 .then(new Fork.CopyPte(A, Alloc.OK))
@@ -126,7 +126,7 @@ class LazyFreeTest extends PathTest {
     }
 
     @Test
-    void migrationTakesTheMarkAlong() {
+    void migrationPreservesLazyFree() {
         Machine m = MARKED.then(new Migrate.Isolate(P0))
                 .then(new Migrate.Unmap(A, V0))
                 .then(new Migrate.Copy(P0, P1))

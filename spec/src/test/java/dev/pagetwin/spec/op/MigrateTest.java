@@ -64,7 +64,7 @@ class MigrateTest extends PathTest {
     }
 
     @Test
-    void unmapLeavesAnEntryThatHoldsNothing() {
+    void aMigrationEntryHoldsNoReference() {
         Machine m = UNMAPPED.machine();
         assertThat(m.mm(A).migration(V0)).isEqualTo(new Pte.Migration(P0, Kind.WRITE, true));
         assertThat(m.mappings(P0)).isZero();
@@ -135,7 +135,7 @@ class MigrateTest extends PathTest {
     }
 
     @Test
-    void mprotectFindsAnEntryThatWasRemappedMeanwhile() {
+    void mprotectFindsAPteThatWasRemappedMeanwhile() {
         Scenario half = UNMAPPED.then(new Mprotect(A, V0, 1, Prot.RO, false))
                 .rejects(new Mprotect.ClearTags(A), Rejection.NOT_PRESENT)
                 .then(REMAP);
@@ -218,7 +218,7 @@ class MigrateTest extends PathTest {
     // ---- failures
 
     @Test
-    void withoutAFrameTheEntriesArePutBack() {
+    void withoutAFrameThePtesArePutBack() {
         Scenario remapped = UNMAPPED.fails(new Migrate.Copy(P0, null), Errno.ENOMEM)
                 .then(REMAP)
                 .then(FINISH);
@@ -266,7 +266,7 @@ class MigrateTest extends PathTest {
     // ---- the swap cache
 
     @Test
-    void thePlaceInTheSwapCacheMovesWithThePage() {
+    void theSwapCacheEntryMovesWithThePage() {
         Machine m = HALF.then(ISOLATE).then(UNMAP).migrateTo(P0, P1).machine();
         assertThat(m.cachedAt(S0)).isEqualTo(P1);
         assertThat(m.folio(P0).cached()).isFalse();

@@ -38,14 +38,14 @@ class MlockTest extends PathTest {
     }
 
     @Test
-    void aChildIsNotLockedAndReclaimTakesItsEntry() {
+    void aChildIsNotLockedAndReclaimTakesItsPte() {
         Scenario child = LOCKED.fork(A, B).addToSwap(P0, S0).unmap(B, V0);
         assertThat(child.machine().mm(B).vmas().at(V0).locked()).isFalse();
         assertThat(child.machine().mm(A).present(V0)).isNotNull();
     }
 
     @Test
-    void aMovedVmaIsLockedWhereItIsNow() {
+    void aMovedVmaStaysLocked() {
         Scenario moved = LOCKED.then(new Mremap(A, V0, 1, 1, V2)).then(new Mremap.MovePte(A, Alloc.OK));
         assertThat(moved.machine().mm(A).vmas().at(V2).locked()).isTrue();
         assertThat(moved.then(new Mmap(A, V0, 1, Prot.RW, true))

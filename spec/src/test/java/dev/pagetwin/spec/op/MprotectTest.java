@@ -53,7 +53,7 @@ class MprotectTest extends PathTest {
     }
 
     @Test
-    void theVmasChangeAtOnceAndTheEntriesOneByOne() {
+    void theVmasChangeAtOnceAndThePtesOneByOne() {
         Scenario s = PLAIN.untagged(A, V1, P1).then(new Mprotect(A, V0, 2, Prot.RO, false));
         Scenario afterFirstPte = s.then(ENTRY_A);
         Scenario afterSecondPte = afterFirstPte.then(ENTRY_A);
@@ -68,14 +68,14 @@ class MprotectTest extends PathTest {
     }
 
     @Test
-    void withoutPresentEntriesItIsOverAtOnce() {
+    void finishesAtOnceWithoutPresentPtes() {
         Machine m = PLAIN.swapOut(A, V0, S0).then(TAG_A).machine();
         assertThat(m.mm(A).call()).isNull();
         assertThat(m.mm(A).vmas().at(V0)).isEqualTo(new Vma(Prot.RW, true));
     }
 
     @Test
-    void clearTagsLocksThePageUntilTheEntryExposesZeroes() {
+    void clearTagsLocksThePageUntilThePteExposesZeroes() {
         Scenario locked = PLAIN.then(TAG_A).then(CLEAR_A);
         Scenario exposed = locked.then(ENTRY_A);
 
@@ -96,7 +96,7 @@ class MprotectTest extends PathTest {
     }
 
     @Test
-    void anEntryThatReclaimTookIsPassedOver() {
+    void aPteThatReclaimTookIsSkipped() {
         Scenario taken = PLAIN.then(TAG_A).addToSwap(P0, S0).unmap(A, V0);
         Machine m = taken.then(ENTRY_A).machine();
 

@@ -100,7 +100,7 @@ class MremapTest extends PathTest {
 
     /** {@code MREMAP_DONTUNMAP} in two calls. */
     @Test
-    void theOldPlaceMappedAgainReadsAsNew() {
+    void theOldRangeIsEmptyWhenMappedAgain() {
         Scenario again = SWAPPED.then(MOVE).then(ENTRY).then(new Mmap(A, V0, 1, Prot.RW, true));
         again.then(new Fault(A, V0, true, P0))
                 .readsTag(A, V0, 0)
@@ -109,7 +109,7 @@ class MremapTest extends PathTest {
     }
 
     @Test
-    void anEntryThatReclaimTakesInBetweenMovesAsASwapEntry() {
+    void aPteThatReclaimTakesInBetweenMovesAsASwapEntry() {
         Machine m = MOVING.addToSwap(P0, S0).unmap(A, V0).then(ENTRY).machine();
         assertThat(m.mm(A).swap(V1)).isEqualTo(new Pte.Swap(S0, true));
     }
@@ -123,7 +123,7 @@ class MremapTest extends PathTest {
     }
 
     @Test
-    void aMoveOfNothingIsOverAtOnce() {
+    void movingAnEmptyRangeFinishesAtOnce() {
         Machine m = Scenario.boot()
                 .then(new Mmap(A, V0, 1, Prot.RW, true))
                 .then(MOVE)
@@ -168,13 +168,13 @@ class MremapTest extends PathTest {
     }
 
     @Test
-    void aSwapEntryAtTheDestinationGivesItsSlotBack() {
+    void aSwapEntryAtTheDestinationFreesItsSlot() {
         Machine m = TAKEN.swapOut(A, V1, S0).then(MOVE).then(CLEAR).then(ENTRY).machine();
         assertThat(m.users(S0)).isZero();
     }
 
     @Test
-    void aVmaWithNothingInItIsInNobodysWay() {
+    void anEmptyVmaAtTheDestinationIsReplaced() {
         Machine m = OWNER.then(new Mmap(A, V1, 1, Prot.RO, false)).then(MOVE).machine();
         assertThat(m.mm(A).call()).isEqualTo(new Moving(V0, 1, V1, 1).at(V0));
         assertThat(m.mm(A).vmas().at(V1)).isEqualTo(new Vma(Prot.RW, true));

@@ -86,7 +86,7 @@ class OpKindTest {
     }
 
     @Test
-    void noneIsTheLastValueWhereItIsOne() {
+    void noneIsTheLastValueOfANullableArgument() {
         assertThat(named("fault", "page").nullable()).isTrue();
         assertThat(named("fault", "page").domain(BOUNDS)).endsWith((Object) null);
         assertThat(named("readahead", "page").nullable()).isFalse();
@@ -120,7 +120,7 @@ class OpKindTest {
     }
 
     @TestFactory
-    Stream<DynamicTest> makeTakesWhatTheArgumentsGive() {
+    Stream<DynamicTest> makeRebuildsAnOperationFromItsArguments() {
         return each(kind -> {
             for (Op op : kind.all(BOUNDS)) {
                 List<@Nullable Object> values = new ArrayList<>();
@@ -132,7 +132,7 @@ class OpKindTest {
     }
 
     @Test
-    void theLastArgumentIsTheFastest() {
+    void theLastArgumentVariesFastest() {
         OpKind fork = Ops.kindOf(new Fork(Scenario.A, Scenario.B));
         assertThat(fork.all(BOUNDS))
                 .containsExactly(
@@ -143,7 +143,7 @@ class OpKindTest {
     }
 
     @Test
-    void anOperationWithoutArgumentsIsOne() {
+    void anOperationWithoutArgumentsHasOneInstance() {
         assertThat(Ops.kindOf(new Swapon()).all(BOUNDS)).containsExactly(new Swapon());
     }
 

@@ -40,7 +40,7 @@ abstract class PathTest {
     }
 
     @TestFactory
-    Stream<DynamicTest> theTableIsOfConsistentStates() {
+    Stream<DynamicTest> everyStateInTheTableIsConsistent() {
         return refusals().stream()
                 .map(row -> DynamicTest.dynamicTest(
                         row.situation(),

@@ -55,7 +55,7 @@ class PinTest extends PathTest {
     }
 
     @Test
-    void aPinOutlivesMunmapAndThePageGoesWithIt() {
+    void aPinOutlivesMunmapAndUnpinFreesThePage() {
         Scenario unmapped = PINNED.then(new Munmap(A, V0, 1)).then(new Zap(A));
         assertThat(unmapped.machine().mm(A).pins().at(V0)).isEqualTo(new PinnedPage(P0, true, false));
         assertThat(unmapped.machine().free(P0)).isFalse();
@@ -64,7 +64,7 @@ class PinTest extends PathTest {
     }
 
     @Test
-    void pinsGoWithTheLastEntryOfAnAddressSpace() {
+    void pinsAreDroppedWithTheLastPteOfAnAddressSpace() {
         Scenario twoPins = Scenario.boot()
                 .fork(A, B)
                 .tagged(B, V0, P0)
@@ -75,7 +75,7 @@ class PinTest extends PathTest {
     }
 
     @Test
-    void reclaimDoesNotTakeAPinnedPageFromItsEntry() {
+    void reclaimDoesNotUnmapAPinnedPage() {
         Scenario late = OWNER.addToSwap(P0, S0).then(PIN);
         assertThat(late.fails(UNMAP, Errno.EBUSY).machine()).isEqualTo(late.machine());
         late.putback(P0).then(UNPIN).then(new Reclaim.Isolate(P0)).unmap(A, V0);
@@ -94,7 +94,7 @@ class PinTest extends PathTest {
     }
 
     @Test
-    void migrationDoesNotTakeAPinnedPageFromItsEntry() {
+    void migrationDoesNotUnmapAPinnedPage() {
         Scenario isolated = PINNED.then(new Migrate.Isolate(P0));
         assertThat(isolated.fails(new Migrate.Unmap(A, V0), Errno.EBUSY).machine())
                 .isEqualTo(isolated.machine());

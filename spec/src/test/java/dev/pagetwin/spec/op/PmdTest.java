@@ -61,7 +61,7 @@ class PmdTest extends PathTest {
     // ---- fault and split
 
     @Test
-    void oneEntryMapsEachPageAndHoldsOneReference() {
+    void onePmdMapsEveryPageAndHoldsOneReference() {
         Machine m = HUGE_PAGE.machine();
         assertThat(m.mm(A).leaves().at(V0)).isEqualTo(HUGE);
         assertThat(m.mm(A).presentAt(V1)).isEqualTo(new Pte.Present(P1, Prot.RW, true, true));
@@ -100,21 +100,21 @@ class PmdTest extends PathTest {
     // ---- whole and in part
 
     @Test
-    void unmappingAllOfItTakesOneStep() {
+    void unmappingAWholePmdTakesOneStep() {
         Machine m = HUGE_PAGE.then(new Munmap(A, V0, 2)).then(new Zap(A)).machine();
         assertThat(m.mm(A)).isEqualTo(BOOT.machine().mm(A));
         assertThat(m.free(P0)).isTrue();
     }
 
     @Test
-    void unmappingAPartSplitsItFirst() {
+    void aPartialUnmapSplitsThePmdFirst() {
         Scenario half = HUGE_PAGE.then(new Munmap(A, V1, 1));
         assertThat(half.machine().mm(A).leaves().isEmpty()).isTrue();
         half.zapAll(A).reads(A, V0, 3).readsTag(A, V0, 5).shows(m -> m.free(P1), false);
     }
 
     @Test
-    void protectingAllOfItGivesEachPageItsFirstTagsInOneStep() {
+    void mprotectOfAWholePmdInitialisesAllTagsInOneStep() {
         Scenario s = PLAIN.then(new Mprotect(A, V0, 2, Prot.RW, true));
         s.rejects(new Mprotect.ClearTags(A), Rejection.PMD_MAPPED);
         Machine m = s.then(new Mprotect.ChangePte(A)).readsTag(A, V1, 0).machine();
@@ -124,7 +124,7 @@ class PmdTest extends PathTest {
     }
 
     @Test
-    void protectingAPartSplitsItFirst() {
+    void aPartialMprotectSplitsThePmdFirst() {
         Machine m = PLAIN.protect(A, V1, Prot.RW, true).machine();
         assertThat(m.mm(A).leafOf(V0)).isNull();
         assertThat(m.page(P0).tagged()).isFalse();
@@ -132,7 +132,7 @@ class PmdTest extends PathTest {
     }
 
     @Test
-    void aCallThatLeavesAPartAsItWasDoesNotSplitIt() {
+    void aPartialCallWithoutEffectDoesNotSplitThePmd() {
         assertThat(HUGE_PAGE.then(new Munlock(A, V1, 1)).machine().mm(A).leafOf(V1))
                 .isEqualTo(V0);
         assertThat(HUGE_PAGE.then(new Mlock(A, V1, 1)).machine().mm(A).leafOf(V1))
@@ -140,7 +140,7 @@ class PmdTest extends PathTest {
     }
 
     @Test
-    void aMoveToAnAlignedPlaceKeepsItHugeAndAnotherDoesNot() {
+    void mremapKeepsAPmdOnlyIfAligned() {
         Scenario moved = HUGE_PAGE.then(new Mremap(A, V0, 2, 2, V2)).then(new Mremap.MovePte(A, Alloc.OK));
         assertThat(moved.machine().mm(A).leaves().at(V2)).isEqualTo(HUGE);
         assertThat(moved.machine().mm(A).leafOf(V0)).isNull();
@@ -152,7 +152,7 @@ class PmdTest extends PathTest {
     }
 
     @Test
-    void aDestinationThatCoversAPartOfItSplitsIt() {
+    void aDestinationInsideAPmdSplitsIt() {
         Scenario s = BOOT.then(new Mmap(A, V2, 2, Prot.RW, true))
                 .then(new Pmd.Fault(A, V2, P0))
                 .then(new Mmap(A, V0, 1, Prot.RW, true))
@@ -164,7 +164,7 @@ class PmdTest extends PathTest {
     // ---- fork
 
     @Test
-    void forkSharesItWithOneEntryEach() {
+    void forkSharesAThpWithOnePmdEach() {
         Machine m = SHARED.readsTag(B, V1, 6).machine();
         assertThat(m.mm(B).leaves().at(V0)).isEqualTo(HUGE);
         assertThat(m.mm(A).presentAt(V1).prot()).isEqualTo(Prot.RO);
@@ -173,7 +173,7 @@ class PmdTest extends PathTest {
     }
 
     @Test
-    void forkSplitsItWhereAPageIsPinnedAndCopiesEachPage() {
+    void forkSplitsAPinnedThpAndCopiesEachPage() {
         Scenario forking = PINNED.then(new Fork(A, B))
                 .rejects(new ForkCopy(A, P2), Rejection.PMD_MAPPED)
                 .then(ENTRY);
@@ -190,7 +190,7 @@ class PmdTest extends PathTest {
     }
 
     @Test
-    void aWriteAfterTheOtherHasGoneKeepsItAndElseItIsSplitAndCopied() {
+    void aWriteReusesAnUnsharedThpAndSplitsASharedOne() {
         Scenario left = SHARED.then(new Exit(B)).zapAll(B).then(REUSE);
         assertThat(left.machine().mm(A).presentAt(V1).prot()).isEqualTo(Prot.RW);
         assertThat(left.machine().page(P1).exclusive()).isTrue();
@@ -200,7 +200,7 @@ class PmdTest extends PathTest {
     }
 
     @Test
-    void aReuseTakesItOutOfTheSwapCache() {
+    void reuseRemovesAThpFromTheSwapCache() {
         Scenario cached =
                 SHARED.then(new Exit(B)).zapAll(B).addToSwap(P0, S0).putback(P0).then(REUSE);
         assertThat(cached.machine().folio(P0).cached()).isFalse();
@@ -217,7 +217,7 @@ class PmdTest extends PathTest {
     }
 
     @Test
-    void aWriteToOneOfItsPagesKeepsAll() {
+    void aWriteToOnePageKeepsTheWholeLazyFreeThp() {
         Scenario written = LET_GO.stg(A, V1, 7);
         assertThat(written.machine().mm(A).presentAt(V0).dirty()).isTrue();
         written.fails(new Batch.Discard(A, V0, false), Errno.EBUSY)
@@ -233,7 +233,7 @@ class PmdTest extends PathTest {
     // ---- migration
 
     @Test
-    void itMovesWholeWithDataAndTags() {
+    void aThpMigratesWholeWithDataAndTags() {
         Scenario moved = MIGRATING.migrateTo(P0, P2).then(REMAP).then(new Migrate.Finish(P0));
         readsAll(moved)
                 .shows(m -> m.mm(A).presentAt(V1).page(), P3)
@@ -243,7 +243,7 @@ class PmdTest extends PathTest {
     }
 
     @Test
-    void protectionInBetweenTakesEffectAtRemap() {
+    void mprotectDuringMigrationTakesEffectAtRemap() {
         Scenario s = PLAIN.then(new Migrate.Isolate(P0))
                 .then(UNMAP)
                 .then(new Mprotect(A, V0, 2, Prot.RW, true))
@@ -266,7 +266,7 @@ class PmdTest extends PathTest {
     }
 
     @Test
-    void aPinnedPageStays() {
+    void aPinnedThpDoesNotMigrate() {
         PINNED.then(new Migrate.Isolate(P0)).fails(UNMAP, Errno.EBUSY);
     }
 

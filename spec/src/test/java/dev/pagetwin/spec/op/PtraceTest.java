@@ -51,7 +51,7 @@ class PtraceTest extends PathTest {
     }
 
     @Test
-    void inBetweenTheReferenceKeepsThePage() {
+    void theTracersReferenceKeepsThePage() {
         Scenario marked = OWNER.then(new LazyFree.Mark(A, V0)).then(POKE);
         marked.fails(new LazyFree.Discard(A, V0, false), Errno.EBUSY)
                 .then(FINISH)
@@ -59,7 +59,7 @@ class PtraceTest extends PathTest {
     }
 
     @Test
-    void afterwardsTheFolioIsDirtyAndStays() {
+    void aPokeLeavesTheFolioDirtyAndResident() {
         Scenario done = OWNER.then(new LazyFree.Mark(A, V0)).then(POKE).then(FINISH);
         done.fails(new LazyFree.Discard(A, V0, false), Errno.EBUSY).readsTag(A, V0, 7);
     }

@@ -37,7 +37,7 @@ class RangeCallsTest extends PathTest {
             .then(new Shmem.Mmap(A, V0, 1, Offset.of(0), Prot.RW, true));
 
     @Test
-    void munmapTakesTheVmasAtOnceAndLeavesTheEntriesToZap() {
+    void munmapTakesTheVmasAtOnceAndLeavesThePtesToZap() {
         Machine m = TWO.then(new Munmap(A, V0, 2)).machine();
 
         assertThat(m.mm(A).vmas().isEmpty()).isTrue();
@@ -94,7 +94,7 @@ class RangeCallsTest extends PathTest {
     }
 
     @Test
-    void aChildHasNothingOfWhatForkLeavesOut() {
+    void aChildDoesNotInheritADontforkVma() {
         Machine m = TWO.stg(A, V0, 7)
                 .then(new MadviseFork(A, V0, 1, ForkAdvice.DONTFORK))
                 .fork(A, B)

@@ -71,7 +71,7 @@ class ReclaimTest extends PathTest {
     }
 
     @Test
-    void unmapMakesTheEntryAUserOfTheSlot() {
+    void unmapInstallsASwapEntryThatUsesTheSlot() {
         Machine m = UNMAPPED.machine();
         assertThat(m.mm(A).swap(V0)).isEqualTo(new Pte.Swap(S0, true));
         assertThat(m.users(S0)).isEqualTo(1);
@@ -79,7 +79,7 @@ class ReclaimTest extends PathTest {
     }
 
     @Test
-    void unmapHandsTheEntrysDirtinessToTheFolio() {
+    void unmapMovesTheDirtyBitToTheFolio() {
         Scenario clean = WRITTEN.drop(P0).swapIn(A, V0, P0).then(ISOLATE);
         assertThat(clean.unmap(A, V0).machine().folio(P0).dirty())
                 .as("clean entry, clean folio")
@@ -89,7 +89,7 @@ class ReclaimTest extends PathTest {
     }
 
     @Test
-    void unmapThatFailsPutsTheOldEntryBack() {
+    void unmapThatFailsPutsTheOldPteBack() {
         assertThat(ISOLATED.fails(UNMAP_NO_COUNT, Errno.ENOMEM).machine()).isEqualTo(ISOLATED.machine());
         Scenario atUnmap = owner(AT_UNMAP).addToSwap(P0, S0);
         assertThat(atUnmap.fails(UNMAP_NO_TAGS, Errno.ENOMEM).machine()).isEqualTo(atUnmap.machine());

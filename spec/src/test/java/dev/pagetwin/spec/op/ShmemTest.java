@@ -135,7 +135,7 @@ class ShmemTest extends PathTest {
     }
 
     @Test
-    void sharedWritableEntriesAreFineForSeveral() {
+    void severalProcessesMayMapAPageWritable() {
         Machine m = BOTH.machine();
         assertThat(m.mm(A).presentAt(V0).prot()).isEqualTo(Prot.RW);
         assertThat(m.mm(B).presentAt(V1).prot()).isEqualTo(Prot.RW);
@@ -143,7 +143,7 @@ class ShmemTest extends PathTest {
     }
 
     @Test
-    void mprotectMakesASharedEntryWritableAtOnce() {
+    void mprotectMakesASharedPteWritableAtOnce() {
         Machine m = OWNER.protect(A, V0, Prot.RO, false)
                 .protect(A, V0, Prot.RW, false)
                 .machine();
@@ -154,7 +154,7 @@ class ShmemTest extends PathTest {
     // ---- what the file keeps
 
     @Test
-    void forkCopiesNoEntryAndProtectsNone() {
+    void forkCopiesNoPteAndProtectsNone() {
         Machine m = OWNER.then(new Fork(A, B)).machine();
         assertThat(m.mm(A).call()).isNull();
         assertThat(m.mm(A).presentAt(V0).prot()).isEqualTo(Prot.RW);
@@ -163,13 +163,13 @@ class ShmemTest extends PathTest {
     }
 
     @Test
-    void forkPassesOverSharedEntriesToPrivateOnes() {
+    void forkSkipsSharedPtesToPrivateOnes() {
         Machine m = OWNER.tagged(A, V1, P1).fork(A, B).machine();
         assertThat(m.mm(B).ptes().keys()).containsExactly(V1);
     }
 
     @Test
-    void dontneedDropsTheEntryAlone() {
+    void dontneedDropsThePteAlone() {
         Scenario dropped = OWNER.then(new Madvise(A, V0, 1, Advice.DONTNEED)).zapAll(A);
         assertThat(dropped.machine().mm(A).ptes().isEmpty()).isTrue();
         dropped.then(READ_FAULT).reads(A, V0, 5).readsTag(A, V0, 6);
@@ -183,7 +183,7 @@ class ShmemTest extends PathTest {
     }
 
     @Test
-    void anEntryWhoseVmaIsGoneIsStillTheFiles() {
+    void aPteStillMapsTheFileAfterItsVmaIsRemoved() {
         OWNER.then(new Munmap(A, V0, 1))
                 .store(A, V0, 9)
                 .zapAll(A)
@@ -193,7 +193,7 @@ class ShmemTest extends PathTest {
     }
 
     @Test
-    void aHoleThatIsPunchedForgetsAndUnmaps() {
+    void punchingAHoleDiscardsAndUnmapsThePage() {
         Scenario punched = BOTH.then(PUNCH);
         assertThat(punched.machine().free(P0)).isTrue();
         assertThat(punched.machine().mm(A).ptes().isEmpty()).isTrue();
@@ -209,7 +209,7 @@ class ShmemTest extends PathTest {
     }
 
     @Test
-    void aPagePunchedOnItsWayOutIsNotWritten() {
+    void aPagePunchedDuringReclaimIsNotWritten() {
         Machine m =
                 WRITTEN.then(PUNCH).then(new Reclaim.Writeback(P0, Alloc.OK)).machine();
         assertThat(m.free(P0)).isTrue();
@@ -223,7 +223,7 @@ class ShmemTest extends PathTest {
     }
 
     @Test
-    void mremapPassesOverAnEntryThatReclaimTookMeanwhile() {
+    void mremapSkipsAPteThatReclaimTookMeanwhile() {
         Machine m = OWNER.then(new Mremap(A, V0, 1, 1, V2))
                 .then(ISOLATE)
                 .then(UNMAP)
@@ -268,7 +268,7 @@ class ShmemTest extends PathTest {
     }
 
     @Test
-    void whereTagsAreSavedAtUnmapASharedPagesAreSavedAtWritepage() {
+    void shmemTagsAreSavedAtWritepageEvenIfTheDesignSavesAtUnmap() {
         Scenario unmapped = boot(AT_UNMAP)
                 .then(map(true))
                 .then(ADD)
@@ -287,7 +287,7 @@ class ShmemTest extends PathTest {
     // ---- and back
 
     @Test
-    void tagsSurviveTheWayThroughTheFile() {
+    void tagsSurviveShmemSwap() {
         in(SWAPPED).reads(A, V0, 5).readsTag(A, V0, 6);
     }
 

@@ -33,7 +33,7 @@ class SoftOfflineTest extends PathTest {
     }
 
     @Test
-    void theFrameIsBlankAndNeverHandedOutAgain() {
+    void theFrameIsBlankAndNeverAllocatedAgain() {
         Machine m = OUT.machine();
         assertThat(m.folio(P0)).isEqualTo(Folio.NEW.withLock(FolioLock.OFFLINE));
         assertThat(m.page(P0)).isEqualTo(m.blank());

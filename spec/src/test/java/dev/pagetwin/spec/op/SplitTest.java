@@ -74,7 +74,7 @@ class SplitTest extends PathTest {
     }
 
     @Test
-    void theNewFoliosMayBeLargeAndUnlike() {
+    void theNewFoliosMayHaveDifferentOrders() {
         Scenario fours = eight().then(new Split(P1, false, 2, false));
         assertThat(orders(fours)).containsExactly(2, 2);
         assertThat(orders(eight().then(new Split(P1, false, 0, true)))).containsExactly(0, 0, 0, 0, 2);

@@ -124,7 +124,7 @@ class StorageTest extends PathTest {
     }
 
     @Test
-    void whereTheBlockHoldsDataTheEntryWaits() {
+    void whereTheBlockHoldsDataThePteWaits() {
         assertThat(entry(WAITS, V0)).isEqualTo(new Pte.Present(P2, Prot.RW, true, true).waiting());
         assertThat(reserved(WAITS.machine(), P2)).isFalse();
         assertThat(WAITS.machine().page(P2).tagged()).isFalse();
@@ -134,7 +134,7 @@ class StorageTest extends PathTest {
     }
 
     @Test
-    void aBlockThatOthersHaveIsShared() {
+    void aReservedBlockIsShared() {
         Machine m = BOOT.tagged(A, V0, P2).tagged(A, V1, P3).machine();
         assertThat(m.users(P10)).containsExactly(P2, P3);
     }
@@ -160,7 +160,7 @@ class StorageTest extends PathTest {
     }
 
     @Test
-    void mprotectMakesAnEntryWaitAndSoTheProgramsDataStaysWhereItIs() {
+    void mprotectMakesAPteWaitAndSoTheProgramsDataStaysWhereItIs() {
         Scenario s = DATA.untagged(A, V0, P2).store(A, V0, 5).protect(A, V0, Prot.RW, true);
         assertThat(entry(s, V0).waits()).isTrue();
         s.protect(A, V0, Prot.NONE, false).shows(m -> m.mm(A).presentAt(V0).waits(), false);
@@ -228,7 +228,7 @@ class StorageTest extends PathTest {
     }
 
     @Test
-    void triesBeginAnewWithTheNextBlock() {
+    void theRetryCountResetsForEachBlock() {
         Scenario s = LARGE.untagged(B, V0, P10)
                 .untagged(B, V1, P11)
                 .then(new Mmap(A, V0, 4, Prot.RW, true))
@@ -251,7 +251,7 @@ class StorageTest extends PathTest {
     }
 
     @Test
-    void whereBlockAndPageArePinnedThereIsNoWayOn() {
+    void aFaultCannotProceedIfBlockAndPageArePinned() {
         Scenario pinned = DATA.then(new Storage.Pin(B, V0, true))
                 .untagged(A, V0, P2)
                 .then(new Pin(A, V0, true))
@@ -324,7 +324,7 @@ class StorageTest extends PathTest {
     }
 
     @Test
-    void aPinnedPageInTheBlockHasNoWayOn() {
+    void aPinnedPageInTheBlockCannotProceed() {
         Scenario pinned =
                 BOOT.untagged(A, V0, P10).then(new Storage.Pin(A, V0, true)).protect(A, V0, Prot.RW, true);
         assertThat(pinned.fails(EVACUATE, Errno.EFAULT).machine()).isEqualTo(pinned.machine());
@@ -348,7 +348,7 @@ class StorageTest extends PathTest {
     // ---- tags of a page without storage
 
     @Test
-    void tagsThatArriveBeforeTheStorageAreThereWithIt() {
+    void tagsRestoredBeforeStorageIsReservedSurvive() {
         assertThat(entry(AHEAD, V0).waits()).isTrue();
         assertThat(AHEAD.machine().page(P2).tagged()).isTrue();
         Page kept = AHEAD.machine().page(P2);
@@ -384,7 +384,7 @@ class StorageTest extends PathTest {
     // ---- free
 
     @Test
-    void theBlockIsGivenBackWithItsLastUser() {
+    void theBlockIsReleasedWithItsLastUser() {
         Scenario oneFreed = freed(BOOT.tagged(A, V0, P2).tagged(A, V1, P3), A, V0);
         assertThat(oneFreed.machine().users(P10)).containsExactly(P3);
         assertThat(oneFreed.machine().unavailableForData(P10)).isTrue();

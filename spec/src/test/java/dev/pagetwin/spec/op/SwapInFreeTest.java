@@ -29,7 +29,7 @@ class SwapInFreeTest extends PathTest {
     private static final Scenario GIVEN = READ.then(SLOT);
 
     @Test
-    void theSlotIsGivenBackBeforeTheEntryIsSet() {
+    void theSlotIsFreedBeforeThePteIsSet() {
         Machine m = GIVEN.machine();
         assertThat(m.slot(S0).state()).isEqualTo(SlotState.IN_SLOT_CACHE);
         assertThat(m.mappings(P1)).isZero();
@@ -38,7 +38,7 @@ class SwapInFreeTest extends PathTest {
     }
 
     @Test
-    void theSlotsNextOwnerChangesNothingForThePageThatIsComingBack() {
+    void reusingTheSlotDoesNotAffectThePageBeingSwappedIn() {
         Scenario others = Scenario.boot()
                 .tagged(A, V0, P0)
                 .stg(A, V0, 6)
@@ -57,7 +57,7 @@ class SwapInFreeTest extends PathTest {
     }
 
     @Test
-    void afterwardsThePageIsItsEntrysAlone() {
+    void afterSwapInOnlyThePteReferencesThePage() {
         Machine m = GIVEN.then(ENTRY).machine();
         assertThat(m.mm(A).presentAt(V0)).isEqualTo(new Pte.Present(P1, Prot.RO, true, false));
         assertThat(m.page(P1)).isEqualTo(OWNER.machine().page(P0));

@@ -70,7 +70,7 @@ class SwapInTest extends PathTest {
     }
 
     @Test
-    void mapRestoresTheTagsAndInstallsAReadOnlyEntry() {
+    void mapRestoresTheTagsAndInstallsAReadOnlyPte() {
         Machine m = READ.then(MAP).machine();
         assertThat(m.page(P1)).isEqualTo(OWNER.machine().page(P0));
         assertThat(m.mm(A).presentAt(V0)).isEqualTo(new Pte.Present(P1, Prot.RO, true, false));

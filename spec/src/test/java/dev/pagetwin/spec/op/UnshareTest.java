@@ -31,7 +31,7 @@ class UnshareTest extends PathTest {
     private static final Op COPY_BUSY = new Unshare.Copy(A, V0, P1, true);
 
     @Test
-    void thePageOfOneOwnerIsExclusiveAndItsEntryStays() {
+    void thePageOfOneOwnerIsExclusiveAndItsPteStays() {
         Machine m = LEFT.addToSwap(P0, S0).putback(P0).then(REUSE).machine();
         assertThat(m.page(P0).exclusive()).isTrue();
         assertThat(m.slot(S0).state()).isEqualTo(SlotState.IN_SLOT_CACHE);
@@ -53,7 +53,7 @@ class UnshareTest extends PathTest {
     }
 
     @Test
-    void aCopyIsNotMappedWhereTheEntryHasChanged() {
+    void aCopyIsNotMappedWhereThePteHasChanged() {
         Scenario taken = SHARED.then(COPY).addToSwap(P0, S0).unmap(A, V0);
         assertThat(taken.fails(new Cow.Map(A), Errno.EAGAIN).machine().free(P1)).isTrue();
     }

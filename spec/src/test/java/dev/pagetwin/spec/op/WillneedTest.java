@@ -39,7 +39,7 @@ class WillneedTest extends PathTest {
     }
 
     @Test
-    void inASharedVmaItIsTheFilesEntry() {
+    void readsTheFilesSwapEntryInASharedVma() {
         Scenario out = BOOT.then(new Shmem.Mmap(A, V0, 1, Offset.of(0), Prot.RW, false))
                 .then(new Shmem.Add(Offset.of(0), P0))
                 .then(new Pageout.Isolate(P0))

@@ -23,13 +23,13 @@ class ZapTest extends PathTest {
     private static final Op ZAP = new Zap(A);
 
     @Test
-    void theLastMappingTakesThePageAlong() {
+    void zappingTheLastMappingFreesThePage() {
         Machine m = OWNER.then(new Munmap(A, V0, 1)).then(ZAP).machine();
         assertThat(m).isEqualTo(Scenario.boot().machine());
     }
 
     @Test
-    void entriesGoInTheOrderOfAddresses() {
+    void ptesAreZappedInAddressOrder() {
         Scenario s = OWNER.tagged(A, V1, P1).then(new Munmap(A, V0, 2)).then(ZAP);
         assertThat(s.machine().mm(A).ptes().keys()).containsExactly(V1);
         assertThat(s.then(ZAP).machine().mm(A).call()).isNull();
@@ -43,7 +43,7 @@ class ZapTest extends PathTest {
     }
 
     @Test
-    void theEntryHandsItsDirtinessToTheFolio() {
+    void zapMovesTheDirtyBitToTheFolio() {
         Machine m = OWNER.fork(A, B).then(new Munmap(A, V0, 1)).then(ZAP).machine();
         assertThat(m.folio(P0).dirty()).isTrue();
     }
@@ -57,7 +57,7 @@ class ZapTest extends PathTest {
     }
 
     @Test
-    void theLastUserOfASlotTakesItsUnmappedCachedPageAlong() {
+    void theLastUserOfASlotFreesItsUnmappedCachedPage() {
         Scenario ahead = OWNER.swapOut(A, V0, S0).then(new Readahead(S0, P1));
         Machine m = ahead.then(new Munmap(A, V0, 1)).then(ZAP).machine();
         assertThat(m.free(P1)).isTrue();

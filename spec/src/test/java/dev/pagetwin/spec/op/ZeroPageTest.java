@@ -36,19 +36,19 @@ class ZeroPageTest extends PathTest {
     }
 
     @Test
-    void itReadsAsZeroAndTakesNoFrame() {
+    void readsAsZeroAndUsesNoFrame() {
         Scenario s = zero(true).reads(A, V0, 0).readsTag(A, V0, 0);
         assertThat(s.machine().mm(A).zero(V0)).isEqualTo(new Pte.Zero(true, true));
         assertThat(s.machine().folios().isEmpty()).isTrue();
     }
 
     @Test
-    void withoutTheAttributeItsTagsCannotBeRead() {
+    void tagsCannotBeReadThroughAnUntaggedPte() {
         zero(false).reads(A, V0, 0).rejects(new Ldg(A, V0, 0), Rejection.NOT_TAGGED);
     }
 
     @Test
-    void itIsNeverWritten() {
+    void theZeroPageIsNeverWritten() {
         zero(true)
                 .rejects(new Store(A, V0, 1), Rejection.NOT_ACCESSIBLE)
                 .rejects(new Stg(A, V0, 0, 1), Rejection.NOT_ACCESSIBLE)
@@ -71,13 +71,13 @@ class ZeroPageTest extends PathTest {
     }
 
     @Test
-    void forkGivesItToTheChildWhichWritesForItself() {
+    void aChildInheritsTheZeroPageAndCopiesOnWrite() {
         Scenario s = zero(true).fork(A, B).then(WRITE).stg(A, V0, 7).readsTag(B, V0, 0);
         s.then(new ZeroPage.Cow(B, V0, P1)).readsTag(B, V0, 0).readsTag(A, V0, 7);
     }
 
     @Test
-    void mprotectClosesItAndOpensItTaggedWithoutTouchingAPage() {
+    void mprotectChangesAccessAndTaggingWithoutTouchingAPage() {
         Scenario closed = zero(false).protect(A, V0, Prot.NONE, false);
         closed.rejects(new Load(A, V0), Rejection.NOT_ACCESSIBLE);
         Scenario tagged = closed.then(new Mprotect(A, V0, 1, Prot.RW, true))
@@ -87,7 +87,7 @@ class ZeroPageTest extends PathTest {
     }
 
     @Test
-    void zapDropsItAndMremapMovesIt() {
+    void zapAndMremapHandleTheZeroPage() {
         Machine zapped = zero(true)
                 .then(new Madvise(A, V0, 1, Advice.DONTNEED))
                 .then(new Zap(A))

@@ -88,7 +88,7 @@ class FeaturesTest {
     }
 
     @Test
-    void namesMayHaveAnyOrderAReleaseOrBeFormerOnes() {
+    void acceptsAnyFeatureOrderReleasesAndFormerNames() {
         assertThat(Presets.get("swapoff+fork")).isSameAs(Presets.get("tiny-unuse"));
         assertThat(Presets.get("swapoff+fork@linux-7.3").features()).containsExactly("fork", "swapoff");
         assertThat(Presets.named("fork+")).isNull();

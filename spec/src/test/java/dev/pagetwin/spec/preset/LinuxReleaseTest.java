@@ -26,7 +26,7 @@ final class LinuxReleaseTest {
     }
 
     @Test
-    void slotsWaitOnlyWhereTheReleaseLetsThem() {
+    void onlySomeReleasesHaveASwapSlotCache() {
         assertThat(Presets.family("tiny@linux-7.3"))
                 .noneMatch(held -> held.bounds().profile().slotCache());
         assertThat(Presets.family("tiny@linux-6.12"))

@@ -50,7 +50,7 @@ class PresetTest {
     }
 
     @TestFactory
-    Stream<DynamicTest> everyFrozenTextTakesSomethingAway() {
+    Stream<DynamicTest> everyFrozenPatternDisablesAnOperation() {
         return each(preset -> {
             List<List<Op>> alphabet = preset.alphabet();
             Map<String, Integer> sizes = new HashMap<>();
@@ -180,7 +180,7 @@ class PresetTest {
     // ---- families
 
     @Test
-    void aFamilyIsAllThatBeginWithItsName() {
+    void aFamilyIsAllPresetsWithItsPrefix() {
         List<Preset> tiny = Presets.family("tiny");
         assertThat(tiny).hasSizeGreaterThan(1).allMatch(p -> p.name().startsWith("tiny-"));
         assertThat(tiny)
@@ -193,7 +193,7 @@ class PresetTest {
     }
 
     @Test
-    void aPresetIsAFamilyOfItsOwnByItsName() {
+    void aPresetsNameSelectsOnlyThatPreset() {
         for (Preset preset : Presets.HAND_WRITTEN) {
             assertThat(Presets.named(preset.name())).isSameAs(preset);
             assertThat(Presets.family(preset.name())).containsExactly(preset);

@@ -74,14 +74,14 @@ class BlocksTest {
 
     @ParameterizedTest
     @MethodSource("impossible")
-    void aRegionThatCannotHoldItsTagsIsRefusedInOneLine(
+    void aRegionThatCannotHoldItsTagsIsRejectedInOneLine(
             String wrong, int memStart, int memPages, int tagStart, int tagPages, int blockPages, int ratio) {
         assertThatThrownBy(() -> new Region(memStart, memPages, tagStart, tagPages, blockPages, ratio))
                 .hasMessage("region: " + wrong);
     }
 
     @Test
-    void aRegionMayHaveItsTagsInFrontRightBehindOrWithSomeToSpare() {
+    void tagPagesMayPrecedeFollowOrExceedTheirData() {
         assertThat(new Region(2, 64, 0, 2, 2, 32).memPages()).isEqualTo(64);
         assertThat(new Region(0, 64, 64, 9, 3, 32).tagPages()).isEqualTo(9);
     }

@@ -44,7 +44,7 @@ class ArchitectureTest {
             .importPackages("dev.pagetwin");
 
     @Test
-    void theThreeModulesAreAllRead() {
+    void importsSpecImplAndChecker() {
         for (String module : new String[] {"spec", "impl", "checker"}) {
             assertThat(CLASSES).as(module).anyMatch(c -> c.getPackageName().startsWith("dev.pagetwin." + module));
         }
@@ -123,7 +123,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void theEngineKnowsNothingOfPages() {
+    void engineDoesNotDependOnTheMemoryModel() {
         classes()
                 .that()
                 .resideInAPackage("dev.pagetwin.checker.model.engine..")
@@ -138,7 +138,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void theTwinKnowsNothingAboveIt() {
+    void twinDoesNotDependOnHigherLayers() {
         noClasses()
                 .that()
                 .resideInAPackage("dev.pagetwin.checker.model.twin..")

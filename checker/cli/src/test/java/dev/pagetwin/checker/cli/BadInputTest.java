@@ -74,7 +74,7 @@ class BadInputTest {
     }
 
     @Test
-    void nearMissesAreGuessed() {
+    void suggestsTheClosestName() {
         bad(
                 "pagetwin: --design: found 'mtee', expected a design or a class; did you mean mte? see pagetwin list designs",
                 "check",
@@ -131,7 +131,7 @@ class BadInputTest {
     }
 
     @Test
-    void everyBadFileGetsItsLine() throws IOException {
+    void reportsEachBadFileOnItsOwnLine() throws IOException {
         Files.writeString(temp.resolve("a.cex"), "");
         Files.writeString(temp.resolve("b.cex"), "cex 2\n");
         CliRun result = CliRun.of("replay", temp);
@@ -150,7 +150,7 @@ class BadInputTest {
     }
 
     @Test
-    void designThatIsNotThere() {
+    void missingDesignClass() {
         bad(
                 "pagetwin: design no.Such: no such class on the class path [" + temp + "]",
                 "check",
@@ -170,7 +170,7 @@ class BadInputTest {
     }
 
     @Test
-    void classThatIsNoDesign() {
+    void classThatDoesNotImplementADesign() {
         bad(
                 "pagetwin: design java.lang.String: does not implement dev.pagetwin.impl.arch.ArchHooks, PageTableHooks or TagStorageHooks",
                 "check",
@@ -203,7 +203,7 @@ class BadInputTest {
     }
 
     @Test
-    void linesStayLines() {
+    void errorsStayOnOneLine() {
         assertThat(CliRun.of("help", "a\nb\u001b[31m\u202ec").err())
                 .hasLineCount(1)
                 .contains("'a b?[31m?c'");
@@ -215,7 +215,7 @@ class BadInputTest {
     }
 
     @Test
-    void aWordOfListMustSelectCalls() {
+    void listFilterMustMatchACall() {
         bad("pagetwin: list calls: found 'mmop', expected a part of a call's name", "list", "calls", "mmop");
         bad("pagetwin: mmap: has no effect with list bugs", "list", "bugs", "mmap");
     }

@@ -52,7 +52,7 @@ class BlessTest {
     }
 
     @Test
-    void proseStaysWithItsSteps() throws IOException {
+    void keepsTheDescriptionWhileTheStepsAreUnchanged() throws IOException {
         edit("---\\n\\z", "why      The flag stays because nobody clears it.\n---\n");
         edit("(?m)^title .*(\\n .*)*$", "title    A better title");
         edit("(?m)^#.*(\\n#.*)*$", "# A better description");

@@ -87,7 +87,7 @@ class CommandsTest {
     }
 
     @Test
-    void checkIsTheSameTwice() {
+    void checkIsDeterministic() {
         Object[] args = {"check", "--steps", 4000, "--seed", 7, "--counterexamples", smallCorpus, "--json"};
         JsonObject json = timeless(CliRun.of(args));
         assertThat(timeless(CliRun.of(args))).isEqualTo(json);
@@ -97,7 +97,7 @@ class CommandsTest {
     }
 
     @Test
-    void checkFollowsTheClock() {
+    void checkStopsAtItsTimeLimit() {
         CliRun result =
                 CliRun.of("check", "--for", "300ms", "--preset", "small", "--counterexamples", smallCorpus, "--json");
         assertThat(json(result).getAsJsonArray("presets"))
@@ -106,7 +106,7 @@ class CommandsTest {
     }
 
     @Test
-    void checkFailsIfACounterexampleDoesNotHold() throws IOException {
+    void checkFailsIfACounterexampleDoesNotReproduce() throws IOException {
         String text = Files.readString(smallCorpus.resolve("free-keeps-flag.cex"));
         Path file = Files.writeString(
                 temp.resolve("other.cex"),
@@ -149,7 +149,7 @@ class CommandsTest {
     }
 
     @Test
-    void foreignDesignThatIsRightAgrees() {
+    void correctUserDesignPasses() {
         CliRun result = CliRun.of("check", "--design", OwnDesign.class.getName(), "--steps", 20_000);
         assertThat(result.code()).isIn(ExitCode.PASS, ExitCode.INCONCLUSIVE);
         assertThat(result.out()).contains("tags are saved and zeroed where the design");
@@ -171,7 +171,7 @@ class CommandsTest {
     }
 
     @Test
-    void replayHolds() {
+    void replayReproducesCommittedCounterexamples() {
         CliRun result = CliRun.of("replay", smallCorpus);
         assertThat(result.code()).isEqualTo(ExitCode.PASS);
         assertThat(result.err()).isEmpty();
@@ -182,7 +182,7 @@ class CommandsTest {
     }
 
     @Test
-    void aBugIsAsGoodAsItsFile() {
+    void acceptsABugNameInPlaceOfItsFile() {
         CliRun result = CliRun.of("show", FAST.get(0));
         assertThat(result)
                 .isEqualTo(CliRun.of(
@@ -200,7 +200,7 @@ class CommandsTest {
     }
 
     @Test
-    void aCrashHasAPlace() {
+    void reportsTheLocationOfACrash() {
         CliRun result = CliRun.of(
                 "check", "--design", "example.BeyondTags", "--preset", "tiny-swap", "--steps", 20_000, "--out", temp);
         assertThat(result.code()).isEqualTo(ExitCode.FAIL);
@@ -271,7 +271,7 @@ class CommandsTest {
     }
 
     @Test
-    void listsHaveEverything() {
+    void listsAreComplete() {
         assertThat(list("bugs")).hasSize(SeededBugs.ALL.size());
         assertThat(list("calls")).hasSize(CallType.values().length);
         assertThat(CliRun.of("list", "calls").out())

@@ -18,7 +18,7 @@ class EngineTest {
                 "explore --shards 3 | --shards: found --engine local, expected --engine spark",
                 "check --steps 5 --master local | --master: found --engine local, expected --engine spark",
             })
-    void anEngineThatIsNotThereIsMissedInOneLine(String args, String line) {
+    void reportsAMissingEngineInOneLine(String args, String line) {
         CliRun result = CliRun.of((Object[]) args.split(" "));
         assertThat(result.err()).isEqualTo("pagetwin: " + line + System.lineSeparator());
         assertThat(result.out()).isEmpty();

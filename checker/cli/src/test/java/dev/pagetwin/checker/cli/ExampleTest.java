@@ -73,7 +73,7 @@ class ExampleTest {
     }
 
     @Test
-    void aDesignThatIsRightPasses(@TempDir Path temp) {
+    void correctDesignPasses(@TempDir Path temp) {
         assertThat(Jqwik.run(Correct.class, "randomRunsAgree", temp).failure()).isNull();
         assertThat(Jqwik.run(Correct.class, "everyStateAgrees", temp).failure()).isNull();
     }
@@ -251,7 +251,7 @@ class ExampleTest {
 
     @Test
     @Tag("slow")
-    void tagStorageThatIsReservedLatePassesInAllThatApplies(@TempDir Path temp) throws IOException {
+    void lateTagStorageReservationPassesInAllApplicablePresets(@TempDir Path temp) throws IOException {
         String field = "private int[] users;";
         compileEdited(
                 "CountedBlocks",

@@ -24,7 +24,7 @@ class ExploreCommandTest {
 
     @Test
     @Tag("slow")
-    void aPresetThatHoldsIsExhausted() {
+    void exhaustsAPassingPreset() {
         CliRun result = CliRun.of("explore", "--preset", "tiny-unmap", "--out", temp);
         assertThat(result.err()).isEmpty();
         assertThat(result.code()).isEqualTo(ExitCode.PASS);
@@ -80,7 +80,7 @@ class ExploreCommandTest {
     }
 
     @Test
-    void aDesignOfOnesOwnIsExploredWithoutSymmetry() {
+    void exploresAUserDesignWithoutSymmetry() {
         CliRun own = CliRun.of(
                 "explore",
                 "--preset",
@@ -95,7 +95,7 @@ class ExploreCommandTest {
 
     @Test
     @Tag("slow")
-    void aWrongDesignOfOnesOwnGetsAFile() {
+    void writesACounterexampleForABuggyUserDesign() {
         String design = ForgetfulDesign.class.getName();
         CliRun result = CliRun.of("explore", "--design", design, "--preset", "fork+swapoff", "--out", temp, "--quiet");
         assertThat(result.code()).as(result.toString()).isEqualTo(ExitCode.FAIL);

@@ -76,7 +76,7 @@ class ExportsTest {
     // ---- pages
 
     @Test
-    void huntWritesAPageItsFileAndAnIndex() throws IOException {
+    void huntWritesReportCounterexampleAndIndex() throws IOException {
         assertThat(hunt.code()).isEqualTo(ExitCode.PASS);
         assertThat(names(hunted.resolve("pages"))).containsExactly(BUG + ".cex", BUG + ".html", "index.html");
         assertThat(Files.readString(hunted.resolve("pages/index.html")))
@@ -95,7 +95,7 @@ class ExportsTest {
     }
 
     @Test
-    void showWritesThePageOfAFile() throws IOException {
+    void showWritesAnHtmlReport() throws IOException {
         Path page = temp.resolve("new/page.html");
         CliRun result = CliRun.of("show", file, "--html", page);
         assertThat(result).isEqualTo(new CliRun(ExitCode.PASS, "written to " + page + System.lineSeparator(), ""));
@@ -106,7 +106,7 @@ class ExportsTest {
     }
 
     @Test
-    void exploreWritesThePageOfTheShortest() throws IOException {
+    void exploreWritesAReportOfTheShortestCounterexample() throws IOException {
         CliRun result = CliRun.of(
                 "explore",
                 "--bug",
@@ -128,7 +128,7 @@ class ExportsTest {
 
     @Test
     @Tag("slow")
-    void checkOfAWrongDesignWritesItsPageAndFails() throws Exception {
+    void checkOfABuggyDesignWritesAReportAndFails() throws Exception {
         CliRun.committed(temp, "unuse-forgets-restore");
         CliRun result = CliRun.of(
                 "check",
@@ -178,7 +178,7 @@ class ExportsTest {
     }
 
     @Test
-    void replayReportsFilesThatDoNotHoldAndFilesThatCannotBeRead() throws Exception {
+    void replayReportsStaleAndUnreadableCounterexamples() throws Exception {
         Files.writeString(
                 temp.resolve("other.cex"),
                 Files.readString(file).replace("bug      " + BUG, "bug      zero-page-keeps-old-tags"));
@@ -204,7 +204,7 @@ class ExportsTest {
     }
 
     @Test
-    void sarifLeadsThroughTheLinesOfTheFile() throws IOException {
+    void sarifCodeFlowPointsAtTheCounterexampleLines() throws IOException {
         JsonObject run =
                 json(hunted.resolve("out.sarif")).getAsJsonArray("runs").get(0).getAsJsonObject();
         assertThat(run.getAsJsonObject("automationDetails").get("id").getAsString())
@@ -341,7 +341,7 @@ class ExportsTest {
     }
 
     @Test
-    void whereAFileIsTakenAShellCompletesNamesOfBugs() throws Exception {
+    void fileArgumentsCompleteToBugNames() throws Exception {
         Path script = Files.writeString(
                 temp.resolve("completion"), CliRun.of("completion").out());
         for (String command : List.of("show", "replay", "shrink")) {

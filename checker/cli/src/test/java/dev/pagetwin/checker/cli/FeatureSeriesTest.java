@@ -199,7 +199,7 @@ class FeatureSeriesTest {
     }
 
     @Test
-    void anAddedLineCountsIfOnlyThoseCallsRunIt() {
+    void anAddedLineIsCoveredByCallsFoundOnTheBase() {
         CliRun result =
                 check("""
                 --- a/mm/far.c

@@ -37,7 +37,7 @@ class KernelCommandTest {
     }
 
     @Test
-    void aVersionThatIsNoneIsBadInput() {
+    void unknownVersionIsBadInput() {
         refused(CliRun.of("setup", "--cache", directory, "--kernel", "six"), "kernel 'six': expected newest or");
     }
 

@@ -35,7 +35,7 @@ final class KernelRunCommandsTest {
     }
 
     @Test
-    void aFileThatIsNotThereIsRefusedBeforeAnythingBoots() {
+    void rejectsAMissingFileBeforeBooting() {
         isOneLine(
                 CliRun.of("replay", "--kernel", "6.12", "nowhere.cex", "--cache", cache),
                 "nowhere.cex",

@@ -26,7 +26,7 @@ class ReviewLargeTest {
     }
 
     @Test
-    void mteAsFirstPostedFailsWhereItHasAHoleAndNowhereElse() throws Exception {
+    void postedMteFailsOnlyOnItsKnownBugs() throws Exception {
         assertThat(ReviewCommandTest.strings(
                         ReviewCommandTest.answered("mte-2020", temp, "--posted").getAsJsonArray("questions"), "answer"))
                 .contains("FAIL")

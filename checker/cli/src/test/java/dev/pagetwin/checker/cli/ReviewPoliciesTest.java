@@ -31,7 +31,7 @@ class ReviewPoliciesTest {
     }
 
     @Test
-    void theDocumentHasEveryRow() {
+    void jsonHasEveryRow() {
         JsonObject json = JsonParser.parseString(ran(" --json --seed 2").out()).getAsJsonObject();
         assertThat(json.get("verdict").getAsString()).isEqualTo("pass");
         assertThat(json.get("seed").getAsLong()).isEqualTo(2);

@@ -132,7 +132,7 @@ class RunLitmusTest {
     }
 
     @Test
-    void aMistakeNeedsNoKernel() {
+    void reportsSyntaxErrorsWithoutAKernel() {
         CliRun result = CliRun.of("run", "--linux", directory.resolve("none"), write("", "mmap; lod"));
         assertThat(result.code()).isEqualTo(ExitCode.BAD_INPUT);
         assertThat(result.err()).hasLineCount(1).contains("t.litmus:2:1: found 'lod'");

@@ -113,7 +113,7 @@ class RunWatchTest {
     }
 
     @Test
-    void endsAtWhatNoSaveCanCorrect() {
+    void exitsOnErrorsThatEditingCannotFix() {
         assertThat(linux.run(root, "run", "--watch", "-").err()).contains("expected a file that can be read again");
         assertThat(linux.run(root, "run", "--watch", "--bisect", "a.litmus").err())
                 .contains("--bisect: has no effect");

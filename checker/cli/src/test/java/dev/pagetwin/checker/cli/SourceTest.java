@@ -49,14 +49,14 @@ class SourceTest {
     }
 
     @Test
-    void aStoreThatIsRightHolds() throws Exception {
+    void correctStorePasses() throws Exception {
         CliRun result = check(store("", ""));
         assertThat(result.err()).isEmpty();
         assertThat(result.out()).contains("design tagstore.c").contains("PASS: 6,000 random steps in 2 presets");
     }
 
     @Test
-    void itIsExhaustedLikeTheReference() throws Exception {
+    void exhaustiveSearchMatchesTheReference() throws Exception {
         CliRun result = CliRun.of("explore", "--source", store("", ""), "--preset", "tiny-storage-swap", "--out", temp);
         assertThat(result.out()).containsPattern("all of 20,263 states ");
     }
@@ -69,7 +69,7 @@ class SourceTest {
     }
 
     @Test
-    void aBlockThatIsNotFreedIsLostWithItsLine() throws Exception {
+    void reportsALeakedAllocationWithItsLine() throws Exception {
         CliRun result = check(store("kfree\\(tags\\);", ""));
         assertThat(result.code()).isEqualTo(ExitCode.FAIL);
         assertThat(result.out()).containsPattern("tagstore.c:[0-9]+: a block of 128 bytes is leaked");

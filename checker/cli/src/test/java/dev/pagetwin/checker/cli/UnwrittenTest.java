@@ -49,12 +49,12 @@ class UnwrittenTest {
     }
 
     @Test
-    void aReaderThatLeavesIsNoFault() {
+    void brokenPipeIsNotAnError() {
         assertThat(printed("Broken pipe").writeError()).isNull();
     }
 
     @Test
-    void aFullDiskIsOne() {
+    void fullDiskIsAnError() {
         assertThat(printed("No space left on device").writeError())
                 .isEqualTo("the results cannot be printed, no space left on device");
     }

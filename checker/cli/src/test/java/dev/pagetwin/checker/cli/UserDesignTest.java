@@ -42,22 +42,22 @@ class UserDesignTest {
     }
 
     @Test
-    void aHookThatDoesNotReturnIsFound() throws DesignException {
+    void detectsAHookThatNeverReturns() throws DesignException {
         assertThat(found(EndlessTags.class)).endsWith("EndlessTags.java:10: does not return from swapRestore");
     }
 
     @Test
-    void aHookThatWaitsForALockForEverIsFound() throws DesignException {
+    void detectsADeadlockedHook() throws DesignException {
         assertThat(found(WaitingTags.class)).endsWith("WaitingTags.java:12: does not return from swapRestore");
     }
 
     @Test
-    void aBufferThatIsLostIsFound() throws DesignException {
+    void detectsALeakedBuffer() throws DesignException {
         assertThat(found(LosingTags.class)).contains("a tag buffer that was never freed");
     }
 
     @Test
-    void aBufferThatIsLostIsFoundWhereEveryStateIsLookedAt() throws DesignException, IOException {
+    void exhaustiveSearchDetectsALeakedBuffer() throws DesignException, IOException {
         assertThat(failing(SlotTags.class)).isNull();
         assertThat(failing(LosingTags.class)).isNotNull();
     }

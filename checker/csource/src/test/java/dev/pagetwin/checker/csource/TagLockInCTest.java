@@ -53,12 +53,12 @@ class TagLockInCTest {
     }
 
     @Test
-    void theTagLockKeepsThem() throws Exception {
+    void theTagLockPreservesTags() throws Exception {
         assertThat(race("", "try_page_mte_tagging", "")).isNull();
     }
 
     @Test
-    void aSpinlockKeepsThem() throws Exception {
+    void aSpinlockPreservesTags() throws Exception {
         assertThat(race("spin_lock(&init_lock)", "!page_mte_tagged", "spin_unlock(&init_lock)"))
                 .isNull();
     }

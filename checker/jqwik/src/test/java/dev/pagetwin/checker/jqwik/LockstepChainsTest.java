@@ -112,7 +112,7 @@ class LockstepChainsTest {
     }
 
     @Test
-    void theSeedDecidesTheChainsAndTriesTheirNumber() {
+    void seedAndTriesDetermineTheChains() {
         LockstepChains chains =
                 LockstepChains.of("mte", "tiny-swap", "swap+fork").withMaxSteps(20);
         Jqwik.Result result = run(chains);

@@ -26,7 +26,7 @@ class RepairedDesignsTest {
 
         @Property(seed = "1", tries = 300)
         @StatisticsReport(onFailureOnly = true)
-        void agrees(@ForAll("chains") ActionChain<Twin> chain) {
+        void repairedDesignMatchesTheSpecification(@ForAll("chains") ActionChain<Twin> chain) {
             chain.run();
         }
 

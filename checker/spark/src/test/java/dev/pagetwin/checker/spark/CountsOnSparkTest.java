@@ -87,7 +87,7 @@ if (design == null) { name = null; } else if (bugId == null) { name = new Design
     }
 
     @Test
-    void aDeadlockHasTheTraceThatItHasHere() throws IOException {
+    void aDeadlockHasTheSameTraceAsLocally() throws IOException {
         SeededBug bug = Objects.requireNonNull(SeededBugs.named("migration-waits-for-swap-fault"));
         Question question = Question.all(Presets.get(bug.preset()), bug.design(), true)
                 .onlyMatching(bug::shownBy)
@@ -108,7 +108,7 @@ if (design == null) { name = null; } else if (bugId == null) { name = new Design
 
     @ParameterizedTest
     @MethodSource("someBugs")
-    void aBugHasTheTraceThatItHasHere(SeededBug bug) throws IOException {
+    void aBugHasTheSameTraceAsLocally(SeededBug bug) throws IOException {
         Preset preset = Objects.requireNonNull(Presets.named(bug.preset()));
         Question question = Question.all(preset, bug.design(), true)
                 .onlyMatching(bug::shownBy)

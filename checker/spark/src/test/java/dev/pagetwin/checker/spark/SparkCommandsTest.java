@@ -135,7 +135,7 @@ class SparkCommandsTest {
     }
 
     @Test
-    void aCheckReachesTheSame() throws IOException {
+    void aCheckHasTheSameCoverageAsLocally() throws IOException {
         Path caught = Files.createDirectory(temp.resolve("caught"));
         CliRun.committed(caught, "unuse-forgets-restore");
         Object[] args = {

@@ -34,7 +34,7 @@ class TagStoreTest {
     }
 
     @Test
-    void thereIsNoneLeftWhenAllHaveUsers() {
+    void allocationFailsWhenAllDescriptorsAreInUse() {
         store.use(store.claim(0, LAST), 1);
         assertThat(store.hasFree()).isTrue();
         store.use(store.claim(4, LAST), 1);
@@ -43,7 +43,7 @@ class TagStoreTest {
     }
 
     @Test
-    void theLastUserTakesTheTagsOfTheWholeRange() {
+    void theLastUserFreesTheTagsOfTheWholeRange() {
         int descriptor = store.claim(0, LAST);
         store.use(descriptor, 1);
         store.use(descriptor, 1);
@@ -56,7 +56,7 @@ class TagStoreTest {
     }
 
     @Test
-    void usersStayCountableHoweverManyThereAre() {
+    void userCountsDoNotOverflow() {
         int descriptor = store.claim(0, LAST);
         for (int i = 0; i < 1000; i++) {
             store.use(descriptor, 1);

@@ -55,14 +55,14 @@ class ContpteAgeTest {
     }
 
     @Test
-    void reclaimClearsTheFlagInAllEntriesAndUnfoldsNone() {
+    void reclaimClearsTheFlagInAllPtesAndUnfoldsNone() {
         old();
         assertThat(raw()).isEqualTo("c-c-c-c-");
         assertThat(k.view().pteDirty(0, 0)).isTrue();
     }
 
     @Test
-    void hardwareMarksOneEntryAndTheBlockIsYoung() {
+    void hardwareMarksOnePteAndTheBlockIsYoung() {
         old();
         ok(k.age.touch(0, 1));
         assertThat(raw()).isEqualTo("c-cyc-c-");
@@ -72,7 +72,7 @@ class ContpteAgeTest {
     }
 
     @Test
-    void aStoreMarksItsOwnEntry() {
+    void aStoreMarksItsOwnPte() {
         old();
         ok(k.age.touch(0, 1));
         ok(k.store.store(0, 0, 0));
@@ -80,7 +80,7 @@ class ContpteAgeTest {
     }
 
     @Test
-    void aDeviceGetsTheFlagInAllEntries() {
+    void aDeviceGetsTheFlagInAllPtes() {
         old();
         ok(k.smmu.touch(0, 0));
         assertThat(raw()).isEqualTo("cycyc-c-");
@@ -98,7 +98,7 @@ class ContpteAgeTest {
     }
 
     @Test
-    void aBlockIsFoldedThoughItsEntriesDifferInAge() {
+    void aBlockIsFoldedThoughItsPtesDifferInAge() {
         old();
         ok(k.mprotect.mprotect(0, 0, 2, Prot.RO, true));
         ok(k.mprotect.changePte(0));

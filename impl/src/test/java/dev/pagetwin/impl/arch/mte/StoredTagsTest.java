@@ -19,7 +19,7 @@ class StoredTagsTest {
     private static final List<Tuning> TUNINGS = List.of(new Tuning(true, true), new Tuning(false, false));
 
     @Test
-    void everyStateIsTheReferences() {
+    void everyStoreMatchesTheReferenceStepByStep() {
         List<Supplier<ArchHooks>> designs =
                 List.of(MteSlab::new, MteCompressed::new, MteSpilled::new, () -> new MteSpilled(0));
         for (Tuning tuning : TUNINGS) {

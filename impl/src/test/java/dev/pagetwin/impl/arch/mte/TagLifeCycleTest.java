@@ -217,7 +217,7 @@ class TagLifeCycleTest {
     }
 
     @Test
-    void aSaveThatFailsAtUnmapLeavesEntryAndCount() {
+    void aSaveThatFailsAtUnmapLeavesPteAndCount() {
         Kernel k = tagged(new MteSaveAtUnmap(), DIRECT);
         ok(k.reclaim.addToSwap(0, 0));
         assertThat(k.reclaim.unmap(0, 0, false, true)).isEqualTo(ResultCode.failed(Errno.ENOMEM));

@@ -34,7 +34,7 @@ class BlockRangeTest {
     }
 
     @Test
-    void theLastBlockHasToBeTheRegionsToo() {
+    void theLastBlockMustLieInTheRegion() {
         TagRegion less = new TagRegion(0, 256, 256, 6, 2, 32);
         assertThat(new BlockRange(less).fits(128, 64)).isTrue();
         assertThat(new BlockRange(less).fits(128, 65)).isFalse();
@@ -52,7 +52,7 @@ class BlockRangeTest {
     }
 
     @Test
-    void aRegionAtTheTopOfWhatAnIntHoldsCountsRight() {
+    void aRegionNearIntegerMaxDoesNotOverflow() {
         int start = Integer.MAX_VALUE - 2047;
         BlockRange range = new BlockRange(new TagRegion(start, 2047, 0, 66, 33, 32));
         assertThat(range.count(start + 1024, 1023)).isEqualTo(2);

@@ -278,7 +278,7 @@ class TagStorageTest {
     // ---- parked tags
 
     @Test
-    void parkedTagsAreThePagesTagsAndGoWhereTheyBelongWithTheStorage() {
+    void parkedTagsAreReadableAndMoveIntoStorageOnceItIsReserved() {
         Frames frames = new Frames(PLAIN);
         TagStorage storage = storage(PLAIN, Claim.ON_DEMAND, frames);
         allocate(frames, 2);
@@ -296,7 +296,7 @@ class TagStorageTest {
     }
 
     @Test
-    void parkedTagsGoWithThePage() {
+    void parkedTagsAreFreedWithThePage() {
         Frames frames = new Frames(PLAIN);
         TagStorage storage = storage(PLAIN, Claim.ON_DEMAND, frames);
         allocate(frames, 2);
@@ -406,7 +406,7 @@ class TagStorageTest {
     // ---- the hardware
 
     @Test
-    void tagsOfAPageWithoutStorageAreWrittenOverDataAndTheOtherWayRound() {
+    void tagsAndDataCorruptEachOtherWithoutReservedStorage() {
         Frames frames = new Frames(geometry(32, new TagRegion(2, 16, 20, 6, 3, 3)));
         List<String> heard = new ArrayList<>();
         frames.setListener(listener(heard));
@@ -429,7 +429,7 @@ class TagStorageTest {
     }
 
     @Test
-    void withStorageNothingIsSpoilt() {
+    void reservedStoragePreventsCorruption() {
         Frames frames = new Frames(PLAIN);
         TagStorage storage = storage(PLAIN, Claim.ON_DEMAND, frames);
         List<String> heard = new ArrayList<>();

@@ -27,7 +27,7 @@ class TagDistributionTest {
 
     @ParameterizedTest
     @EnumSource
-    void theSameSeedGivesTheSameTagsAndAnotherOthers(TagDistribution distribution) {
+    void tagsDependOnlyOnTheSeed(TagDistribution distribution) {
         boolean differs = false;
         for (int page = 0; page < PAGES; page++) {
             assertThat(distribution.page(5, page, 256))
@@ -40,7 +40,7 @@ class TagDistributionTest {
 
     @ParameterizedTest
     @ValueSource(ints = {256, 1024, 4096})
-    void pagesOfOneTagHaveOne(int granules) {
+    void oneTagPagesAreUniform(int granules) {
         Set<Integer> seen = new HashSet<>();
         for (int page = 0; page < PAGES; page++) {
             assertThat(page(TagDistribution.ALL_ZERO, page, granules)).containsOnly(0);

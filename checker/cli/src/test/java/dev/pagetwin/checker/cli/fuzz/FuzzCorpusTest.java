@@ -45,7 +45,7 @@ class FuzzCorpusTest {
     }
 
     @TestFactory
-    Stream<DynamicTest> damageIsReadOrRefused() {
+    Stream<DynamicTest> mutatedInputsAreParsedOrRejected() {
         return FuzzTargets.ALL.stream()
                 .map(target -> DynamicTest.dynamicTest(target.name(), () -> {
                     Guard guard = new Guard(target);
@@ -68,7 +68,7 @@ class FuzzCorpusTest {
     }
 
     @Test
-    void bytesAreTheSameAfterTheyWereText() {
+    void bytesRoundTripThroughText() {
         byte[] everyByte = new byte[512];
         for (int i = 0; i < everyByte.length; i++) {
             everyByte[i] = (byte) i;
@@ -134,7 +134,7 @@ class FuzzCorpusTest {
     }
 
     @Test
-    void aMessageThatActsOnATerminalIsACrash() {
+    void terminalEscapesInAMessageCountAsACrash() {
         OneLine.check("found 'x', expected y");
         for (String bad : List.of("", "two\nlines", "a \u001b[31m", "turned \u202e", "x".repeat(2_001))) {
             assertThatThrownBy(() -> OneLine.check(bad)).isInstanceOf(AssertionError.class);

@@ -31,7 +31,7 @@ class TableTest {
     }
 
     @Test
-    void onlyTheHeadingIsPainted() {
+    void onlyTheHeadingIsColoured() {
         assertThat(new Table("a").row("b").lines(Colours.COLOURS)).containsExactly("\u001b[1ma\u001b[0m", "b");
     }
 }

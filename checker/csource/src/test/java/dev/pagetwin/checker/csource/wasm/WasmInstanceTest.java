@@ -40,7 +40,7 @@ class WasmInstanceTest {
     }
 
     @Test
-    void callsGoInAndOut() throws Exception {
+    void callsExportsAndImports() throws Exception {
         assertThat(sandbox("int outside(int);", "int export(int a) { return 2 * outside(a); }")
                         .export("export")
                         .call(3))
@@ -57,7 +57,7 @@ class WasmInstanceTest {
     }
 
     @Test
-    void aLoopWithoutEndEnds() throws Exception {
+    void anInfiniteLoopTraps() throws Exception {
         WasmInstance.Export export = sandbox(
                         "int export(volatile int *a)", "{", "\twhile (!*a)", "\t\t;", "\treturn 7;", "}")
                 .export("export");

@@ -32,7 +32,7 @@ class CallTableTest {
     }
 
     @Test
-    void everyRowHasItsC() {
+    void everyCallIsImplementedInC() {
         assertThat(withoutC(CALLS, ACCESSES)).isEmpty();
         assertThat(withoutC(CALLS.replace("CALL_MUNLOCK", ""), ACCESSES.replace("CALL_LDG", "")))
                 .containsExactly(CallType.LDG, CallType.MUNLOCK);

@@ -20,7 +20,7 @@ public class PromiseTest {
     public static final Set<CallType> ONLY_IN_PROMISES = EnumSet.range(CallType.MTE_STATE, CallType.MTE_REFUSAL);
 
     @Test
-    void makeTheCallsThatAreNeverDrawnWithEveryWord() {
+    void promisesCoverEveryArgumentOfCallsThatAreNeverDrawn() {
         List<Call> calls = Promise.ALL.stream()
                 .flatMap(promise -> promise.programs().stream())
                 .flatMap(program -> program.calls().stream())

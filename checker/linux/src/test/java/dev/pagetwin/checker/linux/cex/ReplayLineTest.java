@@ -14,7 +14,7 @@ class ReplayLineTest {
                 "pagetwin replay --linux '/my tree' --patch 'HEAD~3..HEAD' --config c --debug a.cex",
                 "pagetwin replay --linux . --patch - --set /sys/a=1 --set '/sys/b=x y' 'a b.cex'"
             })
-    void keepsWhatSelectsAKernel(String line) {
+    void keepsOptionsThatSelectAKernel(String line) {
         assertThat(ReplayLine.rebuild(line)).isEqualTo(line);
     }
 
@@ -29,7 +29,7 @@ class ReplayLineTest {
             pagetwin replay --linux --no-sandbox --patch @MARKER -x.cex  => --linux TREE --patch SERIES FILE.cex
             pagetwin replay --kernel a.cex                               => --kernel IMAGE a.cex
             """)
-    void offersNothingElse(String line, String options) {
+    void dropsAllOtherOptions(String line, String options) {
         assertThat(ReplayLine.rebuild(line)).isEqualTo("pagetwin replay " + options);
     }
 }

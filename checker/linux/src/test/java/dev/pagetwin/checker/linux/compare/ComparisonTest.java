@@ -99,14 +99,14 @@ class ComparisonTest {
     }
 
     @Test
-    void whatADisturbanceEndsIsNoChange() {
+    void ignoresADifferenceThatVanishesUnderADisturbance() {
         assertThat(compare("undisturbed-count made_up on fork; undisturbed-slow 20000 on fork", "fork"))
                 .isEqualTo(new Comparison(List.of(), List.of(), 1, List.of()));
     }
 
     @ParameterizedTest
     @CsvSource({"compact, 0", "kswapd, 0", "reclaim, 1"})
-    void whatWorkOnTheWholeMachineCountsAndCostsIsNoChange(String call, int changes) {
+    void ignoresCountersAndCostsOfMachineWideCalls(String call, int changes) {
         Comparison comparison = compare("count made_up on " + call + "; slow 20000 on " + call, call);
         assertThat(comparison.changes()).hasSize(changes);
         assertThat(comparison.costs()).hasSizeLessThanOrEqualTo(changes);
@@ -169,7 +169,7 @@ class ComparisonTest {
     }
 
     @Test
-    void aPrivateFailureHidesTheTransitionsThatGoOnFromItEvenIfTheyWereMadeBefore() {
+    void aPrivateFailureHidesItsSuccessorsRetroactively() {
         String old = "late-warning old on mlock";
         FakeSearch search = search(old + "; count made_up on mlock, fork", old, "mlock", "fork", "mlock; fork");
         assertThat(search.comparison().changes()).hasSize(1);

@@ -32,14 +32,14 @@ public class RaceComparisonTest {
     }
 
     @Test
-    void whatOnlyARaceOfThePatchLeavesIsAChange() {
+    void aRaceOutcomeUniqueToThePatchIsAChange() {
         assertThat(compare(KEEPS, CONFLICTS).comparison().changes())
                 .extracting(Change::signature)
                 .containsExactly("behaviour change in a race: st_blocks");
     }
 
     @Test
-    void itIsNoneIfTheBaseLeavesItAtAnotherMomentOrInOtherRolesOrItNeedsNoRace() {
+    void anOutcomeIsNoChangeIfTheBaseCanReachItOrItNeedsNoRace() {
         for (FakeSearch search : List.of(
                 compare(KEEPS + "; shift 1", KEEPS),
                 compare(KEEPS, "kept-block on madvise.cold race=1, mlock"),
@@ -50,7 +50,7 @@ public class RaceComparisonTest {
     }
 
     @Test
-    void itIsUndecidedIfTheBaseCannotBeRecordedOrCrashes() {
+    void comparisonIsInconclusiveIfTheBaseCannotBeRecordedOrCrashes() {
         for (String base : List.of("", "panic made_up on mlock race=1, madvise.cold")) {
             FakeSearch search = compare(KEEPS, base);
             assertThat(search.count(Counter.RACES_UNDECIDED)).isOne();

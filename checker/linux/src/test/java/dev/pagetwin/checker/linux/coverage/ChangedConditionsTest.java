@@ -34,7 +34,7 @@ class ChangedConditionsTest {
 
     @ParameterizedTest
     @CsvSource({"if (a == 3 && helper()) // +, 2", "if (a == 3) // +, 1", "b = helper(); // +, 0"})
-    void onlyThoseOfTheChangedConditionCount(String line, int branches, @TempDir Path tree) throws IOException {
+    void countsOnlyBranchesOfTheChangedCondition(String line, int branches, @TempDir Path tree) throws IOException {
         ToyKernel kernel =
                 ToyKernel.compile(tree, Map.of("mm/a.c", SOURCE.formatted(line) + "void end(void) {}\n"), "mm/a.c");
         Build build = kernel.build();

@@ -380,7 +380,7 @@ class CoverageGateTest {
 
     /** The line directive stands in for a compiler that gives all of the condition to inlined functions. */
     @Test
-    void soItDoesInAConditionWithoutInstructions() throws IOException {
+    void aKnobGuardsOperandsInAConditionWithoutInstructions() throws IOException {
         ToyKernel kernel = kernel("""
                 static bool on; // +
                 module_param(on, bool, 0644); // +

@@ -28,7 +28,7 @@ class DeletedLinesTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1})
-    void eachCountsByTheBaseAlsoBesideAnAddedLine(int added, @TempDir Path tree) throws IOException {
+    void deletedLinesAreMeasuredOnTheBaseEvenBesideAddedLines(int added, @TempDir Path tree) throws IOException {
         String after = SOURCE.formatted("a = 4; // hot\n".repeat(added));
         ToyKernel base = ToyKernel.compile(tree.resolve("base"), Map.of("a.c", BEFORE), "a.c");
         ToyKernel patched = ToyKernel.compile(tree.resolve("patched"), Map.of("a.c", after), "a.c");

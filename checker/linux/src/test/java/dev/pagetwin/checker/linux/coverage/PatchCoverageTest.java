@@ -190,7 +190,7 @@ class PatchCoverageTest {
             Makefile | off.o | '' | not built (needs CONFIG_OFF)
             Kconfig | bool | tristate | no executable code
             """)
-    void classifies(String path, String now, String was, String expected) {
+    void classifiesChangedLines(String path, String now, String was, String expected) {
         PatchCoverage coverage = coverage(path, now, was);
         assertThat(coverage.measure(executed).hunks())
                 .extracting(HunkCoverage::text)
@@ -224,7 +224,7 @@ class PatchCoverageTest {
     }
 
     @Test
-    void renders() {
+    void rendersTheCoverageReport() {
         PatchCoverage coverage = coverage("b.S", "x0", "x1");
         CoverageReport report = coverage.measure(executed);
         assertThat(report.lcov()).isEqualTo("SF:b.S\nDA:3,1\nDA:6,0\nend_of_record\n");

@@ -120,7 +120,7 @@ class NeededOptionsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"KASAN", "SELECTS_KASAN", "EXCLUDES_SWAP", "LARGE_PAGES", "MEMORY_HOTPLUG", "OTHER_FS"})
-    void leavesOffWhatHarmsTheGuestOrIsOfNoUse(String option) throws IOException {
+    void leavesHarmfulAndUselessOptionsOff(String option) throws IOException {
         assertThat(chosen("mm/plain.c", "#ifdef CONFIG_" + option + "~NEW();~#endif", Map.of()))
                 .isEmpty();
     }

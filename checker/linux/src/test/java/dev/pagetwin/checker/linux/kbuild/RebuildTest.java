@@ -206,7 +206,7 @@ class RebuildTest {
     }
 
     @Test
-    void anIncrementalImageEqualsOneFromNothing() throws IOException {
+    void anIncrementalImageEqualsACleanBuild() throws IOException {
         build(series());
         write("mm/main.c", "int main(void) { return __COUNTER__; }\n");
         byte[] incremental = build(series()).imageBytes();

@@ -72,7 +72,7 @@ class LitmusTest {
             observe; observe len=2; forbid 1:order<2:order | t:3:8: found 1:order<2:order, expected two calls of one type and length
             mmap; require                              | t:2:8: found the end of the line, expected CALL:FACT
             """)
-    void aMistakeHasItsPlace(String text, String message) {
+    void errorsGiveLineAndColumn(String text, String message) {
         assertThatThrownBy(() -> parse(text)).isInstanceOf(BadInput.class).hasMessageStartingWith(message);
     }
 

@@ -56,7 +56,7 @@ class OutcomeTest {
             setup unchecked=yes; mmap race=1; fork child=B | 2 | -12 | fork failed
             setup unchecked=yes; mmap race=1; fork child=B | 2 | 0 | process died
             """)
-    void onlyAShortageOfOurOwnMakingIsNoFailure(String program, int call, long result, String expected) {
+    void excusesOnlyShortagesThatTheTestCaused(String program, int call, long result, String expected) {
         Outcome outcome = Outcome.judge(Program.parse(program), Traces.diedAfter(call, result), 4096, new HashMap<>());
         assertThat(
                         outcome.failure() == null

@@ -106,7 +106,7 @@ class StateChecksTest {
     }
 
     @Test
-    void whatLinuxDoesAtRestPasses() {
+    void legalQuiescentStatesPass() {
         List<List<Object>> right = List.of(
                 List.of(frame(1, 3, ANONYMOUS, EXCLUSIVE, TAGGED), pte(0x47, 1)),
                 List.of(frame(2, 3), WRITABLE, WRITABLE),
@@ -120,7 +120,7 @@ class StateChecksTest {
     }
 
     @Test
-    void onlyWhatWasReadIsCounted() {
+    void countsOnlyInvariantsWhoseStateWasRead() {
         assertThat(check(List.of(new Slot(ENTRY, Use.SHMEM, 1, false))).reached())
                 .containsOnlyKeys(
                         "SwapEntrySlotIsInUse",

@@ -18,7 +18,8 @@ class ExtensionTest {
             ''                            | 0    | false | false | new paths through the patch
             branch on madvise.cold race=1 | 1000 | false | false | changed code that only races reach
             """)
-    void aSearchGoesOnOnlyForAReason(String kernel, long steps, boolean unconfirmed, boolean linesLeft, String reason) {
+    void extendsASearchOnlyForAReason(
+            String kernel, long steps, boolean unconfirmed, boolean linesLeft, String reason) {
         FakeSearch search = FakeSearch.of(kernel, "", CallType.COLD)
                 .make(Checks.DIRECTED, "default; madvise.cold")
                 .check(steps, Strategy.RACES);

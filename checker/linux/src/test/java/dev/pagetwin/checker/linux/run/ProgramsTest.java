@@ -81,7 +81,7 @@ class ProgramsTest {
         0,leak                   | 0,leak           | false | PASS: exited with code 0; leaked pages
         0,leak more              | 0,leak           | false | FAIL: leaked pages: secret
         """)
-    void judges(String patched, String base, boolean old, String expected) {
+    void givesEachProgramItsVerdict(String patched, String base, boolean old, String expected) {
         List<TestResult> results = new ProgramReport(
                         new CompiledProgram("a.c", new byte[0], old),
                         ProgramJudge.of(kernel(patched), base == null ? null : kernel(base)))

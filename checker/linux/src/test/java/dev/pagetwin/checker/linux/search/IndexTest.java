@@ -67,7 +67,7 @@ public class IndexTest {
     }
 
     @Test
-    void itsProgramsLeadASearchToThePatch() {
+    void indexedProgramsLeadASearchToThePatch() {
         FakeSearch search = FakeSearch.of("lost-data on fork, madvise.cold, read", "", CallType.COLD);
         List<State> seeds = INDEX.entering(named("madvise.cold"));
         List<Share> shares = new SearchPlan(search.corpus, FakeSearch.STARTS, seeds, List.of(), new Dice(1))

@@ -138,7 +138,7 @@ class BuiltKernelTest {
     }
 
     @Test
-    void anImageIsTakenAsItIsOrPacked() throws IOException {
+    void acceptsPlainAndCompressedImages() throws IOException {
         Path plain = Files.write(directory.resolve("Image"), image());
         assertThat(at(plain).release()).isEqualTo("6.12.0-rc1");
         Path packed = directory.resolve("Image.gz");
@@ -174,7 +174,7 @@ class BuiltKernelTest {
     }
 
     @Test
-    void whatIsNoKernelForArm64IsRefusedInOneLine() throws IOException {
+    void rejectsAnythingButAnArm64KernelInOneLine() throws IOException {
         refused(directory.resolve("none"), "found nothing, expected a built tree, an Image or a Debian package");
         refused(directory, "found no arch/arm64/boot/Image, expected a tree in which a kernel for arm64 was built");
         String image = "found no kernel image for arm64, expected one that is uncompressed or gzip";

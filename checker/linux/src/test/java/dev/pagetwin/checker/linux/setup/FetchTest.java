@@ -35,7 +35,7 @@ class FetchTest {
     }
 
     @Test
-    void onlyThePartsOfThatFlavourAreTaken() {
+    void selectsOnlyThePackagesOfTheFlavour() {
         assertThat("linux-modules-7.2.13+deb14-cloud-arm64")
                 .matches(KernelVersion.of("newest").parts());
         assertThat("linux-image-6.12.117+deb13-arm64-16k")
@@ -72,7 +72,7 @@ class FetchTest {
     }
 
     @Test
-    void modulesSayWhatTheyNeed() {
+    void readsModuleDependencies() {
         assertThat(Modules.depends(bytes("x\0name=zram\0depends=zsmalloc,lz4-x\0more")))
                 .containsExactly("zsmalloc", "lz4-x");
         assertThat(Modules.depends(bytes("x\0depends=\0more"))).isEmpty();
@@ -80,7 +80,7 @@ class FetchTest {
     }
 
     @Test
-    void neededModulesAndThoseTheyNeedAreTaken() throws IOException {
+    void selectsRequiredModulesTransitively() throws IOException {
         Path from = directory.resolve("from");
         module(from, "drivers/block/zram/zram.ko", "zsmalloc,odd-name");
         module(from, "mm/zsmalloc.ko", "");
@@ -109,7 +109,7 @@ class FetchTest {
 
     /** The archive is read back entry by entry, as the kernel does. */
     @Test
-    void archivesAreWhatTheKernelUnpacks() {
+    void writesArchivesInInitramfsFormat() {
         byte[] archive =
                 new Cpio().directory("etc").file("init", bytes("hello")).end();
         List<String> names = new ArrayList<>();
@@ -131,7 +131,7 @@ class FetchTest {
     }
 
     @Test
-    void anOldQemuIsRefusedByWhatItSaysItIs() throws IOException {
+    void rejectsAnOldQemuByItsVersion() throws IOException {
         Path old = directory.resolve("qemu");
         BundledPrograms.script(old, "echo QEMU emulator version 7.2.22 '(Debian)'");
         assertThatThrownBy(() -> Qemu.version(old, directory))
@@ -146,7 +146,7 @@ class FetchTest {
     }
 
     @Test
-    void aProgramThatDoesNotEndIsEnded() throws IOException {
+    void killsAProgramThatTimesOut() throws IOException {
         Path slow = directory.resolve("slow");
         BundledPrograms.script(slow, "exec sleep 60");
         assertThatThrownBy(() -> new Subprocess(slow.toString()).run(directory, Duration.ofMillis(200)))

@@ -31,7 +31,7 @@ class KernelCacheTest {
     }
 
     @Test
-    void theEnvironmentSaysWhereItIsElseTheUsersCacheDirectory() {
+    void locationComesFromTheEnvironmentOrTheUserCache() {
         assertThat(CacheRoot.standard(Map.of(), "/home/u")).hasToString("/home/u/.cache/pagetwin/kernel");
         assertThat(CacheRoot.standard(Map.of("XDG_CACHE_HOME", "/c"), "/home/u"))
                 .hasToString("/c/pagetwin/kernel");
@@ -57,7 +57,7 @@ class KernelCacheTest {
     }
 
     @Test
-    void aDirectoryIsWholeOrNotThere() {
+    void createsDirectoriesAtomically() {
         Path whole = directory.resolve("whole");
         assertThatThrownBy(() -> Directories.whole(whole, temporary -> {
                     Files.writeString(temporary.resolve("half"), "half");

@@ -66,7 +66,7 @@ class RegressionsTest {
     }
 
     @Test
-    void oneThatIsAcceptedHidesNoOtherWithItsTitle() {
+    void anAcceptedRegressionHidesNoOtherWithItsTitle() {
         String patched = "sigbus on fork, store; sigbus on munlock, store";
         Bugs bugs = new Bugs(JudgeTest.judge(patched, "", Stop.NEVER), new Bugs.Listener() {});
         Stream.of(PROGRAM, PROGRAM, Program.parse("setup unchecked=yes; mmap; munlock; store"))

@@ -110,7 +110,7 @@ class BehaviourTest {
         "Pid:\t40, Pid:\t41",
         "nr_free, 'brand_new 0\nnr_free'"
     })
-    void ignoresWhatAHarmlessPatchMoves(String was, String now) {
+    void ignoresValuesThatAHarmlessPatchChanges(String was, String now) {
         assertThat(FILES).contains(was);
         assertThat(differences(behaviour(FILES.replace(was, now), PTE, PAGEMAP, 10)))
                 .isEmpty();

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 
 class CodeTest {
     @Test
-    void itAgreesWithASetOfBits() {
+    void agreesWithABitSet() {
         for (long mask = 0; mask < 64; mask++) {
             for (long other = 0; other < 64; other++) {
                 Code code = Code.of(bits(mask));
@@ -29,7 +29,7 @@ class CodeTest {
     }
 
     @Test
-    void itDoesNotDependOnWhereBlocksWereCut() {
+    void isIndependentOfBlockBoundaries() {
         long[] blocks = {9L << 32 | 12, 4L << 32 | 6, 1L << 32 | 4, 2L << 32 | 3, 7L << 32 | 7};
         assertThat(Code.of(blocks).bounds()).containsExactly(1, 6, 9, 12);
     }

@@ -44,7 +44,7 @@ class FakeVmTest {
     }
 
     @Test
-    void aKernelWithoutFailNthIsToldItsOption() {
+    void namesTheConfigOptionForFailNth() {
         Runner runner = new Runner(FakeKernel.parse("returns-error 2 on munmap fail-nth=1"));
         assertThat(FeatureProbe.features(runner).missing().get(Feature.FAIL_NTH).text())
                 .contains("CONFIG_FAULT_INJECTION")

@@ -29,7 +29,7 @@ class LayoutTest {
     }
 
     @Test
-    void eitherPlaceOfTheSwapCountsWillDo() {
+    void acceptsBothLayoutsOfSwapCounts() {
         assertThat(without("SWAP_MAP").missing(Part.SAVED_TAGS)).isEmpty();
         assertThat(passed(without("SWAP_MAP"), "SWAP_CACHED")).isEqualTo("0");
         assertThat(passed(without("SWAP_MAP"), "CLUSTERS")).isEqualTo("7");

@@ -41,7 +41,7 @@ class PluginTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"state", "monitor", "guest", "granule"})
-    void passes(String part) throws IOException {
+    void unitTestsInCPass(String part) throws IOException {
         run(SCRIPT, "src/test/c/" + part + "_test.c");
     }
 

@@ -61,7 +61,7 @@ class QemuVmTest {
         "inexact-restore, two runs from one snapshot differ, 5",
         "fatal-save, QEMU ended with exit code 1, 5"
     })
-    void goesBackWithOrWithoutSnapshots(String fault, String reason, int boots) throws IOException {
+    void restoresWithAndWithoutSnapshots(String fault, String reason, int boots) throws IOException {
         try (Vm vm = boot(fault)) {
             assertThat(String.valueOf(vm.slowBecause())).contains(String.valueOf(reason));
             vm.reset();

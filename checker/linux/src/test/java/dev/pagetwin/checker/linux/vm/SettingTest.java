@@ -46,7 +46,7 @@ class SettingTest {
     }
 
     @Test
-    void refusesWhatThePluginHasNoRoomFor() {
+    void rejectsSettingsTooLargeForThePlugin() {
         String longest = "/sys/a=" + "1".repeat(Protocol.SETTING_LINE_SIZE - 2);
         assertThat(Setting.parse(Collections.nCopies(Protocol.MAX_SETTINGS, longest)))
                 .hasSize(Protocol.MAX_SETTINGS);

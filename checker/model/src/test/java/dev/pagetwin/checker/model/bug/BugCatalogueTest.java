@@ -70,7 +70,7 @@ class BugCatalogueTest {
     /** Searches from the initial state, with a random seed that no committed counterexample used. */
     @TestFactory
     @Tag("slow")
-    Stream<DynamicTest> everyBugIsFoundFromNothing() {
+    Stream<DynamicTest> everyBugIsFoundWithoutItsCounterexample() {
         return SeededBugs.ALL.stream()
                 .map(bug -> DynamicTest.dynamicTest(bug.id(), () -> {
                     var preset = Objects.requireNonNull(Presets.named(bug.preset()));

@@ -12,6 +12,7 @@ import java.util.List;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.api.Timeout;
 
 /** The exact message for each kind of parse error. */
 class ErrorTest {
@@ -351,7 +352,7 @@ class ErrorTest {
                     "21:31: found '\u0410', expected A to B"));
 
     @TestFactory
-    List<DynamicTest> theHeaderIsRefused() {
+    List<DynamicTest> rejectsBadHeaders() {
         return tests(HEADER);
     }
 
@@ -361,7 +362,7 @@ class ErrorTest {
     }
 
     @TestFactory
-    List<DynamicTest> theFooterIsRefused() {
+    List<DynamicTest> rejectsBadFooters() {
         return tests(FOOTER);
     }
 
@@ -390,7 +391,7 @@ class ErrorTest {
     }
 
     @Test
-    void aFileCutAnywhereIsRefusedWhereItEnds() {
+    void reportsTruncationAtTheEndOfTheFile() {
         byte[] whole = Samples.TEXT.getBytes(StandardCharsets.UTF_8);
         for (int length = 0; length < whole.length - 1; length++) {
             byte[] cut = Arrays.copyOf(whole, length);
@@ -441,7 +442,8 @@ class ErrorTest {
     }
 
     @Test
-    void theLongestFileIsReadQuickly() throws CexException {
+    @Timeout(10)
+    void parsesTheMaximumNumberOfSteps() throws CexException {
         int first = Samples.TEXT.indexOf("2   mmap");
         int last = Samples.TEXT.indexOf("---\ndiverge");
         StringBuilder text = new StringBuilder(Samples.TEXT.substring(0, first));
@@ -449,9 +451,8 @@ class ErrorTest {
             text.append(step).append(" fault mm=A va=v0 write=yes page=p0 = ok\n");
         }
         text.append(Samples.TEXT.substring(last).replace("step 11", "step 10000"));
-        long start = System.nanoTime();
+
         assertThat(Counterexamples.parse("f.cex", text.toString()).steps()).hasSize(10_000);
-        assertThat(System.nanoTime() - start).isLessThan(10_000_000_000L);
     }
 
     @Test

@@ -36,7 +36,7 @@ class FilesTest {
     }
 
     @Test
-    void aSavedFileCanBeReadByOthersAsAnyFileCan() throws IOException, CexException {
+    void aSavedFileHasDefaultPermissions() throws IOException, CexException {
         Path plain = Files.writeString(directory.resolve("plain"), "x");
         Path file = directory.resolve("a.cex");
         Counterexamples.save(file, Counterexamples.parse("f.cex", Samples.TEXT));

@@ -78,7 +78,7 @@ class FormatTest {
     }
 
     @Test
-    void claimsOfShortnessReadBack() {
+    void minimalityClaimsRoundTrip() {
         for (Claim claim : Claim.values()) {
             for (Minimal minimal :
                     List.of(new Minimal(1, null, claim), new Minimal(1, 1, claim), new Minimal(2, 41, claim))) {

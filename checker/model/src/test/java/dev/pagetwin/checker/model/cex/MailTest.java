@@ -45,7 +45,7 @@ class MailTest {
     }
 
     @Test
-    void linesThatWereBrokenOnTheWayAreWholeAgain() throws CexException {
+    void rejoinsLinesThatAMailerWrapped() throws CexException {
         for (int width : List.of(72, 66, 60)) {
             List<String> lines = new ArrayList<>();
             for (String line : Samples.TEXT.split("\n")) {

@@ -41,7 +41,7 @@ class ReplayCostTest {
     }
 
     @Test
-    void aReplayOfTheMostStepsIsTakenAndOneOfOneMoreIsNot() throws CexException {
+    void acceptsExactlyTheMaximumNumberOfSteps() throws CexException {
         assertThat(ReplayCost.step(TINY)).isEqualTo(20_282);
         assertThat(ReplayCost.tooLongToReplay(cex(TINY, 1_215))).isNull();
         assertThat(ReplayCost.tooLongToReplay(cex(TINY, 1_216)))
@@ -72,7 +72,7 @@ class ReplayCostTest {
     }
 
     @Test
-    void anOrdinaryRunIsMinimisedAsLongAsEver() {
+    void anOrdinaryRunGetsTheFullShrinkBudget() {
         assertThat(ReplayCost.shrinking(TINY, 493)).isEqualTo(ShrinkBudget.DEFAULT);
         assertThat(ReplayCost.shrinking(TINY, 494).trials()).isEqualTo(99_807);
     }

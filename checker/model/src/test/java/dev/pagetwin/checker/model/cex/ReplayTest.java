@@ -96,7 +96,7 @@ class ReplayTest {
     }
 
     @Test
-    void aBugThatIsGoneIsFound() {
+    void reportsABugThatNoLongerReproduces() {
         CexFile file = new CexFile("x/good.cex", Counterexamples.print(good), good);
         assertThat(replay.findings(file, REFERENCE, REFERENCE))
                 .containsExactly("x/good.cex: on reference, all steps agree; the file says: "

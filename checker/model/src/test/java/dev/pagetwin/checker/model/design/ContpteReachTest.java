@@ -106,7 +106,7 @@ class ContpteReachTest {
     }
 
     @Test
-    void aMoveThatIsNotAsAlignedStaysUnfolded() {
+    void aMisalignedMoveStaysUnfolded() {
         assertThat(after("contpte+mremap", 2, Va.of(3))).containsExactly("unfold 0");
     }
 

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class PiecesTest {
 
     @Test
-    void linksComeBack() {
+    void linksRoundTrip() {
         Links links = new Links();
         for (int i = 0; i < 1000; i++) {
             links.add(Links.position(i / 100, i % 100L * 5000), i * 7);

@@ -21,7 +21,7 @@ class SearchTest {
 
     @ParameterizedTest
     @EnumSource(Dials.Form.class)
-    void dialsAreCounted(Dials.Form form) {
+    void countsTheStatesOfTheDialsModel(Dials.Form form) {
         Dials dials = new Dials(4, 9, form);
         SearchResult found = run(dials, 2);
         assertThat(found.status()).isEqualTo(SearchResult.Status.EXHAUSTED);
@@ -40,7 +40,7 @@ class SearchTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 3, 5, 100})
-    void workersChangeNothing(int workers) {
+    void resultDoesNotDependOnTheWorkerCount(int workers) {
         for (Model model : List.of(new Tangle(30_000, 3, 7), new Dials(5, 6, Dials.Form.VARIABLE, 7000, Dials.NEVER))) {
             SearchResult alone = run(model, 1);
             assertThat(run(model, workers)).hasToString(alone.toString());
@@ -68,7 +68,7 @@ class SearchTest {
     }
 
     @Test
-    void aBadStepIsOneLonger() {
+    void aBadTransitionAddsOneStepToTheTrace() {
         SearchResult found = run(new Dials(3, 5, Dials.Form.KEY_ONLY, Dials.NEVER, 2 * 25 + 1), 2);
         assertThat(found.violation().property()).isEqualTo("bad step");
         assertThat(found.violation().trace().length()).isEqualTo(4);
@@ -85,7 +85,7 @@ class SearchTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3})
-    void aTangleIsSearchedAsByASimpleSearch(long seed) {
+    void matchesANaiveSearchOnRandomGraphs(long seed) {
         Tangle tangle = new Tangle(5000, 2, seed);
         List<Long> levels = new ArrayList<>();
         Set<Integer> seen = new HashSet<>(List.of(0, 1));

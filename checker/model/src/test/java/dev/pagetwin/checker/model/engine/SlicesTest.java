@@ -146,7 +146,7 @@ class SlicesTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 3, 64})
-    void attemptsThatAreMadeAgainSendAllThatIsNeeded(int slices) throws IOException {
+    void retriedTasksResendAllNeededStates(int slices) throws IOException {
         for (Model model : List.of(
                 new Dials(5, 6, Dials.Form.FIXED), new Dials(5, 6, Dials.Form.VARIABLE), new Tangle(3000, 4, 1))) {
             assertThat(sliced(model, slices, mishaps(new Random(slices))))

@@ -44,7 +44,7 @@ class CexPageTest {
 
     @Test
     @Tag("slow")
-    void everyCommittedCounterexampleIsOneSmallPageThatLoadsNothingAndSplitsWhatDiffers() throws Exception {
+    void everyReportIsSmallSelfContainedAndShowsBothSides() throws Exception {
         JsonObject schema = JsonParser.parseString(Resource.text(CexPage.class, "schema.json"))
                 .getAsJsonObject();
         for (Counterexample cex : Pages.committed()) {
@@ -61,7 +61,7 @@ class CexPageTest {
     }
 
     @Test
-    void pageIsTheSameTwice() throws Exception {
+    void reportIsDeterministic() throws Exception {
         Counterexample cex = Pages.of("mte", "unuse-forgets-restore");
         assertThat(Pages.page(cex)).isEqualTo(Pages.page(cex));
     }
@@ -105,7 +105,7 @@ class CexPageTest {
     }
 
     @Test
-    void everyKindOfOperationIsPossibleOrStopped() throws Exception {
+    void everyOperationIsListedAsEnabledOrRejected() throws Exception {
         CexReportData report = Pages.report(Pages.of("mte", "unuse-forgets-restore"));
         assertThat(report.possible()).hasSize(10);
         for (List<EnabledOps> kinds : report.possible()) {
@@ -126,7 +126,7 @@ class CexPageTest {
                     + "{{{style}}} \u05e9\u05dc\u05d5\u05dd \u0645\u0631\u062d\u0628\u0627 ]]> <!-- \\u003c";
 
     @Test
-    void textOfAFileIsTextOnThePage() throws Exception {
+    void escapesTextFromTheCounterexample() throws Exception {
         Counterexample plain = Pages.of("mte", "unuse-forgets-restore");
         List<String> description = new ArrayList<>();
         for (int i = 0; i < 140; i++) {
@@ -151,7 +151,7 @@ class CexPageTest {
     }
 
     @Test
-    void marksThatTurnTheDirectionAreVisible() {
+    void bidiControlCharactersAreVisible() {
         assertThat(Text.visible("a\u202eb\u200fc\u0007\n")).isEqualTo("a<U+202E>b<U+200F>c<U+0007><U+000A>");
         assertThat(Text.visible("\u05e9\u05dc \ud83d\ude00")).isEqualTo("\u05e9\u05dc \ud83d\ude00");
     }

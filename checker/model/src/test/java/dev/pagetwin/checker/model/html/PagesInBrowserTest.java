@@ -208,7 +208,7 @@ class PagesInBrowserTest {
     }
 
     @Test
-    void hostileTextIsText() throws Exception {
+    void hostileTextIsEscaped() throws Exception {
         String hostile = "<img src=x onerror=\"document.title='run'\"> </script><script>document.title='run'</script>"
                 + " '\"`& \u05e9\u05dc\u05d5\u05dd";
         Counterexample cex = Pages.described(

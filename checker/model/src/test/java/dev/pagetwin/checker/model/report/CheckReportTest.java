@@ -43,7 +43,7 @@ class CheckReportTest {
     }
 
     @Test
-    void holdsIfEverythingWasReached() {
+    void passesWithFullCoverage() {
         CheckReport report = report(everything(), HELD);
         assertThat(report.verdict()).isEqualTo(Verdict.PASS);
         assertThat(report.sentence())
@@ -72,7 +72,7 @@ class CheckReportTest {
     }
 
     @Test
-    void divergesIfACounterexampleDoesNotHold() {
+    void failsIfACounterexampleDoesNotReproduce() {
         Replayed replayed = new Replayed(2, 1, List.of("a.cex: wrong"), Map.of("a-bug", true), false, Map.of());
         CheckReport report = report(everything(), replayed);
         assertThat(report.sentence()).isEqualTo("FAIL: 1 counterexample does not reproduce");

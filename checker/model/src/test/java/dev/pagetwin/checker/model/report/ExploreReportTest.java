@@ -45,7 +45,7 @@ class ExploreReportTest {
     }
 
     @Test
-    void whereABugIsLookedForNothingHasToHappen() throws IOException {
+    void aBugHuntRequiresNoCoverage() throws IOException {
         assertThat(report(boastful(), false, Question.ANY).verdict()).isEqualTo(Verdict.PASS);
     }
 

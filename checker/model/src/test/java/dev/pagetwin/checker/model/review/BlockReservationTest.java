@@ -42,7 +42,7 @@ class BlockReservationTest {
         "32, '1 1 2 1', '1 1 4 1', '1 1 8 1', '1 1 16 1', '1 1 32 1'",
         "3, '1 2 2 1', '2 2 4 1', '3 4 8 1', '6 6 16 2', '11 12 32 4'"
     })
-    void theTableOfTheFactSheetIsRight(int block, String six, String seven, String eight, String nine, String ten) {
+    void reservationsMatchTheKnownTable(int block, String six, String seven, String eight, String nine, String ten) {
         List<String> found = new ArrayList<>();
         for (int order = 0; order < ORDERS; order++) {
             int pages = 1 << order;
@@ -126,7 +126,7 @@ class BlockReservationTest {
         "6, '7 9'",
         "12, '8 10'"
     })
-    void theReplyReservesTooFewWhereAnEdgeOfBlocksThatAreNoPowerOfTwoIsPassed(int block, String orders) {
+    void theReplyUnderReservesAcrossNonPowerOfTwoBlocks(int block, String orders) {
         List<Integer> expected = orders.isEmpty()
                 ? List.of()
                 : List.of(orders.split(" ")).stream().map(Integer::valueOf).toList();
@@ -155,7 +155,7 @@ class BlockReservationTest {
 
     @ParameterizedTest
     @CsvSource({"16, 4, 0", "16, 5, 1", "16, 10, 1", "8, 3, 0", "8, 4, 0.5", "8, 5, 1", "8, 10, 1", "0, 10, 0"})
-    void inARegionThatStartsElsewhereAllThatWasPostedReservesTooFewOfOnePage(int start, int order, double share) {
+    void allPostedFormulasUnderReserveInAnUnalignedRegion(int start, int order, double share) {
         for (Formula way : List.of(V2, REPLY, V3)) {
             List<Integer> firsts = aligned(start, 1, 1 << order);
             IntPredicate reservesTooFew =
@@ -166,7 +166,7 @@ class BlockReservationTest {
     }
 
     @Test
-    void inARegionThatStartsElsewhereV2IsAtTimesSavedByItsSurplus() {
+    void v2sSurplusSometimesHidesAnUnalignedRegion() {
         assertThat(reserved(V2, 16, 2, 6, 64)).isEqualTo(new Reserved(2, 0, 0));
         assertThat(reserved(REPLY, 16, 2, 6, 64)).isEqualTo(new Reserved(1, 1, 0));
     }
@@ -203,7 +203,7 @@ class BlockReservationTest {
         "reply, 0, 3, 3, 8, 1, 1, 0",
         "v2, 2, 1, 2, 4, 1, 1, 0"
     })
-    void inScaledBoundsEachHoleIsThereToo(
+    void eachBugAlsoShowsInScaledBounds(
             String name, int start, int block, int order, int first, int reserved, int missing, int surplus) {
         Formula way = BlockReservation.FORMULAS.stream()
                 .filter(candidate -> candidate.name().equals(name))

@@ -21,7 +21,7 @@ class BlocksOfRangesTest {
     private static final Formula OURS = BlockReservation.FORMULAS.get(3);
 
     @Test
-    void anyRangeAtAnyOffsetHasTheBlocksAndUsersOfTheSets() {
+    void blocksAndUsersOfAnyRangeMatchTheSpecification() {
         Set<Integer> starts = new HashSet<>();
         for (int block = 1; block <= SIZES; block++) {
             int span = Region.RATIO * block;
@@ -38,7 +38,7 @@ class BlocksOfRangesTest {
     }
 
     @Test
-    void alignedFoliosUpToTheEndOfRegionsFromAnywhereHaveTheBlocksAndUsersOfTheSets() {
+    void blocksAndUsersOfAlignedFoliosMatchTheSpecification() {
         for (int block = 1; block <= SIZES; block++) {
             for (int start = 0; start < Region.RATIO; start++) {
                 for (int order = 0; order < ORDERS; order++) {
@@ -56,7 +56,7 @@ class BlocksOfRangesTest {
 
     @ParameterizedTest
     @CsvSource({"4, 1", "4, 2", "4, 3", "3, 2", "1, 1", "5, 4"})
-    void anotherRatioIsAsGood(int ratio, int block) {
+    void otherRatiosMatchTheSpecification(int ratio, int block) {
         Region region = new Region(3, 300, 303, up((300 + ratio - 1) / ratio, block), block, ratio);
         for (int first = 3; first < 303; first++) {
             for (int pages = 1; first + pages <= 303 && pages <= 40; pages++) {

@@ -151,7 +151,7 @@ class TagStorageCountsTest {
     }
 
     @Test
-    void oursIsBalancedFreedWholeOrPageByPageFromAnyStart() {
+    void referenceCountsBalanceForWholeAndPerPageFrees() {
         everywhere(SIZES, (block, order, first) -> {
             for (int start : new int[] {0, 8, 16}) {
                 int at = first + up(start, 1 << order);
@@ -181,7 +181,7 @@ class TagStorageCountsTest {
     }
 
     @Test
-    void notEvenInBlocksOfOnePageIsItBalancedWhereTheRegionStartsElsewhere() {
+    void singlePageBlocksAreUnbalancedInAnUnalignedRegion() {
         for (Formula way : List.of(V2, REPLY, V3)) {
             assertThat(freedPageByPage(way, 16, 1, 5, 32)).isEqualTo(new Outcome(1, 16, 0));
         }
@@ -198,7 +198,7 @@ class TagStorageCountsTest {
 
     @ParameterizedTest
     @CsvSource({"2, 8", "4, 12", "8, 14", "16, 15"})
-    void v2KeepsSoManyBlocksForEverOfOrder9(int block, int blocks) {
+    void countsTheBlocksThatV2LeaksAtOrder9(int block, int blocks) {
         assertThat(freedPageByPage(V2, 0, block, 9, 512)).isEqualTo(new Outcome(blocks, 0, 0));
     }
 

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 
 class RandomNumbersTest {
     @Test
-    void theNumbersAreThoseOfRandom() {
+    void matchesJavaUtilRandom() {
         for (long seed : new long[] {0, 1, -1, 42, Long.MIN_VALUE, Long.MAX_VALUE, 0x9E3779B97F4A7C15L}) {
             Random random = new Random(seed);
             RandomNumbers draws = new RandomNumbers(seed);

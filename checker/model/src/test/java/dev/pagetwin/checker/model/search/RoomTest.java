@@ -74,7 +74,7 @@ class RoomTest {
 
     @ParameterizedTest
     @EnumSource(SaveAt.class)
-    void whereverTagsAreSavedThoseOfTwoPagesAreAwayAtOnce(SaveAt save) {
+    void presetsCanSaveTheTagsOfTwoPagesAtOnce(SaveAt save) {
         Predicate<Preset> hasRoom = preset ->
                 preset.bounds().slots() > 1 && preset.bounds().profile().save() == save;
         assertThat(happens(

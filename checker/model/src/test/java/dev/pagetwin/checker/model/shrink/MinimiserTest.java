@@ -99,7 +99,7 @@ class MinimiserTest {
 
     @Test
     @Tag("slow")
-    void detoursByForkAndCopyOnWriteAreLeft() {
+    void removesDetoursThroughForkAndCopyOnWrite() {
         String[] shortest = {
             "mmap mm=A va=v0 len=1 prot=rw mte=yes",
             "fault mm=A va=v0 write=yes page=p0",
@@ -168,7 +168,7 @@ class MinimiserTest {
 
     @Test
     @Tag("slow")
-    void sameInSameOutAndASecondTimeChangesNothing() {
+    void isDeterministicAndIdempotent() {
         for (Case testCase : List.of(Case.of("tiny-swap", ALONE), Case.of("fork+swapoff", SHARED))) {
             for (int seed = 1; seed <= 3; seed++) {
                 List<Op> ops = testCase.walk(DIVERGENCE, 100 + seed);
@@ -238,7 +238,7 @@ class MinimiserTest {
     }
 
     @Test
-    void valuesThatHaveToAgreeGetPlainTogether() {
+    void simplifiesDependentValuesTogether() {
         Case testCase = Case.of("real", new ReadsZero());
         MmId mm = MmId.of(0);
         Va va = Va.of(3);

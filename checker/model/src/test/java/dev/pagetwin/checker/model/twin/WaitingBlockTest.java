@@ -38,7 +38,7 @@ class WaitingBlockTest {
     }
 
     @Test
-    void allEntriesOfABatchWaitIfItsFolioHasNoStorage() {
+    void allPtesOfABatchWaitIfItsFolioHasNoStorage() {
         foldedAndAskedForTags();
         assertThat(PteCodec.isWaiting(kernel.view().pte(0, 0))).isTrue();
         assertThat(PteCodec.isWaiting(kernel.view().pte(0, 1))).isTrue();
@@ -46,7 +46,7 @@ class WaitingBlockTest {
     }
 
     @Test
-    void eachFaultOpensOneEntryAndTheLastOneFoldsTheBlock() {
+    void eachFaultMapsOnePteAndTheLastFoldsTheBlock() {
         foldedAndAskedForTags();
         ok(kernel.storage.reserve(0, 0));
         ok(kernel.storage.claim(0));
@@ -58,7 +58,7 @@ class WaitingBlockTest {
     }
 
     @Test
-    void theBlockStaysApartIfTheLastEntryIsOpenedFirst() {
+    void theBlockStaysUnfoldedIfItsLastPteIsMappedFirst() {
         foldedAndAskedForTags();
         ok(kernel.storage.reserve(0, 1));
         ok(kernel.storage.claim(0));

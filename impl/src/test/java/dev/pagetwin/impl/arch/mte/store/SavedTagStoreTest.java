@@ -60,7 +60,7 @@ class SavedTagStoreTest {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("stores")
-    void aStoreIsAMap(String name, IntFunction<SavedTagStore> maker) {
+    void behavesLikeAMap(String name, IntFunction<SavedTagStore> maker) {
         for (int size : SIZES) {
             Random random = new Random(size);
             SavedTagStore tagStore = maker.apply(size);
@@ -142,7 +142,7 @@ class SavedTagStoreTest {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("stores")
-    void bytesAreThoseOfAllArraysHeld(String name, IntFunction<SavedTagStore> maker) {
+    void reportedSizeMatchesTheArraysHeld(String name, IntFunction<SavedTagStore> maker) {
         SavedTagStore tagStore = maker.apply(128);
         Random random = new Random(2);
         for (int page = 0; page < 20_000; page++) {
@@ -209,7 +209,7 @@ class SavedTagStoreTest {
     }
 
     @Test
-    void compressedPagesOfOneTagAndWithoutRunsTakeWhatIsPromised() {
+    void compressedSizesStayWithinTheirBounds() {
         SavedTagStore even = new CompressedTagStore(128);
         SavedTagStore wild = new CompressedTagStore(128);
         Random random = new Random(3);

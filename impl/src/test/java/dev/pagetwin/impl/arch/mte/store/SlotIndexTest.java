@@ -23,7 +23,7 @@ class SlotIndexTest {
     }
 
     @Test
-    void everyKeyHasTheNumberThatItWasGivenLastNearAndFar() {
+    void behavesLikeAMapForDenseAndSparseKeys() {
         Random random = new Random(3);
         SlotIndex index = new SlotIndex();
         Map<Long, Long> expected = new HashMap<>();
@@ -58,7 +58,7 @@ class SlotIndexTest {
     }
 
     @Test
-    void nodesWithoutNumbersTakeNothing() {
+    void emptyNodesAreFreed() {
         SlotIndex index = new SlotIndex();
         for (long key = 0; key < 10_000; key++) {
             index.put(key, 1);

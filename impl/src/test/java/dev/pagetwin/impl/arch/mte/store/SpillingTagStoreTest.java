@@ -59,7 +59,7 @@ class SpillingTagStoreTest {
     }
 
     @Test
-    void theOldestGoToTheFile() {
+    void spillsTheOldestTagsFirst() {
         SpillingTagStore tagStore = limited(3);
         save(tagStore, 5, 9, 1, 7, 3);
         assertThat(inMemory(tagStore)).containsExactly(1, 3, 7);
@@ -125,7 +125,7 @@ class SpillingTagStoreTest {
     }
 
     @Test
-    void savedAgainAStagedRecordIsTheNewOne() {
+    void savingAgainReplacesStagedTags() {
         for (int limit = 0; limit < 2; limit++) {
             SpillingTagStore tagStore = limited(limit);
             save(tagStore, 1, 2);
@@ -159,7 +159,7 @@ class SpillingTagStoreTest {
     }
 
     @Test
-    void theFileHasNoMoreThanWasLiveAtOnce() throws IOException {
+    void fileSizeIsBoundedByPeakUse() throws IOException {
         SpillingTagStore tagStore = limited(1);
         for (int round = 0; round < 500; round++) {
             save(tagStore, round % 10, (round + 1) % 10);

@@ -92,7 +92,7 @@ class TagRunsTest {
     }
 
     @Test
-    void everyOneOfTwoRunsRoundTripsAndFitsInline() {
+    void everyTwoRunPageRoundTripsAndFitsInline() {
         Trip trip = new Trip(256);
         for (int border = 1; border <= 256; border++) {
             for (int tags = 0; tags < 256; tags++) {
@@ -161,7 +161,7 @@ class TagRunsTest {
     }
 
     @Test
-    void tagsWithoutRunsAreNoShorterInCode() {
+    void tagsWithoutRunsDoNotCompress() {
         Trip trip = new Trip(256);
         for (int granule = 0; granule < 256; granule++) {
             trip.set(granule, granule + 1, 1 + granule % 15);

@@ -261,7 +261,7 @@ class EnginesTest {
     }
 
     @Test
-    void anIndexComesBackFromTheStore() {
+    void anIndexRoundTripsThroughTheStore() {
         store().write("index", IndexTest.INDEX);
         assertThat(Codec.encode(store().read("index", Index.class))).isEqualTo(Codec.encode(IndexTest.INDEX));
     }

@@ -30,7 +30,7 @@ class SlowPathsTest {
             kernel/power/swap.c     | wrong-result on hibernate                     | EINVAL from hibernate
             mm/hugetlb.c            | lost-data on setup hugetlb=13, mprotect, read | lost data
             """)
-    void aPatchToTheFilesOfAPathTakesIt(String file, String bug, String title) {
+    void patchingASlowPathsFilesRunsThatPath(String file, String bug, String title) {
         assertThat(search(bug, file, CallType.MPROTECT, SearchBudget.BEFORE_SLOW_PATHS)
                         .blamed()
                         .failure()
@@ -39,7 +39,7 @@ class SlowPathsTest {
     }
 
     @Test
-    void aPatchElsewhereTakesNoneAndSaysSo() {
+    void anUnrelatedPatchSkipsSlowPathsAndSaysSo() {
         FakeSearch search = search("", "mm/mprotect.c", CallType.MPROTECT, SearchBudget.FOR_PATCH.extended());
         assertThat(search.count(Counter.SLOW_PROGRAMS)).isZero();
         assertThat(search.rows().get(0).leftOut().get("hibernations, since the patch is elsewhere"))
@@ -55,7 +55,7 @@ class SlowPathsTest {
     }
 
     @Test
-    void aShallowFailureDoesNotWaitForThem() {
+    void aShallowFailureDoesNotWaitForSlowPaths() {
         assertThat(search("", "mm/hugetlb.c", CallType.MPROTECT, 0).count(Counter.SLOW_PROGRAMS))
                 .isZero();
     }

@@ -65,7 +65,7 @@ class StrategiesTest {
             RACES           | warning made_up on madvise.cold resume=1                       | resume=
             RANDOM          | lost-data on madvise.cold, mremap, madvise.cold, read          | mremap
             """)
-    void findsItsKindOfBug(Strategy strategy, String bug, String needed) {
+    void eachStrategyFindsItsKindOfBug(Strategy strategy, String bug, String needed) {
         FakeSearch search =
                 search(bug).replaying(FakeSearch.input("one", "setup; mmap; store data=77; madvise.cold; read"));
         if (strategy == Strategy.RACES || strategy == Strategy.FAULT_INJECTION) {
@@ -142,7 +142,7 @@ class StrategiesTest {
     }
 
     @Test
-    void aCompleteSearchGoesOnOnlyFromNewStatesThatHavePassed() {
+    void exhaustiveSearchExpandsOnlyNewPassingStates() {
         String kernel = "warning made_up on mlock";
         FakeSearch search = FakeSearch.of(kernel, kernel, CallType.MUNLOCK).explore(2);
         assertThat(search.bugs()).singleElement().matches(Bug::known);

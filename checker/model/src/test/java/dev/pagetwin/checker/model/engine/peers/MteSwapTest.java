@@ -42,13 +42,14 @@ public class MteSwapTest {
                 "2,2,4,3,3 | 212690 | 3555478 | 13",
                 "3,2,3,2,2 | 376762 | 4949910 | 15",
             })
-    void countsAreThoseOfThePeers(String bounds, long states, long transitions, int levels) throws IOException {
+    void stateCountsMatchOtherModelCheckers(String bounds, long states, long transitions, int levels)
+            throws IOException {
         check(found(bounds, 0, Symmetry.NONE), states, transitions, levels);
     }
 
     @ParameterizedTest
     @CsvSource({"FOLIOS_AND_SLOTS, 53394, 845118", "ALL, 5382, 86034"})
-    void orbitsAreThoseOfThePeers(Symmetry symmetry, long orbits, long transitions) throws IOException {
+    void orbitCountsMatchOtherModelCheckers(Symmetry symmetry, long orbits, long transitions) throws IOException {
         check(found(MEDIUM, 0, symmetry), orbits, transitions, 17);
     }
 

@@ -256,7 +256,7 @@ class EveryFaultEndsTest {
     @ParameterizedTest
     @CsvSource({"1, 0, 1", "2, 0, 1", "1, 3, 2", "2, 3, 1"})
     @Tag("slow")
-    void eachEndsWithinItsBoundInAMappingAMovedPageOrASignal(int block, int order, int blocks) {
+    void everyFaultEndsInAMappingAMigrationOrASignalWithinItsBound(int block, int order, int blocks) {
         Map<End, Integer> ends = new EnumMap<>(End.class);
         for (List<Fate> fates : patterns(blocks)) {
             for (int own = 0; own < 4; own++) {
@@ -278,7 +278,7 @@ class EveryFaultEndsTest {
 
     @ParameterizedTest
     @CsvSource({"true, true, SIGNAL", "true, false, SIGNAL", "false, true, MOVED", "false, false, SIGNAL"})
-    void soDoesAFaultOnAPageThatIsTagStorage(boolean pinned, boolean room, End end) {
+    void aFaultOnATagStoragePageEndsWithinItsBound(boolean pinned, boolean room, End end) {
         Case scenario = new Case(1, 0, List.of(Fate.EMPTY), false, true);
         PolicyTwin twin = scenario.twin;
         for (int i = 1; !room && i < DATA; i++) {
@@ -309,7 +309,7 @@ class EveryFaultEndsTest {
     }
 
     @Test
-    void aFaultThatIsReplayedForEverNeverEndsUnderAPinThatStays() {
+    void anUnboundedRetryNeverEndsUnderALongTermPin() {
         for (boolean pinned : List.of(false, true)) {
             Case scenario = new Case(1, 0, List.of(Fate.PINNED), pinned, true).replayed();
             if (pinned) {
@@ -331,7 +331,7 @@ class EveryFaultEndsTest {
     }
 
     @Test
-    void theFailuresAreThoseOfTheSpecification() {
+    void failuresMatchTheSpecification() {
         Case scenario = new Case(1, 0, List.of(Fate.PINNED), false, true);
         scenario.twin.must(new Storage.Reserve(A, Va.of(0)));
         assertThat(scenario.twin.step(new Storage.Fail(A, Why.BUSY))).isInstanceOf(Result.Failed.class);

@@ -32,7 +32,7 @@ class PolicyComparisonTest {
     }
 
     @Test
-    void allHoldButTheNodeWithoutCpus() {
+    void allPoliciesPassExceptTheCpulessNode() {
         assertThat(RAN.holds()).isTrue();
         assertThat(RAN.rows()).hasSize(Workload.values().length * Policies.ALL.size());
         assertThat(RAN.rows().stream().filter(row -> !row.holds()).map(PolicyMeasurement::policy))
@@ -55,7 +55,7 @@ class PolicyComparisonTest {
     }
 
     @Test
-    void onlyWhatIsClaimedAsAWholeKeepsMuchFromData() {
+    void onlyClaimingAllStorageWithholdsMuchMemoryFromData() {
         for (PolicyMeasurement row : RAN.rows()) {
             boolean whole = row.policy().equals("first-mte") || row.policy().equals("carved-out");
             assertThat(row.kept() > 0.05)
@@ -72,7 +72,7 @@ class PolicyComparisonTest {
     }
 
     @Test
-    void onlyPuttingBackLooksAtMoreThanOneFrame() {
+    void onlyPutBackScansMoreThanOneFrame() {
         for (PolicyMeasurement row : RAN.rows()) {
             assertThat(row.looked()).isLessThanOrEqualTo(row.policy().equals("cma-put-back") ? SMALL.all() : 1);
         }
@@ -80,7 +80,7 @@ class PolicyComparisonTest {
     }
 
     @Test
-    void aSeedGivesTheSameAgainAndAnotherOneSomethingElse() {
+    void resultsDependOnlyOnTheSeed() {
         Size tiny = new Size(32, 4, 2, 10);
         assertThat(text(tiny, 3)).isEqualTo(text(tiny, 3)).isNotEqualTo(text(tiny, 4));
     }
@@ -121,7 +121,7 @@ class PolicyComparisonTest {
 
     @ParameterizedTest
     @CsvSource({"32, 32, 4", "768, 4, 4", "33, 5, 3", "768, 32, 1"})
-    void atEachBoundThereIsAMachine(int pages, int ratio, int block) {
+    void extremeSizesGiveValidMachines(int pages, int ratio, int block) {
         Size size = new Size(pages, ratio, block, 1);
         assertThat(size.bounds(dev.pagetwin.spec.Profile.Claim.ON_DEMAND).pages())
                 .isEqualTo(size.all());

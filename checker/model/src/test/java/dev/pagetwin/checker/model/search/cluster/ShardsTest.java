@@ -80,7 +80,7 @@ class ShardsTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 3, 8})
-    void aCampaignReachesTheSame(int shards) throws IOException {
+    void shardedSearchHasTheSameCoverage(int shards) throws IOException {
         Preset preset = Objects.requireNonNull(Presets.named("tiny-swap"));
         DesignName reference = new DesignName(null, Designs.reference().name(), List.of());
         ShardedSearch campaign = new ShardedSearch(new Copies(shards), reference, List.of(preset, preset), 2);

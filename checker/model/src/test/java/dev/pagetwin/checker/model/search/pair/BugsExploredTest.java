@@ -55,7 +55,7 @@ class BugsExploredTest {
     }
 
     @Test
-    void symmetryMakesNoBugLonger() throws IOException {
+    void symmetryDoesNotLengthenCounterexamples() throws IOException {
         for (String id : List.of("cow-reuses-shared-page", "free-keeps-flag", "failed-save-leaks-tags")) {
             SeededBug bug = Objects.requireNonNull(SeededBugs.named(id));
             Question off = Question.all(preset(bug), bug.design(), false).onlyMatching(bug::shownBy);
@@ -64,7 +64,7 @@ class BugsExploredTest {
     }
 
     @Test
-    void aFileIsProvenOrMadeShorter() throws IOException {
+    void aCounterexampleIsProvenShortestOrShortened() throws IOException {
         SeededBug bug = Objects.requireNonNull(SeededBugs.named("fork-keeps-write"));
         List<Op> failing = Objects.requireNonNull(Exploration.of(
                         Question.all(preset(bug), bug.design(), true).onlyMatching(bug::shownBy), Options.defaults())

@@ -49,7 +49,7 @@ class CheckedStateCacheTest {
 
     /** The error is not in the snapshot, so the state looks already checked. */
     @Test
-    void countsAreJudgedOnEveryWayIntoAState() throws IOException {
+    void countsAreCheckedOnEveryTransitionIntoAState() throws IOException {
         Design design = Reference.MTE.with(Munmap.class, Miscounting::new);
         List<Op> failing = Objects.requireNonNull(Exploration.of(Question.all(PRESET, design, true), Options.defaults())
                 .failing());
@@ -60,7 +60,7 @@ class CheckedStateCacheTest {
     }
 
     @Test
-    void howManyAreRememberedAndByHowManyWorkersChangesNothing() throws IOException {
+    void resultDoesNotDependOnCacheSizeOrWorkerCount() throws IOException {
         Question question = Question.all(PRESET, Reference.MTE, true).within(9);
         String withSmallCache = found(question, 2, 1);
         assertThat(found(question, 1 << 16, 1)).isEqualTo(withSmallCache);

@@ -27,7 +27,7 @@ public class CountsLargeTest extends CountsTest {
 
     @ParameterizedTest
     @CsvSource({"tiny-pmd-migrate, 54780, 584920, 38", "tiny-large-protect, 134380, 1317046, 42"})
-    void foldedEntriesAgreeInLargerPresets(String name, long states, long transitions, int depth) throws IOException {
+    void contpteAgreesInLargerPresets(String name, long states, long transitions, int depth) throws IOException {
         check(explored(name, ContpteDesign.MERGED, false, Options.defaults()), states, transitions, depth);
     }
 

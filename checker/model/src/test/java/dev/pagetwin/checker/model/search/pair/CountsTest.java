@@ -114,7 +114,7 @@ public class CountsTest {
     @ParameterizedTest
     @CsvSource({"zap+collapse, 4404, 29556, 17", "migration+thp, 3738, 38094, 17"})
     @Tag("slow")
-    void foldedEntriesAgreeInEveryState(String name, long states, long transitions, int depth) throws IOException {
+    void contpteAgreesInEveryState(String name, long states, long transitions, int depth) throws IOException {
         check(explored(name, ContpteDesign.MERGED, false, Options.defaults()), states, transitions, depth);
     }
 
@@ -126,7 +126,7 @@ public class CountsTest {
         "tiny-contpte-mprotect, 24064, 177605, 19"
     })
     @Tag("slow")
-    void entryByEntryIsAsRight(String name, long states, long transitions, int depth) throws IOException {
+    void perPteVariantAgreesInEveryState(String name, long states, long transitions, int depth) throws IOException {
         check(explored(name, ContpteDesign.PER_PAGE, false, Options.defaults()), states, transitions, depth);
     }
 

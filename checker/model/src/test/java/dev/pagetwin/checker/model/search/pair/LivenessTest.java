@@ -160,7 +160,7 @@ class LivenessTest {
     }
 
     @Test
-    void anUnboundedRetryCountIsUndecided() throws IOException {
+    void anUnboundedRetryCountIsInconclusive() throws IOException {
         class Counting extends MteSwapTags {
             private long retries;
 
