@@ -39,10 +39,14 @@ record ClaimCheck(Litmus test, Claim claim) {
         if (onlyWithPatch.isEmpty()) {
             return doesNotHold(Verdict.INCONCLUSIVE, broken, "; nor does it on the base");
         }
-        boolean holdsOnBase = onlyWithPatch.stream()
-                .allMatch(testCase -> base.isComplete(testCase)
-                        && claim.isKnownIn(base.runsOf(testCase).outcomes()));
+        boolean holdsOnBase = onlyWithPatch.stream().allMatch(testCase -> isShownToHold(testCase, base));
         return doesNotHold(Verdict.FAIL, onlyWithPatch, holdsOnBase ? "; it does on the base" : "");
+    }
+
+    /** Stricter than not breaking the claim, which is also true of a case that is not judged. */
+    private boolean isShownToHold(Litmus.Case testCase, Sweep sweep) {
+        List<Answer> outcomes = sweep.runsOf(testCase).outcomes();
+        return sweep.isComplete(testCase) && claim.isKnownIn(outcomes) && claim.holds(testCase, outcomes);
     }
 
     /** The result of a broken claim. A broken assumption is never a FAIL. */

@@ -51,8 +51,13 @@ record ClaimParser(Map<String, List<String>> variables, List<String> labels, Lis
         if (sides.length < 2 || declared == null || limits.containsKey(variable)) {
             throw word.unexpected("CALL:FACT such as 5:tag=1, or VARIABLE=VALUES");
         }
-        List<String> chosen = word.parse(() -> Ranges.expand(sizes.withNumericRanges(sides[1])));
-        word.expect(declared.containsAll(chosen), "values among " + Ranges.text(declared));
+        List<String> chosen = new ArrayList<>();
+        for (String value : word.parse(() -> Ranges.expand(sizes.withNumericRanges(sides[1])))) {
+            // The for line's range has turned its sizes into numbers.
+            String spelling = declared.contains(value) ? value : word.parse(() -> sizes.pages(value));
+            word.expect(declared.contains(spelling), "values among " + Ranges.text(declared));
+            chosen.add(spelling);
+        }
         limits.put(variable, chosen);
     }
 

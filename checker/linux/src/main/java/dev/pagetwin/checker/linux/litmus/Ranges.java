@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.StringJoiner;
 import java.util.stream.IntStream;
 
@@ -51,7 +52,8 @@ final class Ranges {
     /** Prints a list briefly. Four times the value 0 is {@code 0*4}, and a list that repeats is {@code (1..3)*4}. */
     static String text(List<String> values) {
         int size = values.size();
-        for (int period = 2; period <= size / 2; period++) {
+        boolean uniform = Set.copyOf(values).size() == 1;
+        for (int period = 2; !uniform && period <= size / 2; period++) {
             if (size % period == 0 && values.subList(period, size).equals(values.subList(0, size - period))) {
                 return "(" + text(values.subList(0, period)) + ")*" + size / period;
             }

@@ -124,7 +124,7 @@ class LitmusTest {
     @ParameterizedTest
     @CsvSource(
             delimiter = '|',
-            value = {"1,2,3,0,0,5,6|1..3,0*2,5,6", "1..3,1..3|(1..3)*2", "no,yes,no|no,yes,no"})
+            value = {"1,2,3,0,0,5,6|1..3,0*2,5,6", "1..3,1..3|(1..3)*2", "no,yes,no|no,yes,no", "0,0,0,0|0*4"})
     void listsArePrintedShort(String values, String text) {
         assertThat(Ranges.text(Ranges.expand(values))).isEqualTo(text);
     }
@@ -158,5 +158,14 @@ class LitmusTest {
     void aTestMayFitOnlySomePageSizes() {
         Litmus test = parse("mmap va=cont-20");
         assertThatThrownBy(() -> test.forPageSize(4096)).hasMessageContaining("found va=-4");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"cont-1..cont, cont, 4096, 16", "cont-1..cont, cont, 16384, 128", "'1,cont', cont, 4096, cont"})
+    void aClaimCanBeLimitedByASize(String declared, String limit, int pageSize, String chosen) {
+        Litmus test = parse("for n in " + declared + "; mmap len=$n; require n=" + limit + " 1:result=0")
+                .forPageSize(pageSize);
+
+        assertThat(test.claims().get(0).limits().get("n")).containsExactly(chosen);
     }
 }

@@ -306,4 +306,13 @@ class SweepTest {
                         "       0              1  2:!valid for n=3",
                         "       1              0  FAILED for n=3");
     }
+
+    @Test
+    void aClaimIsNotSaidToHoldOnABaseThatMissesTheAssumedState() {
+        OutcomeTable table = table("mmap; o: observe; assume o:valid; require o:cont", "small-folios on mmap", "");
+
+        assertThat(table.brokenClaims())
+                .extracting(TestResult::text)
+                .containsExactly("FAIL: require o:cont does not hold");
+    }
 }

@@ -75,7 +75,7 @@ class RejectionScopeTest {
     }
 
     @Test
-    void mostCoreOperationsHaveAScopedRejection() {
+    void mostOperationsHaveAScopedRejection() {
         long scoped = Ops.KINDS.stream()
                 .filter(kind -> kind.rejections().stream().anyMatch(RejectionScope.of(kind)::contains))
                 .count();
