@@ -33,6 +33,10 @@ public record Geometry(
     /** The maximum number of swap devices that a swap entry can encode. */
     public static final int MAX_DEVICES = 29;
 
+    /**
+     * @throws IllegalArgumentException if a count is below 1 ({@code offsets} may be 0), a folio of {@code order} does
+     *     not fit, the devices are too many or do not divide the slots, or {@code cont} is not a power of two
+     */
     public Geometry {
         check("mms", mms);
         check("vas", vas);

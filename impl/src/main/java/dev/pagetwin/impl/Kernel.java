@@ -151,13 +151,23 @@ public final class Kernel extends KernelPaths {
         return writer.take();
     }
 
-    /** Like {@link #snapshot()}, but returns {@code earlier} if the state equals it. */
+    /**
+     * Like {@link #snapshot()}, but returns {@code earlier} if the state equals it.
+     *
+     * @throws UnsupportedOperationException if the kernel is too large for a snapshot, or the design cannot save its
+     *     state
+     */
     public Snapshot snapshot(Snapshot earlier) {
         save();
         return writer.take(earlier);
     }
 
-    /** Whether {@link #snapshot} would equal this one. */
+    /**
+     * Whether {@link #snapshot} would equal this one.
+     *
+     * @throws UnsupportedOperationException if the kernel is too large for a snapshot, or the design cannot save its
+     *     state
+     */
     public boolean isAt(Snapshot snapshot) {
         return snapshot(snapshot) == snapshot;
     }

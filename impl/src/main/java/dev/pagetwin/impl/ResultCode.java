@@ -37,7 +37,11 @@ public final class ResultCode {
         return kind(outcome) == VALUE;
     }
 
-    /** The returned value. Requires {@link #isValue}. */
+    /**
+     * The returned value.
+     *
+     * @throws IllegalArgumentException unless {@link #isValue}
+     */
     public static int value(long outcome) {
         return payload(outcome, VALUE);
     }
@@ -46,7 +50,11 @@ public final class ResultCode {
         return kind(outcome) == REJECTED;
     }
 
-    /** The reason for rejection. Requires {@link #isRejected}. */
+    /**
+     * The reason for rejection.
+     *
+     * @throws IllegalArgumentException unless {@link #isRejected}
+     */
     public static Rejection rejection(long outcome) {
         return REJECTIONS[payload(outcome, REJECTED)];
     }
@@ -55,7 +63,11 @@ public final class ResultCode {
         return kind(outcome) == FAILED;
     }
 
-    /** The errno. Requires {@link #isFailed}. */
+    /**
+     * The errno.
+     *
+     * @throws IllegalArgumentException unless {@link #isFailed}
+     */
     public static Errno errno(long outcome) {
         return ERRNOS[payload(outcome, FAILED)];
     }

@@ -45,6 +45,10 @@ public record Bounds(
     /** The maximum folio order: {@code PMD_ORDER} with 4K pages. */
     public static final int MAX_ORDER = 9;
 
+    /**
+     * @throws IllegalArgumentException if a bound is out of range, the devices do not divide the slots, {@code cont} is
+     *     neither 0 nor a power of two, or the regions fail {@link Region#requireApart}
+     */
     public Bounds {
         check("mms", mms, 26);
         check("vas", vas, 1024);

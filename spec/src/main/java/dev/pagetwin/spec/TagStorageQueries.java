@@ -85,7 +85,11 @@ public interface TagStorageQueries {
         return !managed() || carvedOut || page(page).reserved();
     }
 
-    /** The tag storage block of a data page. */
+    /**
+     * The tag storage block of a data page.
+     *
+     * @throws IllegalStateException if the page is not a data page of a tag storage region
+     */
     default Pfn block(Pfn page) {
         Region region = region(page);
         if (region == null) {

@@ -27,12 +27,18 @@ public interface DesignHooks {
     /**
      * Serialises all state of this class and its superclasses that can affect a later hook. The checker trusts it: states
      * with equal arrays are explored once.
+     *
+     * @throws UnsupportedOperationException unless the design overrides it; see {@link #canSave}
      */
     default long[] save() {
         throw new UnsupportedOperationException(getClass().getName() + " cannot save its state: see canSave");
     }
 
-    /** Restores a state returned by {@link #save}. */
+    /**
+     * Restores a state returned by {@link #save}.
+     *
+     * @throws UnsupportedOperationException unless the design overrides it; see {@link #canSave}
+     */
     default void load(long[] saved) {
         throw new UnsupportedOperationException(getClass().getName() + " cannot load its state: see canSave");
     }

@@ -93,7 +93,11 @@ public final class AddressSpaces {
         return false;
     }
 
-    /** The VMA's attributes at this page, as {@link VmaFlags}. */
+    /**
+     * The VMA's attributes at this page, as {@link VmaFlags}.
+     *
+     * @throws IndexOutOfBoundsException if {@code va} is outside the address space
+     */
     public byte vma(int mm, @VpnNo int va) {
         return vmas[mm * vas + Objects.checkIndex(va, vas)];
     }
@@ -105,7 +109,11 @@ public final class AddressSpaces {
         return differs < 0 ? most : differs + 1;
     }
 
-    /** The number of consecutive pages from {@code va} whose PTEs fork copies, capped at {@code most}. */
+    /**
+     * The number of consecutive pages from {@code va} whose PTEs fork copies, capped at {@code most}.
+     *
+     * @throws IndexOutOfBoundsException if the range reaches outside the address space
+     */
     public int copied(int mm, @VpnNo int va, int most) {
         int n = 0;
         while (n < most && VmaFlags.copied(vma(mm, Ids.vpn(va + n)))) {
@@ -182,7 +190,11 @@ public final class AddressSpaces {
 
     // ---- PTEs
 
-    /** The PTE, as {@link PteCodec} reads it. */
+    /**
+     * The PTE, as {@link PteCodec} reads it.
+     *
+     * @throws IndexOutOfBoundsException if {@code va} is outside the address space
+     */
     public long pte(int mm, @VpnNo int va) {
         return tables.get(mm, Ids.vpn(Objects.checkIndex(va, vas)));
     }

@@ -43,6 +43,7 @@ public class PageTables {
 
     private @Nullable HardwareListener listener;
 
+    /** @throws IllegalArgumentException if the PTEs of all address spaces do not fit in one array */
     public PageTables(Geometry geometry) {
         vas = geometry.vas();
         if ((long) geometry.mms() * vas > MAX_WORDS) {

@@ -57,6 +57,7 @@ public final class Frames {
 
     private @Nullable HardwareListener listener;
 
+    /** @throws IllegalArgumentException if the geometry has more swap slots than a frame's word can number */
     public Frames(Geometry geometry) {
         int n = geometry.frames();
         granules = geometry.granules();

@@ -173,6 +173,7 @@ public final class TagAccess implements ArchEnv {
         };
     }
 
+    /** @throws IllegalStateException if the running hook must not sleep or cannot fail */
     @Override
     public boolean allocTagBuffer() {
         if (buffers == NOT_ALLOCATING) {
@@ -196,6 +197,7 @@ public final class TagAccess implements ArchEnv {
         return storage;
     }
 
+    /** @throws IllegalStateException if the buffer was never allocated, or is already freed */
     @Override
     public void freeTagStorage(byte[] storage) {
         if (!taken.remove(storage)) {

@@ -41,7 +41,11 @@ public final class RepCheck {
         }
     }
 
-    /** Throws {@link RepError} at the first disagreement. */
+    /**
+     * Checks the whole representation.
+     *
+     * @throws RepError at the first count, flag or back pointer that disagrees with the rest
+     */
     public void run() {
         prepare();
         checkCounts();
@@ -78,7 +82,11 @@ public final class RepCheck {
         }
     }
 
-    /** Checks the cached counters. */
+    /**
+     * Checks the cached counters.
+     *
+     * @throws RepError if a counter differs from a recount
+     */
     public void checkCounts() {
         check(k.mms.miscounted());
         check(k.swap.miscounted());

@@ -183,4 +183,12 @@ final class Guards {
     static Va last(Bounds b) {
         return Va.of(b.vas() - 1);
     }
+
+    /** A value that the step's guard has shown to exist. */
+    static <T extends Object> T guaranteed(@Nullable T value) {
+        if (value == null) {
+            throw new IllegalStateException("a step was taken that its guard rejects");
+        }
+        return value;
+    }
 }

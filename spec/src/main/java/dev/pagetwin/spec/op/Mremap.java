@@ -211,10 +211,7 @@ public record Mremap(
                 Moving back = call.reversed();
                 return Outcome.failed(Errno.ENOMEM, proceed(m, mm, back, back.from()));
             }
-            Va from = call.next();
-            if (from == null) {
-                throw new IllegalStateException("guard");
-            }
+            Va from = Guards.guaranteed(call.next());
             Mm space = m.mm(mm);
             Leaf leaf = space.leaves().get(from);
             Mm moved = leaf == null ? space : space.withoutLeaf(from).withLeaf(call.target(from), leaf);

@@ -140,7 +140,11 @@ public sealed interface Op
     @Nullable
     Rejection guard(Machine m);
 
-    /** The result and next state. Call only if {@link #guard} returns null. */
+    /**
+     * The result and next state. Call only if {@link #guard} returns null.
+     *
+     * @throws IllegalStateException if the guard rejects the step, and a PTE, page or call that it needs is missing
+     */
     Outcome step(Machine m);
 
     /** The guards, then the step. */

@@ -93,7 +93,12 @@ public final class OpKind {
         return RejectionTable.of(name);
     }
 
-    /** The operation with these arguments, in the order of {@link #args}. */
+    /**
+     * The operation with these arguments, in the order of {@link #args}.
+     *
+     * @throws IllegalArgumentException if the number or types of the values are wrong
+     * @throws IllegalStateException if the record's constructor throws
+     */
     public Op make(List<? extends @Nullable Object> values) {
         try {
             Constructor<? extends Op> known = constructor;
@@ -172,7 +177,12 @@ public final class OpKind {
             return known;
         }
 
-        /** The argument's value in an operation. */
+        /**
+         * The argument's value in an operation.
+         *
+         * @throws IllegalArgumentException if the operation is of another kind
+         * @throws IllegalStateException if the record is not public
+         */
         public @Nullable Object of(Op op) {
             try {
                 return component.getAccessor().invoke(op);

@@ -27,7 +27,11 @@ public final class Ops {
         return kindOf(op.getClass());
     }
 
-    /** The kind whose operations are of this class. */
+    /**
+     * The kind whose operations are of this class.
+     *
+     * @throws IllegalArgumentException if {@link Op} does not permit the class
+     */
     public static OpKind kindOf(Class<? extends Op> type) {
         OpKind kind = BY_TYPE.get(type);
         if (kind == null) {

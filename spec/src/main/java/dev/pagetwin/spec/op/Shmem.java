@@ -118,10 +118,7 @@ public final class Shmem {
 
         @Override
         public Outcome step(Machine m) {
-            Pfn page = m.file().resident(ShmemFaults.offset(m, mm, va));
-            if (page == null) {
-                throw new IllegalStateException("guard");
-            }
+            Pfn page = Guards.guaranteed(m.file().resident(ShmemFaults.offset(m, mm, va)));
             return Outcome.ok(Mapping.set(m, mm, va, entry(m, page)));
         }
     }
@@ -143,10 +140,7 @@ public final class Shmem {
 
         @Override
         public Outcome step(Machine m) {
-            SlotId slot = m.file().swapped(ShmemFaults.offset(m, mm, va));
-            if (slot == null) {
-                throw new IllegalStateException("guard");
-            }
+            SlotId slot = Guards.guaranteed(m.file().swapped(ShmemFaults.offset(m, mm, va)));
             return Outcome.ok(m.withCall(mm, new SwappingIn(va, slot, m.cachedAt(slot), false)));
         }
     }
@@ -197,11 +191,8 @@ public final class Shmem {
 
         @Override
         public Outcome step(Machine m) {
-            SlotId slot = m.file().swapped(off);
-            Pfn page = slot == null ? null : m.cachedAt(slot);
-            if (slot == null || page == null) {
-                throw new IllegalStateException("guard");
-            }
+            SlotId slot = Guards.guaranteed(m.file().swapped(off));
+            Pfn page = Guards.guaranteed(m.cachedAt(slot));
             return Outcome.ok(ShmemFaults.moveIn(m, off, page, slot));
         }
     }

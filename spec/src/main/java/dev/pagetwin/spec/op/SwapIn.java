@@ -109,10 +109,7 @@ public final class SwapIn {
 
         @Override
         public Outcome step(Machine m) {
-            Pte.Swap entry = m.mm(mm).swap(va);
-            if (entry == null) {
-                throw new IllegalStateException("guard");
-            }
+            Pte.Swap entry = Guards.guaranteed(m.mm(mm).swap(va));
             SlotId slot = entry.slot();
             return Outcome.ok(m.withCall(mm, new SwappingIn(va, slot, m.cachedAt(slot), false)));
         }

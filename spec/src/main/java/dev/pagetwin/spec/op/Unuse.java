@@ -46,12 +46,9 @@ public record Unuse(MmId mm, Va va) implements Op {
 
     @Override
     public Outcome step(Machine m) {
-        Pte.Swap entry = m.mm(mm).swap(va);
-        SlotId slot = entry == null ? null : entry.slot();
-        Pfn page = slot == null ? null : m.cachedAt(slot);
-        if (entry == null || slot == null || page == null) {
-            throw new IllegalStateException("guard");
-        }
+        Pte.Swap entry = Guards.guaranteed(m.mm(mm).swap(va));
+        SlotId slot = entry.slot();
+        Pfn page = Guards.guaranteed(m.cachedAt(slot));
         return Outcome.ok(Mapping.restoreAndMap(m, mm, va, page, slot, entry.exclusive()));
     }
 }

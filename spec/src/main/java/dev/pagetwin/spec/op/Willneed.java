@@ -45,10 +45,7 @@ public record Willneed(MmId mm, Va va, Pfn page) implements Op {
 
     @Override
     public Outcome step(Machine m) {
-        SlotId slot = slot(m);
-        if (slot == null) {
-            throw new IllegalStateException("guard");
-        }
+        SlotId slot = Guards.guaranteed(slot(m));
         return Outcome.ok(SwapIn.read(m, slot, page, 0, false, false));
     }
 }

@@ -179,7 +179,11 @@ public sealed interface Call
      * @param bypass whether the page bypassed the swap cache, which claims the slot
      */
     record SwappingIn(Va va, SlotId slot, @Nullable Pfn page, boolean bypass) implements Call {
-        /** The page of a fault that is known to have one. */
+        /**
+         * The page of a fault that is known to have one.
+         *
+         * @throws IllegalStateException if the fault has not found or read a page yet
+         */
         public Pfn held() {
             if (page == null) {
                 throw new IllegalStateException("the fault holds no page");

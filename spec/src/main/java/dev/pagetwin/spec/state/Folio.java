@@ -77,7 +77,11 @@ public record Folio(
         return to != null && to.moved();
     }
 
-    /** The destination of a folio that is known to have one. */
+    /**
+     * The destination of a folio that is known to have one.
+     *
+     * @throws IllegalStateException if migration has allocated no destination
+     */
     public Pfn destination() {
         if (to == null) {
             throw new IllegalStateException("the folio has no destination");

@@ -56,7 +56,11 @@ public final class IdMap<K extends Id, V> {
         return values[id.index()];
     }
 
-    /** The value at an id that is known to have one. */
+    /**
+     * The value at an id that is known to have one.
+     *
+     * @throws IllegalStateException if the id has no value
+     */
     public V at(K id) {
         V value = values[id.index()];
         if (value == null) {

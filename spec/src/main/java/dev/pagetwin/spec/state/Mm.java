@@ -137,7 +137,11 @@ public record Mm(
         return ptes.get(va) instanceof Pte.Present p ? p : null;
     }
 
-    /** The PTE, which is known to be present. */
+    /**
+     * The PTE, which is known to be present.
+     *
+     * @throws IllegalStateException if the PTE is none, a swap or migration entry, or maps the zero page
+     */
     public Pte.Present presentAt(Va va) {
         if (ptes.get(va) instanceof Pte.Present p) {
             return p;

@@ -18,7 +18,11 @@ public final class Tags {
         return new Tags(new byte[granules]);
     }
 
-    /** One tag per granule; each must be 0 to 15. The array is copied. */
+    /**
+     * One tag per granule. The array is copied.
+     *
+     * @throws IllegalArgumentException if a tag is not 0 to 15
+     */
     public static Tags of(byte... granules) {
         for (byte tag : granules) {
             if (tag < 0 || tag > 15) {
@@ -38,12 +42,20 @@ public final class Tags {
         return granules[granule];
     }
 
-    /** These tags with one granule changed; the tag must be 0 to 15. */
+    /**
+     * These tags with one granule changed.
+     *
+     * @throws IllegalArgumentException if the tag is not 0 to 15
+     */
     public Tags with(int granule, int tag) {
         return with(granule, granule + 1, tag);
     }
 
-    /** A copy with the granules from {@code from} (inclusive) to {@code to} (exclusive) set to the tag. */
+    /**
+     * A copy with the granules from {@code from} (inclusive) to {@code to} (exclusive) set to the tag.
+     *
+     * @throws IllegalArgumentException if the tag is not 0 to 15
+     */
     public Tags with(int from, int to, int tag) {
         if (tag < 0 || tag > 15) {
             throw new IllegalArgumentException("tag " + tag + " is not 0 to 15");

@@ -33,6 +33,7 @@ record Rule(
     static final Rule UNDEFINED = changing(ALWAYS, NO_EFFECT).limitedTo(ALWAYS.negate());
 
     interface Judge {
+        /** @throws Violation if the call may not give this observation in this state */
         Memory apply(Memory memory, Call call, Observation seen) throws Violation;
     }
 

@@ -36,6 +36,7 @@ final class Userfaultfd {
     private Userfaultfd() {}
 
     private interface PageStep {
+        /** @throws Violation if the call may not succeed on page {@code i} of its range */
         Memory apply(Memory memory, Call call, int i) throws Violation;
     }
 

@@ -21,7 +21,11 @@ public final class Blocks {
         this.first = first;
     }
 
-    /** The blocks that these data pages need. */
+    /**
+     * The blocks that these data pages need.
+     *
+     * @throws IllegalArgumentException if a page is not a data page of the region
+     */
     public static Blocks of(Region region, int first, int pages) {
         if (!region.holds(first, pages)) {
             throw new IllegalArgumentException("blocks: found " + pages + " pages at " + first + ", expected some of "

@@ -18,6 +18,10 @@ public record Region(int memStart, int memPages, int tagStart, int tagPages, int
     /** Four bits for each sixteen bytes. */
     public static final int RATIO = 32;
 
+    /**
+     * @throws IllegalArgumentException if a start is negative, a size is not positive, an end overflows, or the tag
+     *     storage is too small, is not whole blocks or overlaps the data
+     */
     public Region {
         require(memStart >= 0 && tagStart >= 0, "starts at pages %d and %d, expected none below 0", memStart, tagStart);
         require(memPages > 0 && tagPages > 0, "has %d pages and %d of tags, expected some", memPages, tagPages);
@@ -43,7 +47,11 @@ public record Region(int memStart, int memPages, int tagStart, int tagPages, int
                 Math.max(memStart, tagStart));
     }
 
-    /** Requires that the regions fit in memory, do not overlap and have the same ratio. */
+    /**
+     * Checks that the regions can share a memory of this many pages.
+     *
+     * @throws IllegalArgumentException if a region does not fit, two overlap, or their ratios differ
+     */
     public static void requireApart(List<Region> regions, int pages) {
         for (Region one : regions) {
             int end = Math.max(one.memStart + one.memPages, one.tagStart + one.tagPages);
@@ -85,7 +93,11 @@ public record Region(int memStart, int memPages, int tagStart, int tagPages, int
         return first >= memStart && pages > 0 && (long) first + pages <= (long) memStart + memPages;
     }
 
-    /** The page that holds the tags of a data page: the data pages fill the tag pages in order. */
+    /**
+     * The page that holds the tags of a data page: the data pages fill the tag pages in order.
+     *
+     * @throws IllegalArgumentException if the page is not a data page of this region
+     */
     public int tagPage(int page) {
         if (!holds(page, 1)) {
             throw wrong("does not hold page %d", page);
@@ -98,7 +110,11 @@ public record Region(int memStart, int memPages, int tagStart, int tagPages, int
         return page >= tagStart && page < tagStart + tagPages;
     }
 
-    /** The first page of the block in which a page of tag storage lies: the blocks follow each other from the first. */
+    /**
+     * The first page of the block in which a page of tag storage lies: the blocks follow each other from the first.
+     *
+     * @throws IllegalArgumentException if the page is not tag storage of this region
+     */
     public int block(int tagPage) {
         if (tagPage < tagStart || tagPage >= tagStart + tagPages) {
             throw wrong("has no tags in page %d", tagPage);

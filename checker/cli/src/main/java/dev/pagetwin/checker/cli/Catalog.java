@@ -123,7 +123,11 @@ record Catalog(List<String> lines, List<? extends Object> json) {
                 Ops.KINDS.stream().map(kind -> OperationJson.of(kind, bounds)).toList());
     }
 
-    /** The calls that have {@code word} in their name, with the values of each argument. The first value is the default. */
+    /**
+     * The calls that have {@code word} in their name, with the values of each argument. The first value is the default.
+     *
+     * @throws BadInput if no call has the word in its name
+     */
     public static Catalog calls(String word) {
         List<CallRow> rows = CallTable.rows().stream()
                 .filter(row -> row.type().text().contains(word))
@@ -171,6 +175,7 @@ record Catalog(List<String> lines, List<? extends Object> json) {
         return parts.subList(0, promise.gap().isEmpty() ? 2 : 3);
     }
 
+    /** @throws BadInput if the cache cannot be read */
     public static Catalog kernels(KernelCache cache) {
         try {
             List<KernelImage> kernels = cache.kernels();

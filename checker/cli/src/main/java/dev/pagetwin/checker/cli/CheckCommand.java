@@ -7,6 +7,7 @@ import dev.pagetwin.checker.cli.options.EngineOptions;
 import dev.pagetwin.checker.cli.options.Reports;
 import dev.pagetwin.checker.cli.options.SeedOptions;
 import dev.pagetwin.checker.cli.run.RandomCheck;
+import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.linux.run.SearchSettings;
 import dev.pagetwin.checker.linux.run.UserTests;
@@ -96,6 +97,7 @@ final class CheckCommand extends Command {
     @Mixin
     private Reports reports = new Reports();
 
+    /** @throws BadInput if the options conflict, the target cannot be loaded, or an output directory is not writable */
     @Override
     public Integer call() {
         target.validate(this, "--features", "--preset", "--races", "--shards");

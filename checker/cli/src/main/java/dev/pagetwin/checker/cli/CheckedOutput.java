@@ -15,11 +15,13 @@ final class CheckedOutput extends OutputStream {
         this.to = to;
     }
 
+    /** @throws IOException if this is the first write that fails; later output is dropped */
     @Override
     public void write(int b) throws IOException {
         write(new byte[] {(byte) b}, 0, 1);
     }
 
+    /** @throws IOException if this is the first write that fails; later output is dropped */
     @Override
     public void write(byte[] bytes, int from, int length) throws IOException {
         if (failed == null) {
@@ -32,6 +34,7 @@ final class CheckedOutput extends OutputStream {
         }
     }
 
+    /** @throws IOException if the underlying stream cannot be flushed */
     @Override
     public void flush() throws IOException {
         to.flush();

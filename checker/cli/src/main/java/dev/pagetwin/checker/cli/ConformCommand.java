@@ -38,6 +38,10 @@ final class ConformCommand extends Command {
     @Option(names = "--verbose", description = "List every page state, and the side that has shown it.")
     private boolean verbose;
 
+    /**
+     * @throws BadInput if an option does not apply, or the model does not follow the kernel's release
+     * @throws Unsupported if the guest does not start, crashes or cannot be observed
+     */
     @Override
     public Integer call() {
         reject("with conform", "--fail-fast", "--strategy");

@@ -105,7 +105,11 @@ final class DesignOptions {
         return !sources.isEmpty() || linux != null;
     }
 
-    /** The name under which cluster workers load the design. */
+    /**
+     * The name under which cluster workers load the design.
+     *
+     * @throws BadInput if the design is C source, which the workers do not have
+     */
     public DesignName named() {
         if (isCompiled()) {
             throw new BadInput(
@@ -116,7 +120,12 @@ final class DesignOptions {
         return new DesignName(null, name == null ? Designs.reference().name() : name, paths, compare());
     }
 
-    /** Loads or compiles the design; the default is the reference. */
+    /**
+     * Loads or compiles the design; the default is the reference.
+     *
+     * @throws BadInput if the options conflict, or the design is unknown, cannot be loaded or does not compile
+     * @throws Unsupported if the C source needs something that the stubs lack
+     */
     public Design design() {
         String wanted = name;
         if (!classpath.isEmpty()) {
@@ -150,7 +159,11 @@ final class DesignOptions {
         }
     }
 
-    /** The design, or null if no option selects one. */
+    /**
+     * The design, or null if no option selects one.
+     *
+     * @throws BadInput if the design is unknown, cannot be loaded or does not compile
+     */
     public @Nullable Design selected() {
         return given() ? design() : null;
     }
@@ -200,6 +213,7 @@ final class DesignOptions {
         return patch;
     }
 
+    /** @throws BadInput if there is a cluster and the design is C source, which its workers do not have */
     public @Nullable Remote on(@Nullable SearchCluster cluster) {
         return cluster == null ? null : new Remote(cluster, named());
     }

@@ -111,6 +111,7 @@ final class ExploreCommand extends Command {
     @Mixin
     private Reports reports = new Reports();
 
+    /** @throws BadInput if the options conflict, the bug or design is unknown, or an output is not writable */
     @Override
     public Integer call() {
         target.validate(

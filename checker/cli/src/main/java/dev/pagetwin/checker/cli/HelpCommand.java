@@ -20,6 +20,7 @@ final class HelpCommand extends Command {
     @Parameters(paramLabel = "COMMAND", arity = "0..1", description = "The command to describe.")
     private @Nullable String name;
 
+    /** @throws BadInput if no command has this name */
     @Override
     public Integer call() {
         CommandLine program = commandLine().getCommandSpec().root().commandLine();

@@ -90,6 +90,10 @@ final class HuntCommand extends Command {
     private final List<TestResult> tests = new ArrayList<>();
     private long taken;
 
+    /**
+     * @throws BadInput if a bug is unknown, an option does not apply, or not exactly one of names and {@code --all} is
+     *     given
+     */
     @Override
     public Integer call() {
         pollsStop();

@@ -50,6 +50,10 @@ final class InjectCommand extends Command {
     @Option(names = "--out", paramLabel = "FILE", description = "The image to write. Default: broken.Image.")
     private Path file = Path.of("broken.Image");
 
+    /**
+     * @throws BadInput if the kernel cannot be prepared, or the image cannot be read or written
+     * @throws Unsupported if the guest fails, or {@code unuse_pte} has no call to remove
+     */
     @Override
     public Integer call() {
         if (!kernel.given()) {

@@ -69,6 +69,10 @@ final class ListCommand extends Command {
     @Option(names = "--json", description = "Print results as JSON.")
     private boolean json;
 
+    /**
+     * @throws BadInput if the list is unknown, or an option or word does not apply to it
+     * @throws Unsupported if the guest fails while its start states are counted
+     */
     @Override
     public Integer call() {
         if (!List.of("calls", "features", "presets").contains(list) && !word.isEmpty()) {

@@ -57,6 +57,10 @@ final class ReplayCommand extends Command {
     @Mixin
     private Reports reports = new Reports();
 
+    /**
+     * @throws BadInput if the options conflict, a file does not suit the target, or {@code --gdb} is given several
+     *     files
+     */
     @Override
     public Integer call() {
         target.validate(this);

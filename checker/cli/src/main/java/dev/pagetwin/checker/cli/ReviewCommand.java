@@ -83,6 +83,7 @@ final class ReviewCommand extends Command {
     @Mixin
     private Reports reports = new Reports();
 
+    /** @throws BadInput if the series is unknown, an option does not apply, or a file cannot be written */
     @Override
     public Integer call() {
         target.validate(this);

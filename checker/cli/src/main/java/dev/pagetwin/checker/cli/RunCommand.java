@@ -80,6 +80,7 @@ final class RunCommand extends Command {
     @Mixin
     private Reports reports = new Reports();
 
+    /** @throws BadInput if the options conflict, a litmus test has no kernel, or a kernel is given model steps */
     @Override
     public Integer call() {
         if (watch) {

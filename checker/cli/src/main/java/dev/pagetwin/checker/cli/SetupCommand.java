@@ -82,6 +82,10 @@ final class SetupCommand extends Command {
     @Option(names = "--clean", description = "Download nothing. Delete all that pagetwin list builds shows.")
     private boolean clean;
 
+    /**
+     * @throws BadInput if the options conflict, {@code --tree} exists, {@code --kconfig} is not a kernel config, or
+     *     setup fails
+     */
     @Override
     public Integer call() {
         if (clean) {

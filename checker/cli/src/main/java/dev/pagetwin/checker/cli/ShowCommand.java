@@ -81,6 +81,10 @@ final class ShowCommand extends Command {
     @Option(names = "--json", description = "Print the counterexample as JSON.")
     private boolean json;
 
+    /**
+     * @throws BadInput if the file is unreadable or malformed, an output is not writable, or {@code --c} is given steps
+     *     that no program can cause
+     */
     @Override
     public Integer call() {
         CexFiles.Input input = CexFiles.input(file);

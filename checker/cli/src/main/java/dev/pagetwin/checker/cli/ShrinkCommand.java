@@ -48,6 +48,10 @@ final class ShrinkCommand extends Command {
     @Mixin
     private TargetOptions target = new TargetOptions();
 
+    /**
+     * @throws BadInput if an option does not apply, the file is unreadable or malformed, or standard input has no
+     *     {@code --out}
+     */
     @Override
     public Integer call() {
         target.validate(this, "--exhaustive");

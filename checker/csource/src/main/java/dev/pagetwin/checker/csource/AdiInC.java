@@ -177,21 +177,28 @@ final class AdiInC extends Adi {
 
     // ---- arch hooks
 
+    /**
+     * @throws Trap if the C code crashes or hangs
+     * @throws Unsupported if the C code exhausts the sandbox's heap
+     */
     @Override
     protected boolean save(int mm, @VpnNo int va, @PfnNo int pfn) {
         return env().allocTagBuffer() && call("save", mm, va, pfn) == 0;
     }
 
+    /** @throws Trap if the C code crashes or hangs */
     @Override
     protected void restore(int mm, @VpnNo int va, @PfnNo int pfn) {
         call("restore", mm, va, pfn);
     }
 
+    /** @throws Trap if the C code crashes or hangs */
     @Override
     public void initNewContext(int mm) {
         call("forget", mm);
     }
 
+    /** @throws Trap if the C code crashes or hangs */
     @Override
     public void destroyContext(int mm) {
         call("forget", mm);
@@ -199,7 +206,11 @@ final class AdiInC extends Adi {
 
     // ---- state inspection
 
-    /** Reads the saved tags by running a restore and rolling it back. */
+    /**
+     * Reads the saved tags by running a restore and rolling it back.
+     *
+     * @throws Trap if the C code crashes or hangs
+     */
     @Override
     public boolean expectedTags(int mm, @VpnNo int va, @SlotNo int slot, byte[] out) {
         if (mm < 0 || !isCovered(mm, va)) {
@@ -230,6 +241,7 @@ final class AdiInC extends Adi {
         return (1 << shift(env().geometry().granules())) / 16;
     }
 
+    /** @throws Trap if the C code crashes or hangs */
     @Override
     public void leakedTags(Consumer<String> report) {
         for (int mm = 0; mm < env().geometry().mms(); mm++) {

@@ -74,6 +74,7 @@ final class PerSlotStoreInC extends StoreInC {
         return same;
     }
 
+    /** @throws IllegalStateException if the C code has state besides each slot's saved tags */
     @Override
     public long[] save() {
         long[] words = packed;

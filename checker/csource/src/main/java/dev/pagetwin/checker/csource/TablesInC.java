@@ -104,12 +104,17 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
 
     // ---- PTE accesses from C
 
+    /** @throws Trap if the index is outside the page tables */
     @Override
     public long read(int index) {
         return word(checked(index) / STRIDE, index % STRIDE);
     }
 
-    /** Newer kernels leave PTE_CONT set in invalid PTEs; the model drops it. */
+    /**
+     * Newer kernels leave PTE_CONT set in invalid PTEs; the model drops it.
+     *
+     * @throws Trap if the index is outside the page tables
+     */
     @Override
     public void write(int index, long value) {
         long kept = PteCodec.isValid(value) ? value : PteCodec.withoutCont(value);

@@ -173,6 +173,7 @@ final class TagCalls {
 
     /** The array of {@code struct page}, in 64-bit words. Only {@code folio->swap} of the hook's folio is backed. */
     private final class MemMap implements TableMemory.Entries {
+        /** @throws Unsupported if the word is not {@code folio->swap} of the folio passed in */
         @Override
         public long read(int index) {
             if (index != head * PAGE_WORDS + SWAP_WORD) {
@@ -181,6 +182,7 @@ final class TagCalls {
             return entry(slot);
         }
 
+        /** @throws Unsupported always: writes to {@code struct page} are not modelled */
         @Override
         public void write(int index, long value) {
             throw new Unsupported("writes to struct page");

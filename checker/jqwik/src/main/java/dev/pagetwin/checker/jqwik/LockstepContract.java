@@ -95,7 +95,13 @@ public abstract class LockstepContract {
         chain.run();
     }
 
-    /** The design agrees with the specification in every reachable state. Skipped, with the reason, if its states cannot be copied or are endless. The chains judge {@code @Sometimes}. */
+    /**
+     * The design agrees with the specification in every reachable state. Skipped, with the reason, if its states cannot be copied or are endless. The chains judge {@code @Sometimes}.
+     *
+     * @throws AssertionError if the design diverges, or the search of a preset is incomplete
+     * @throws TestAbortedException if the design's states cannot be copied or are endless
+     * @throws IOException if the search cannot use its spill files
+     */
     @Example
     public void everyStateAgrees() throws IOException {
         Design design = LockstepChains.load(design());
@@ -141,7 +147,14 @@ public abstract class LockstepContract {
         }
     }
 
-    /** The design passes the counterexamples of all fixed bugs. */
+    /**
+     * The design passes the counterexamples of all fixed bugs.
+     *
+     * @throws AssertionError if the design diverges, or the chosen directory has no counterexample
+     * @throws TestAbortedException if the default directory does not exist
+     * @throws IOException if a file cannot be read
+     * @throws CexException if a file is malformed
+     */
     @Example
     public void fixedCounterexamplesPass() throws IOException, CexException {
         Design design = LockstepChains.load(design());

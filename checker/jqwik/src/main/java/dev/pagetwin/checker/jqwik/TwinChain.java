@@ -42,6 +42,10 @@ final class TwinChain implements ActionChain<Twin> {
         this.firstFailure = firstFailure;
     }
 
+    /**
+     * @throws DivergenceError if the design diverges from the specification
+     * @throws AssertionError if an invariant of the chain fails
+     */
     @Override
     public Twin run() {
         // Runs after a failure belong to its shrinking.

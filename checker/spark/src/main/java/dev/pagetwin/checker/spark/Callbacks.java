@@ -21,6 +21,10 @@ public final class Callbacks implements SparkPlugin {
     private record Handle(String id) implements Cluster.Callback {
         private static final long serialVersionUID = 1L;
 
+        /**
+         * @throws IllegalStateException if the executor has not loaded pagetwin's plugin
+         * @throws UncheckedIOException if the call to the driver fails
+         */
         @Override
         public String call(String message) {
             PluginContext context = executor;

@@ -68,6 +68,7 @@ final class SparkCluster implements SearchCluster {
         return shards;
     }
 
+    /** @throws IOException if a Spark job or a checkpoint fails */
     @Override
     public SearchResult explore(ModelSource source, ProgressListener observer) throws IOException {
         try {
@@ -78,6 +79,10 @@ final class SparkCluster implements SearchCluster {
         }
     }
 
+    /**
+     * @throws IOException if the Spark job fails
+     * @throws UncheckedIOException if a job cannot be serialised
+     */
     @Override
     public <T extends Serializable> List<T> run(List<? extends Job<T>> jobs) throws IOException {
         List<byte[]> packed = new ArrayList<>();
@@ -145,8 +150,9 @@ final class SparkCluster implements SearchCluster {
             super(in);
         }
 
+        /** @throws ClassNotFoundException if pagetwin's class loader lacks the class */
         @Override
-        protected Class<?> resolveClass(ObjectStreamClass described) throws IOException, ClassNotFoundException {
+        protected Class<?> resolveClass(ObjectStreamClass described) throws ClassNotFoundException {
             return Class.forName(described.getName(), false, SparkCluster.class.getClassLoader());
         }
     }
@@ -175,6 +181,7 @@ final class SparkCluster implements SearchCluster {
         return trace.length > 0 && trace[0].getClassName().startsWith("dev.pagetwin.");
     }
 
+    /** @throws UncheckedIOException if the checkpoint directory cannot be deleted; Spark is stopped anyway */
     @Override
     public void close() {
         try {

@@ -50,6 +50,10 @@ public final class SparkEngine implements ClusterProvider {
         return "spark";
     }
 
+    /**
+     * @throws ClusterException if the master cannot be used, there are too many shards, or a needed checkpoint
+     *     directory is missing or unusable
+     */
     @Override
     public SearchCluster connect(ClusterOptions terms) throws ClusterException {
         if (System.getProperty(LOG_FILE) == null) {

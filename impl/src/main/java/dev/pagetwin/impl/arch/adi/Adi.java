@@ -51,7 +51,11 @@ public class Adi implements ArchHooks {
         return SPAN;
     }
 
-    /** The kernel services passed to {@link #attach}. */
+    /**
+     * The kernel services passed to {@link #attach}.
+     *
+     * @throws IllegalStateException if called before {@link #attach}
+     */
     protected final ArchEnv env() {
         if (env == null) {
             throw new IllegalStateException("not attached to a kernel yet");

@@ -253,6 +253,7 @@ public class ContpteTables extends PageTables {
 
     // ---- several PTEs
 
+    /** @throws RepError if a PTE of the range is populated */
     @Override
     public void setAll(int mm, @VpnNo int va, long pte, int count) {
         long there = PteCodec.NONE;

@@ -84,6 +84,7 @@ public final class HookedPageTables extends ContpteTables {
             return va >= 0 && va < vas() ? word(mm, va) : PteCodec.NONE;
         }
 
+        /** @throws IndexOutOfBoundsException if {@code va} is outside the address space */
         @Override
         public void write(int mm, int va, long pte) {
             HookedPageTables.this.write(mm, Objects.checkIndex(va, vas()), pte);

@@ -23,7 +23,11 @@ public abstract class Mte implements ArchHooks {
         env = value;
     }
 
-    /** The kernel services passed to {@link #attach}. */
+    /**
+     * The kernel services passed to {@link #attach}.
+     *
+     * @throws IllegalStateException if called before {@link #attach}
+     */
     protected final ArchEnv env() {
         if (env == null) {
             throw new IllegalStateException("not attached to a kernel yet");

@@ -127,6 +127,7 @@ public final class HookedTagStorage extends TagStorage {
             return geometry;
         }
 
+        /** @throws IllegalArgumentException if the frame is not a data page of a tag storage region */
         @Override
         public @PfnNo int blockOf(@PfnNo int pfn) {
             for (TagRegion region : geometry.regions()) {
@@ -138,6 +139,10 @@ public final class HookedTagStorage extends TagStorage {
             throw new IllegalArgumentException("p" + pfn + " is no data page with tag storage");
         }
 
+        /**
+         * @throws IllegalArgumentException if the frame is not the first of a tag storage block
+         * @throws IllegalStateException if the block is already taken, or holds data
+         */
         @Override
         public void takeBlock(@PfnNo int block) {
             checkBlock(block);
@@ -149,6 +154,10 @@ public final class HookedTagStorage extends TagStorage {
             HookedTagStorage.super.blockReserved(block);
         }
 
+        /**
+         * @throws IllegalArgumentException if the frame is not the first of a tag storage block
+         * @throws IllegalStateException if the block is not taken
+         */
         @Override
         public void releaseBlock(@PfnNo int block) {
             checkBlock(block);
@@ -158,12 +167,14 @@ public final class HookedTagStorage extends TagStorage {
             taken[block] = 0;
         }
 
+        /** @throws IllegalArgumentException if the frame is not the first of a tag storage block */
         @Override
         public void invalidateData(@PfnNo int block) {
             checkBlock(block);
             HookedTagStorage.super.invalidateData(block);
         }
 
+        /** @throws IllegalArgumentException if the frame is not a data page of a tag storage region */
         @Override
         public void invalidateTags(@PfnNo int pfn) {
             checkBlock(blockOf(pfn));

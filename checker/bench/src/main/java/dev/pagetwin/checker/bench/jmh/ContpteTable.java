@@ -20,6 +20,10 @@ public final class ContpteTable {
 
     private ContpteTable() {}
 
+    /**
+     * @throws CommandLineOptionException if the arguments are not JMH options
+     * @throws RunnerException if JMH cannot run the benchmarks
+     */
     public static void main(String[] args) throws RunnerException, CommandLineOptionException {
         Options options = new OptionsBuilder()
                 .parent(new CommandLineOptions(args))

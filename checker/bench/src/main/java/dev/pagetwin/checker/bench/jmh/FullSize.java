@@ -58,6 +58,7 @@ public class FullSize {
         };
     }
 
+    /** @throws IllegalArgumentException if the {@code side} parameter names no implementation */
     @Setup(Level.Invocation)
     public void prepare() {
         region = new Region1G(side(side, pages(side)), pages(side), layout.equals("aged"));

@@ -25,6 +25,10 @@ public final class FullSizeTable {
 
     private FullSizeTable() {}
 
+    /**
+     * @throws CommandLineOptionException if the arguments are not JMH options
+     * @throws RunnerException if JMH cannot run the benchmarks
+     */
     public static void main(String[] args) throws RunnerException, CommandLineOptionException {
         System.out.printf(Locale.ROOT, "%,d places are alike after each path%n", compare());
         Options options = new OptionsBuilder()

@@ -23,7 +23,12 @@ public final class Growth {
 
     private Growth() {}
 
-    /** Arguments: the largest size in GiB, and where to write the plot. */
+    /**
+     * Arguments: the largest size in GiB, and where to write the plot.
+     *
+     * @throws IOException if the plot cannot be written
+     * @throws IllegalArgumentException if the size is not a number
+     */
     public static void main(String[] args) throws IOException {
         int most = Integer.parseInt(args[0]);
         measure(1, "fork");

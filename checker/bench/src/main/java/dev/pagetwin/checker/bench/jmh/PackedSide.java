@@ -36,56 +36,67 @@ final class PackedSide implements Side {
         }
     }
 
+    /** @throws IllegalStateException if the range is out of bounds or already mapped */
     @Override
     public void mmap(int mm, int va, int len, boolean mte) {
         check(kernel.mmap.mmap(mm, Ids.vpn(va), len, Prot.RW, mte));
     }
 
+    /** @throws IllegalStateException if the range is not writable and empty, or a frame is in use */
     @Override
     public void populate(int mm, int va, int len, int page, int value) {
         check(kernel.bulk().populate(mm, Ids.vpn(va), len, Ids.pfn(page), value));
     }
 
+    /** @throws IllegalStateException if a page of the range is not mapped writable and tagged */
     @Override
     public void tag(int mm, int va, int len) {
         check(kernel.bulk().setTags(mm, Ids.vpn(va), len, Region1G::tag));
     }
 
+    /** @throws IllegalStateException if the child already exists */
     @Override
     public void fork(int mm, int child) {
         check(kernel.bulk().fork(mm, child));
     }
 
+    /** @throws IllegalStateException if the process does not exist, or is the last one */
     @Override
     public void exit(int mm) {
         check(kernel.bulk().exit(mm));
     }
 
+    /** @throws IllegalStateException if a page of the range has no VMA */
     @Override
     public void munmap(int mm, int va, int len) {
         check(kernel.bulk().munmap(mm, Ids.vpn(va), len));
     }
 
+    /** @throws IllegalStateException if a page of the range has no VMA */
     @Override
     public void mprotect(int mm, int va, int len, boolean mte) {
         check(kernel.bulk().mprotect(mm, Ids.vpn(va), len, Prot.RO, mte));
     }
 
+    /** @throws IllegalStateException if the range is not within one VMA */
     @Override
     public void mremap(int mm, int va, int len, int to) {
         check(kernel.bulk().mremap(mm, Ids.vpn(va), len, len, Ids.vpn(to)));
     }
 
+    /** @throws IllegalStateException if the bulk call fails; a page that cannot be reclaimed is only skipped */
     @Override
     public void swapOut(int mm, int va, int len, int slot) {
         check(kernel.bulk().swapOut(mm, Ids.vpn(va), len, Ids.slot(slot)));
     }
 
+    /** @throws IllegalStateException if the bulk call fails; a page that is not swapped out is only skipped */
     @Override
     public void swapIn(int mm, int va, int len, int page) {
         check(kernel.bulk().swapIn(mm, Ids.vpn(va), len, Ids.pfn(page)));
     }
 
+    /** @throws IllegalStateException if swap is off, or a page cannot be swapped in */
     @Override
     public void swapoff(int page) {
         check(kernel.bulk().swapoff(0, Ids.pfn(page)));

@@ -91,6 +91,7 @@ final class PlainKernel implements Side {
         }
     }
 
+    /** @throws IllegalStateException if a page of the range is already mapped */
     @Override
     public void mmap(int mm, int va, int len, boolean mte) {
         for (int i = va; i < va + len; i++) {
@@ -115,6 +116,7 @@ final class PlainKernel implements Side {
         }
     }
 
+    /** @throws IllegalStateException if the range is not private, writable and empty */
     @Override
     public void populate(int mm, int va, int len, int page, int value) {
         for (int i = 0; i < len; i++) {
@@ -128,6 +130,7 @@ final class PlainKernel implements Side {
         }
     }
 
+    /** @throws IllegalStateException if a page of the range is not in a tagged VMA */
     @Override
     public void tag(int mm, int va, int len) {
         for (int i = va; i < va + len; i++) {
@@ -141,6 +144,7 @@ final class PlainKernel implements Side {
 
     // ---- fork
 
+    /** @throws IllegalStateException if the child already exists */
     @Override
     public void fork(int mm, int child) {
         require(!vmas.containsKey(child));
@@ -173,6 +177,7 @@ final class PlainKernel implements Side {
 
     // ---- zap
 
+    /** @throws IllegalStateException if the process still pins a page */
     @Override
     public void exit(int mm) {
         for (int va : new ArrayList<>(of(tables, mm).keySet())) {
@@ -251,6 +256,7 @@ final class PlainKernel implements Side {
 
     // ---- mprotect and mremap
 
+    /** @throws IllegalStateException if a page's tags are being initialised */
     @Override
     public void mprotect(int mm, int va, int len, boolean mte) {
         Map<Integer, Entry> table = of(tables, mm);
@@ -271,6 +277,7 @@ final class PlainKernel implements Side {
         }
     }
 
+    /** @throws IllegalStateException if the range is not within one VMA */
     @Override
     public void mremap(int mm, int va, int len, int to) {
         Vma first = of(of(vmas, mm), va);
@@ -290,6 +297,7 @@ final class PlainKernel implements Side {
 
     // ---- swap
 
+    /** @throws IllegalStateException if a page has another reference, and so cannot be freed */
     @Override
     public void swapOut(int mm, int va, int len, int first) {
         for (int i = 0; i < len; i++) {
@@ -342,6 +350,7 @@ final class PlainKernel implements Side {
         slot.data = page.data;
     }
 
+    /** @throws IllegalStateException if a page is unreadable, or its slot is shared, cached or claimed */
     @Override
     public void swapIn(int mm, int va, int len, int first) {
         for (int i = 0; i < len; i++) {
@@ -382,7 +391,11 @@ final class PlainKernel implements Side {
         of(tables, mm).put(va, new Present(pfn, false, vma.mte(), false, true));
     }
 
-    /** Walks every page table for swap entries. */
+    /**
+     * Walks every page table for swap entries.
+     *
+     * @throws IllegalStateException if a slot is still in use afterwards
+     */
     @Override
     public void swapoff(int first) {
         inSwapoff = true;

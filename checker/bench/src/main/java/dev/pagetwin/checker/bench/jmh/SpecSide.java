@@ -119,6 +119,7 @@ final class SpecSide implements Side {
         }
     }
 
+    /** @throws IllegalStateException if a page is not present, or a step of reclaim does not succeed */
     @Override
     public void swapOut(int mm, int va, int len, int slot) {
         for (int i = 0; i < len; i++) {

@@ -22,7 +22,11 @@ public final class Where {
 
     private Where() {}
 
-    /** Arguments: the operations to profile (default: all). */
+    /**
+     * Arguments: the operations to profile (default: all).
+     *
+     * @throws IOException if a profile cannot be written or read
+     */
     public static void main(String[] args) throws IOException {
         List<String> paths = args.length == 0 ? Region1G.PATHS : List.of(args);
         System.out.printf(

@@ -15,6 +15,7 @@ import java.nio.file.Path;
 
 /** Rebuild CACHE TREE [SERIES]: the build of {@code check --linux} and nothing else, for rebuild.sh and interrupt.sh. */
 final class Rebuild {
+    /** @throws Exception if the toolchain cannot be set up, the series does not apply, or a build fails */
     public static void main(String[] arguments) throws Exception {
         KernelCache cache = KernelCache.at(Path.of(arguments[0]));
         Path tree = Path.of(arguments[1]);

@@ -76,9 +76,15 @@ interface MutantCheck {
 
     int LARGE_PAGES = 4096;
 
+    /** @throws IOException if an exhaustive search cannot use its spill files */
     Killer run() throws IOException;
 
-    /** All checks, cheapest first: replay, random tests (large models last), then exhaustive search. */
+    /**
+     * All checks, cheapest first: replay, random tests (large models last), then exhaustive search.
+     *
+     * @throws IOException if a seeded bug's counterexample cannot be read
+     * @throws CexException if a counterexample is malformed
+     */
     static List<List<MutantCheck>> all() throws IOException, CexException {
         List<MutantCheck> replays = new ArrayList<>();
         for (SeededBug bug : SeededBugs.ALL) {

@@ -17,6 +17,10 @@ final class MutantLoader extends ClassLoader {
         this.code = code;
     }
 
+    /**
+     * @throws ClassNotFoundException if the class is not on the class path
+     * @throws UncheckedIOException if its class file cannot be read
+     */
     @Override
     protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
         if (!name.startsWith(OWN)) {

@@ -24,7 +24,12 @@ public final class MutantWorker {
 
     private MutantWorker() {}
 
-    /** Arguments: the results file, then the packages to sample in rotation. */
+    /**
+     * Arguments: the results file, then the packages to sample in rotation.
+     *
+     * @throws IllegalStateException if the checks fail without a mutation
+     * @throws Exception if the results file cannot be used, or the checks cannot be loaded
+     */
     public static void main(String[] args) throws Exception {
         Path results = Path.of(args[0]);
         Killer first = killer("", new byte[0]);

@@ -25,6 +25,10 @@ public final class MutationRun {
 
     private MutationRun() {}
 
+    /**
+     * @throws IOException if the results cannot be written, or the worker dies outside a mutant
+     * @throws InterruptedException if interrupted while waiting for the worker
+     */
     public static void main(String[] args) throws IOException, InterruptedException {
         Files.createDirectories(DIRECTORY);
         Path results = DIRECTORY.resolve("mutants.tsv");

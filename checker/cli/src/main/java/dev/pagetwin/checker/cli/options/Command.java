@@ -38,7 +38,11 @@ public abstract class Command implements Callable<Integer> {
         return spec().commandLine();
     }
 
-    /** Rejects any of these options that was given: it would be ignored in this mode, such as "without --resume". */
+    /**
+     * Rejects any of these options that was given: it would be ignored in this mode, such as "without --resume".
+     *
+     * @throws BadInput if one of the options was given
+     */
     public void reject(String mode, String... options) {
         for (String option : options) {
             if (commandLine().getParseResult().hasMatchedOption(option)) {

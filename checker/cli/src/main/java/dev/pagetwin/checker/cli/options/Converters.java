@@ -18,6 +18,7 @@ public final class Converters {
     public static final class Time implements ITypeConverter<Duration> {
         private static final Pattern FORM = Pattern.compile("([1-9]\\d{0,6})(ms|s|m|h)");
 
+        /** @throws TypeConversionException if the text is not a number followed by ms, s, m or h */
         @Override
         public Duration convert(String text) {
             Matcher m = FORM.matcher(text);
@@ -39,6 +40,7 @@ public final class Converters {
     public static final class Steps implements ITypeConverter<Long> {
         private static final Pattern FORM = Pattern.compile("[1-9]\\d{0,14}");
 
+        /** @throws TypeConversionException if the text is not a positive integer */
         @Override
         public Long convert(String text) {
             if (!FORM.matcher(text).matches()) {
@@ -51,6 +53,7 @@ public final class Converters {
 
     /** A positive integer. */
     public static final class Count implements ITypeConverter<Integer> {
+        /** @throws TypeConversionException if the text is not a positive integer */
         @Override
         public Integer convert(String text) {
             try {
@@ -69,6 +72,7 @@ public final class Converters {
     public static final class Size implements ITypeConverter<Long> {
         private static final Pattern FORM = Pattern.compile("([1-9]\\d{0,6})([mg])");
 
+        /** @throws TypeConversionException if the text is not a number followed by m or g */
         @Override
         public Long convert(String text) {
             Matcher m = FORM.matcher(text);
@@ -88,6 +92,7 @@ public final class Converters {
 
     /** Parses {@code on} or {@code off}. */
     public static final class Switch implements ITypeConverter<OnOff> {
+        /** @throws TypeConversionException if the text is neither on nor off */
         @Override
         public OnOff convert(String text) {
             return constant(text, OnOff.values());
@@ -96,6 +101,7 @@ public final class Converters {
 
     /** A random seed. */
     public static final class Seed implements ITypeConverter<Long> {
+        /** @throws TypeConversionException if the text is not a 64-bit integer */
         @Override
         public Long convert(String text) {
             try {
@@ -108,6 +114,7 @@ public final class Converters {
 
     /** How to show progress. */
     public static final class Style implements ITypeConverter<ProgressReporter.Style> {
+        /** @throws TypeConversionException if the text names no progress style */
         @Override
         public ProgressReporter.Style convert(String text) {
             return constant(text, ProgressReporter.Style.values());
@@ -116,6 +123,7 @@ public final class Converters {
 
     /** Parses the value of {@code --compare}. */
     public static final class What implements ITypeConverter<Compare> {
+        /** @throws TypeConversionException if the text names no comparison */
         @Override
         public Compare convert(String text) {
             return constant(text, Compare.values());

@@ -47,7 +47,11 @@ public final class EngineOptions {
         return engine.equals(LOCAL);
     }
 
-    /** The cluster for a random search, or null for a local one. */
+    /**
+     * The cluster for a random search, or null for a local one.
+     *
+     * @throws BadInput if a cluster is selected without {@code --steps}, or cannot be used
+     */
     public @Nullable SearchCluster connect(BudgetOptions budgetOptions) {
         if (!isLocal() && budgetOptions.steps() == null) {
             throw new BadInput(
@@ -57,12 +61,20 @@ public final class EngineOptions {
         return connect();
     }
 
-    /** The cluster for independent jobs, or null for a local search. */
+    /**
+     * The cluster for independent jobs, or null for a local search.
+     *
+     * @throws BadInput if the engine is unknown or not built, its options are invalid, or the cluster cannot be reached
+     */
     public @Nullable SearchCluster connect() {
         return connect(null, null);
     }
 
-    /** The cluster, or null for a local search. */
+    /**
+     * The cluster, or null for a local search.
+     *
+     * @throws BadInput if the engine is unknown or not built, its options are invalid, or the cluster cannot be reached
+     */
     public @Nullable SearchCluster connect(@Nullable String checkpoint, @Nullable Duration checkpointInterval) {
         if (isLocal()) {
             checkLocal();

@@ -16,6 +16,7 @@ public final class KernelCacheOptions {
                     + "user's cache directory.")
     private @Nullable Path directory;
 
+    /** @throws BadInput if the options and the environment give no usable cache directory */
     public KernelCache cache() {
         try {
             return directory == null ? KernelCache.standard() : KernelCache.at(directory);

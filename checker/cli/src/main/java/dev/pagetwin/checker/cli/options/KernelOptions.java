@@ -70,7 +70,11 @@ public final class KernelOptions {
         return failFast;
     }
 
-    /** All, unless the user has named some. */
+    /**
+     * All, unless the user has named some.
+     *
+     * @throws BadInput if {@code --strategy} names an unknown strategy
+     */
     public Set<Strategy> strategies() {
         Set<Strategy> chosen = EnumSet.allOf(Strategy.class);
         List<String> names = chosen.stream().map(Strategy::toString).toList();
@@ -83,7 +87,12 @@ public final class KernelOptions {
         return chosen;
     }
 
-    /** Fetches and builds what the selected kernel needs. That is reported on stderr, so stdout stays repeatable. */
+    /**
+     * Fetches and builds what the selected kernel needs. That is reported on stderr, so stdout stays repeatable.
+     *
+     * @throws BadInput if no kernel is selected, a stock kernel is given {@code --modules}, or setup fails
+     * @throws Unsupported if setup is interrupted
+     */
     public Setup.Prepared prepare(KernelCache cache, Command command, Progress progress) {
         if (!given()) {
             throw new BadInput("found no --kernel, expected an image or a version");

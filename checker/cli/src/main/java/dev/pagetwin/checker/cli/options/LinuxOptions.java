@@ -80,6 +80,10 @@ public final class LinuxOptions {
         return value == null || value.isEmpty() ? null : value;
     }
 
+    /**
+     * @throws BadInput if the tree is not a directory, {@code --fail-under} is not 0 to 100, {@code --lcov} is not
+     *     writable, or the debug options conflict
+     */
     public LinuxTarget.Request request(Path tree, @Nullable Path patch, KernelOptions kernel, boolean verbose) {
         if (!Files.isDirectory(tree)) {
             throw new BadInput("--linux " + tree + ": found no directory, expected a Linux source tree");

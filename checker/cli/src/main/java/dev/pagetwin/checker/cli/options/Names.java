@@ -21,7 +21,11 @@ public final class Names {
         return SeededBugs.ALL.stream().map(SeededBug::id).toList();
     }
 
-    /** The bug with this name, or bad input. */
+    /**
+     * The seeded bug with this name.
+     *
+     * @throws BadInput if no seeded bug has the name
+     */
     public static SeededBug bug(String where, String name) {
         SeededBug bug = SeededBugs.named(name);
         if (bug == null) {

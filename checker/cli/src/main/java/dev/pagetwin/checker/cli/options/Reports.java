@@ -60,7 +60,13 @@ public final class Reports {
         return html;
     }
 
-    /** Runs the work, reports its results and returns the exit code. {@code out} is null if it writes no files. */
+    /**
+     * Runs the work, reports its results and returns the exit code. {@code out} is null if it writes no files.
+     *
+     * @throws BadInput if an output is not writable, the baseline is unusable, or, without {@code --bisect}, the work
+     *     rejects its input
+     * @throws Unsupported if the work meets a limit of pagetwin, without {@code --bisect}
+     */
     public int run(
             Command command,
             Budget budget,

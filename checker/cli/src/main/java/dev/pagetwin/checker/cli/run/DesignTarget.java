@@ -55,6 +55,10 @@ public record DesignTarget(
         return new RunResult(tests, summary);
     }
 
+    /**
+     * @throws BadInput if the file is unreadable or malformed, its design is unknown, or its model is too large for an
+     *     exhaustive search
+     */
     @Override
     public RunResult shrink(Path file, RunContext context) {
         CexFile read = CexFiles.read(file);
@@ -88,7 +92,11 @@ public record DesignTarget(
                 explorer != null);
     }
 
-    /** The given design, else the one that the file names; null if that is unknown. */
+    /**
+     * The given design, else the one that the file names; null if that is unknown.
+     *
+     * @throws BadInput if a design is given for a seeded bug's counterexample
+     */
     public static @Nullable Design designOf(Counterexample cex, @Nullable Design given) {
         String id = cex.bug();
         if (id == null) {

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.cli.run;
 
+import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
@@ -49,7 +50,11 @@ public record ExhaustiveCheck(
         int depth,
         long maxStates,
         @Nullable Path table) {
-    /** Searches up to the first failure. {@code engine} describes the threads or the cluster for the report. */
+    /**
+     * Searches up to the first failure. {@code engine} describes the threads or the cluster for the report.
+     *
+     * @throws BadInput if a preset is unknown, or the table cannot be written
+     */
     public RunResult run(
             Explorer explorer, @Nullable Remote remote, String engine, boolean verbose, RunContext context) {
         Throughput throughput = new Throughput();

@@ -58,7 +58,11 @@ public final class StepFileRunner {
                 && StepFile.hasOnlySteps(CexFiles.input(file).bytes());
     }
 
-    /** Rejects model steps that were given to a kernel, before the kernel is fetched, built or booted. */
+    /**
+     * Rejects model steps that were given to a kernel, before the kernel is fetched, built or booted.
+     *
+     * @throws BadInput if a file has the extension of model steps
+     */
     public static void rejectOnKernel(List<Path> files) {
         for (Path file : files) {
             if (file.toString().endsWith(StepFile.ENDING)) {

@@ -94,6 +94,7 @@ final class DirectoryEvents implements AutoCloseable {
         return new BadInput("--watch: " + e.getMessage() + "; raise the sysctl fs.inotify." + sysctl);
     }
 
+    /** @throws UncheckedIOException if the watch service cannot be closed */
     @Override
     public void close() {
         try {

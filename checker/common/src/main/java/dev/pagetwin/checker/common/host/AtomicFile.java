@@ -30,7 +30,12 @@ public final class AtomicFile {
 
     private AtomicFile() {}
 
-    /** Writes a file through a temporary file and a rename, creating parent directories as needed. */
+    /**
+     * Writes a file through a temporary file and a rename, creating parent directories as needed.
+     *
+     * @throws FileSystemException if the path is a device, pipe or socket
+     * @throws IOException if the file cannot be written; its old content then stays
+     */
     public static void write(Path file, byte[] bytes) throws IOException {
         Path absolute = file.toAbsolutePath();
         Path directory = absolute.getParent();

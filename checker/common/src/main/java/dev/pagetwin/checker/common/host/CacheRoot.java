@@ -8,7 +8,11 @@ import java.util.function.Function;
 public final class CacheRoot {
     private CacheRoot() {}
 
-    /** The current user's cache, as an absolute path. It need not exist yet. */
+    /**
+     * The current user's cache, as an absolute path. It need not exist yet.
+     *
+     * @throws SetupException if the environment names no cache, and the home directory is not an absolute path
+     */
     public static Path standard() {
         return standard(System.getenv(), home().toString()).toAbsolutePath().normalize();
     }
@@ -19,7 +23,11 @@ public final class CacheRoot {
         return Path.of(home.isEmpty() ? System.getProperty("user.home", "") : home);
     }
 
-    /** The cache for the given environment variables and home directory. */
+    /**
+     * The cache for the given environment variables and home directory.
+     *
+     * @throws SetupException if the environment names no cache, and the home directory is not an absolute path
+     */
     public static Path standard(Map<String, String> environment, String home) {
         Function<String, String> value = name -> environment.getOrDefault(name, "");
         if (!value.apply("PAGETWIN_KERNEL_CACHE").isEmpty()) {

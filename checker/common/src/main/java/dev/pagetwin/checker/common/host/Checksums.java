@@ -16,7 +16,11 @@ public final class Checksums {
 
     private Checksums() {}
 
-    /** Records a file, or the files that a directory has now. */
+    /**
+     * Records a file, or the files that a directory has now.
+     *
+     * @throws IOException if a file cannot be read, or the checksums cannot be written
+     */
     public static void record(Path path) throws IOException {
         Path list = list(path);
         Files.deleteIfExists(list);

@@ -12,6 +12,7 @@ public final class Digest {
 
     private Digest() {}
 
+    /** @throws IllegalStateException if the JVM lacks SHA-256 */
     public static String of(byte[] bytes) {
         try {
             return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(bytes), 0, BYTES);

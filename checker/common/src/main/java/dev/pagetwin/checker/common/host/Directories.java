@@ -28,11 +28,19 @@ public final class Directories {
     /** An action that may throw {@link IOException}. */
     @FunctionalInterface
     public interface Work {
-        /** Fills the directory. */
+        /**
+         * Fills the directory.
+         *
+         * @throws IOException if the content cannot be read or written
+         */
         void fill(Path directory) throws IOException;
     }
 
-    /** Fills a temporary directory beside {@code directory} and then moves it there, replacing what was there. */
+    /**
+     * Fills a temporary directory beside {@code directory} and then moves it there, replacing what was there.
+     *
+     * @throws SetupException if the work or the move fails with an I/O error
+     */
     public static void whole(Path directory, Work work) {
         Path parent = parent(directory);
         try {
@@ -74,7 +82,11 @@ public final class Directories {
                 .toList();
     }
 
-    /** Runs the action in a temporary directory below {@code scratch}, then deletes it. */
+    /**
+     * Runs the action in a temporary directory below {@code scratch}, then deletes it.
+     *
+     * @throws SetupException if the directory cannot be created or deleted, or the work fails with an I/O error
+     */
     public static void beside(Path scratch, Work work) {
         try {
             Files.createDirectories(scratch);
@@ -94,7 +106,11 @@ public final class Directories {
         return new SetupException(path + ": cannot be written, " + reason, e);
     }
 
-    /** Reads a file, or throws {@link SetupException}. */
+    /**
+     * Reads a whole file.
+     *
+     * @throws SetupException if the file cannot be read
+     */
     public static byte[] bytes(Path file) {
         try {
             return Files.readAllBytes(file);
@@ -103,11 +119,16 @@ public final class Directories {
         }
     }
 
-    /** The same with one character for each byte. */
+    /**
+     * Reads a whole file, with one character for each byte.
+     *
+     * @throws SetupException if the file cannot be read
+     */
     public static String text(Path file) {
         return new String(bytes(file), StandardCharsets.ISO_8859_1);
     }
 
+    /** @throws SetupException if the path is the root directory */
     public static Path parent(Path path) {
         Path parent = path.toAbsolutePath().getParent();
         if (parent == null) {
@@ -121,7 +142,11 @@ public final class Directories {
         return name == null ? "" : name.toString();
     }
 
-    /** Deletes a directory and all in it, if it is there; links are not followed. */
+    /**
+     * Deletes a directory and all in it, if it is there; links are not followed.
+     *
+     * @throws IOException if an entry cannot be listed or deleted
+     */
     public static void delete(Path directory) throws IOException {
         if (!Files.exists(directory, LinkOption.NOFOLLOW_LINKS)) {
             return;
@@ -144,7 +169,11 @@ public final class Directories {
         });
     }
 
-    /** Every file below a directory, in the order of their names; nothing if there is no such directory. */
+    /**
+     * Every file below a directory, in the order of their names; nothing if there is no such directory.
+     *
+     * @throws UncheckedIOException if a directory cannot be listed
+     */
     public static List<Path> files(Path directory) {
         if (!Files.isDirectory(directory)) {
             return List.of();
@@ -156,7 +185,11 @@ public final class Directories {
         }
     }
 
-    /** The directories in a directory whose names do not begin with a dot, by name. */
+    /**
+     * The directories in a directory whose names do not begin with a dot, by name.
+     *
+     * @throws UncheckedIOException if a directory cannot be listed
+     */
     public static List<Path> directories(Path directory) {
         if (!Files.isDirectory(directory)) {
             return List.of();
@@ -171,7 +204,11 @@ public final class Directories {
         }
     }
 
-    /** Total size in bytes of the files below a directory, which another run may be changing. Each hard link counts separately. */
+    /**
+     * Total size in bytes of the files below a directory, which another run may be changing. Each hard link counts separately.
+     *
+     * @throws UncheckedIOException if listing a directory fails partway
+     */
     public static long size(Path directory) {
         long[] total = {0};
         try {
@@ -198,7 +235,11 @@ public final class Directories {
         return String.format(Locale.ROOT, "%.1f MB", bytes / 1e6);
     }
 
-    /** Creates a directory if needed, and makes it owner-only. */
+    /**
+     * Creates a directory if needed, and makes it owner-only.
+     *
+     * @throws IOException if the directory cannot be created, or belongs to another user
+     */
     public static void createPrivate(Path directory) throws IOException {
         Files.setPosixFilePermissions(Files.createDirectories(directory), PosixFilePermissions.fromString("rwx------"));
     }

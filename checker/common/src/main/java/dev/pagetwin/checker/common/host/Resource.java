@@ -9,7 +9,12 @@ import java.nio.charset.StandardCharsets;
 public final class Resource {
     private Resource() {}
 
-    /** Reads a UTF-8 resource from the package of the given class. */
+    /**
+     * Reads a UTF-8 resource from the package of the given class.
+     *
+     * @throws IllegalStateException if the resource is not packaged
+     * @throws UncheckedIOException if the resource cannot be read
+     */
     public static String text(Class<?> beside, String name) {
         try (InputStream in = beside.getResourceAsStream(name)) {
             if (in == null) {

@@ -47,7 +47,11 @@ public final class Subprocess {
             return code == 0;
         }
 
-        /** Stdout. After a failure it throws a {@link SetupException} of this prefix and the {@link #errorLine}. */
+        /**
+         * The standard output of a command that had to succeed.
+         *
+         * @throws SetupException if the command failed, with the prefix and the {@link #errorLine}
+         */
         public String orThrow(String prefix) {
             if (!succeeded()) {
                 throw new SetupException(prefix + errorLine());
@@ -72,7 +76,12 @@ public final class Subprocess {
         }
     }
 
-    /** Runs it; output goes through files in {@code scratch}, so that no pipe can fill up. */
+    /**
+     * Runs the command. Its output goes through files in {@code scratch}, so that no pipe can fill up.
+     *
+     * @throws SetupException if the command cannot start, exceeds the limit, or is interrupted
+     * @throws UncheckedIOException if its output cannot be read back
+     */
     public Result run(Path scratch, Duration limit) {
         try {
             Files.createDirectories(scratch);

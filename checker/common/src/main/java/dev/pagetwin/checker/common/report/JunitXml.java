@@ -15,7 +15,11 @@ public final class JunitXml {
         this.out = out;
     }
 
-    /** Renders one test suite. */
+    /**
+     * Renders one test suite.
+     *
+     * @throws IllegalStateException if the JDK's XML writer rejects the document
+     */
     public static String of(String suite, List<TestResult> cases) {
         StringWriter text = new StringWriter();
         try {

@@ -20,7 +20,11 @@ public final class Table {
         this.headings = List.of(headings);
     }
 
-    /** Adds a row, with a cell for each column. */
+    /**
+     * Adds a row, with a cell for each column.
+     *
+     * @throws IllegalArgumentException if the number of cells is not the number of columns
+     */
     public Table row(Object... cells) {
         List<String> row = new ArrayList<>();
         for (Object cell : cells) {

@@ -18,7 +18,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public final class Output {
     private Output() {}
 
-    /** Rejects an unwritable directory before the run starts. It need not exist yet. */
+    /**
+     * Rejects an unwritable directory before the run starts. It need not exist yet.
+     *
+     * @throws BadInput if the path, or its nearest existing parent, is not a writable directory
+     */
     public static void checkWritable(Path directory) {
         if (directory.getFileSystem() != FileSystems.getDefault()) {
             throw new BadInput(directory + ": cannot be written to, it is in the jar of pagetwin");
@@ -39,7 +43,11 @@ public final class Output {
         }
     }
 
-    /** Rejects an unwritable file before the run starts. */
+    /**
+     * Rejects an unwritable file before the run starts.
+     *
+     * @throws BadInput if the path is a directory, device, pipe or socket, or its directory is not writable
+     */
     public static void checkFile(String option, @Nullable Path file) {
         if (file != null && Files.isDirectory(file)) {
             throw new BadInput(option + " " + file + ": found a directory, expected the name of a file");
@@ -53,7 +61,11 @@ public final class Output {
         }
     }
 
-    /** Replaces a file atomically. */
+    /**
+     * Replaces a file atomically.
+     *
+     * @throws BadInput if the file cannot be written
+     */
     public static void write(Path file, String text) {
         try {
             AtomicFile.write(file, text.getBytes(StandardCharsets.UTF_8));

@@ -15,7 +15,11 @@ public final class Unsupported extends RuntimeException {
         super(line);
     }
 
-    /** Throws {@code e} if it is a limit of pagetwin, which must not be reported as a crash of the target. */
+    /**
+     * Keeps a limit of pagetwin from being reported as a crash of the target.
+     *
+     * @throws Unsupported if {@code e} is one
+     */
     public static void rethrow(@Nullable Throwable e) {
         if (e instanceof Unsupported limit) {
             throw limit;

@@ -21,7 +21,11 @@ public record Clang(Path clang, Path linker) {
     private static final List<String> VERSIONS = List.of("-19", "-20", "-21", "-22", "");
     private static final Duration LIMIT = Duration.ofMinutes(2);
 
-    /** Finds a clang with a matching wasm-ld, or throws {@link SourceException}. */
+    /**
+     * Finds a clang with a matching wasm-ld.
+     *
+     * @throws SourceException if the path has none of version 19 or later
+     */
     public static Clang find() throws SourceException {
         for (String version : VERSIONS) {
             Path clang = Subprocess.onPath("clang" + version);
@@ -47,6 +51,7 @@ public record Clang(Path clang, Path linker) {
      * @param source the path, as diagnostics should show it
      * @param lines instruments the file's lines, or null
      * @param object the output file; intermediate files go in the same directory
+     * @throws SourceException if the file does not compile, with clang's diagnostics
      */
     public void compile(Path source, List<String> options, @Nullable LineProbes lines, Path object)
             throws SourceException {
@@ -58,6 +63,7 @@ public record Clang(Path clang, Path linker) {
      *
      * @param source IR written by {@link #translate}
      * @param named the original C file
+     * @throws SourceException if the file does not compile, with clang's diagnostics
      */
     public void compile(Path source, Path named, List<String> options, @Nullable LineProbes lines, Path object)
             throws SourceException {
@@ -85,14 +91,22 @@ public record Clang(Path clang, Path linker) {
         run(clang, assemble, object);
     }
 
-    /** Compiles a file to LLVM IR, preserving inline assembly for other architectures. */
+    /**
+     * Compiles a file to LLVM IR, preserving inline assembly for other architectures.
+     *
+     * @throws SourceException if the file does not compile, with clang's diagnostics
+     */
     public void translate(Path source, List<String> options, Path text) throws SourceException {
         List<String> arguments = new ArrayList<>(options);
         arguments.addAll(List.of("-g", "-S", "-emit-llvm", source.toString(), "-o", text.toString()));
         run(clang, arguments, text);
     }
 
-    /** The included headers that cannot be found, as spelled in the source. */
+    /**
+     * The included headers that cannot be found, as spelled in the source.
+     *
+     * @throws SourceException if preprocessing fails for another reason than a missing header
+     */
     public List<String> missing(Path source, List<String> options, Path scratch) throws SourceException {
         List<String> arguments = new ArrayList<>(options);
         Path list = scratch.resolve("headers");
@@ -108,7 +122,11 @@ public record Clang(Path clang, Path linker) {
         }
     }
 
-    /** Links objects. Undefined functions become imports; undefined variables are errors. */
+    /**
+     * Links objects. Undefined functions become imports; undefined variables are errors.
+     *
+     * @throws SourceException if the linker reports an error or a warning
+     */
     public void link(List<Path> objects, List<String> options, Path module) throws SourceException {
         List<String> arguments = new ArrayList<>(List.of(
                 "--no-entry", "--stack-first", "--import-undefined", "--fatal-warnings", "--export=__stack_pointer"));

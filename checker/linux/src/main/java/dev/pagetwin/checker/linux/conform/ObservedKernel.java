@@ -46,6 +46,7 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
         }
     }
 
+    /** @throws Unsupported if the kernel does not pass the calls, or the plugin cannot read its state */
     @Override
     public List<AbstractPage> after(CallSpace space, List<Call> calls) {
         // Many calls follow the same earlier ones, whose result the runner keeps as a snapshot.

@@ -65,6 +65,7 @@ public final class KernelBuilder implements AutoCloseable {
      * Compiles the files that a series changes before any other, so that an error in one shows within seconds.
      *
      * @throws BadInput if they compile only without the series
+     * @throws Unsupported if the build fails because the host is short of resources
      */
     public void compileChanged(Series series) {
         guarded(() -> {
@@ -131,6 +132,7 @@ public final class KernelBuilder implements AutoCloseable {
 
     @FunctionalInterface
     private interface Task<T> {
+        /** @throws IOException if the tree or the build directory cannot be accessed */
         T run() throws IOException;
     }
 

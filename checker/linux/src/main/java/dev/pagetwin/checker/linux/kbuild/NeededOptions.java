@@ -26,7 +26,11 @@ final class NeededOptions {
     /** Runs the kernel's own Kconfig tool. */
     @FunctionalInterface
     interface Resolver {
-        /** The values in the patched kernel's .config, if these options are asked for too. */
+        /**
+         * The values in the patched kernel's .config, if these options are asked for too.
+         *
+         * @throws IOException if the config cannot be written or read back
+         */
         Map<String, String> resolve(Collection<String> options) throws IOException;
     }
 

@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.linux.patch;
 
 import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.host.SetupException;
 import dev.pagetwin.checker.common.host.Subprocess;
 import dev.pagetwin.checker.common.result.BadInput;
 import java.io.IOException;
@@ -32,6 +33,7 @@ public final class SeriesReader {
      * @param spec a diff or an mbox (gzipped or not), a pipe, a directory of patches, {@code -} for stdin, or a git
      *     range; null for the uncommitted changes, which gives no patches if the tree is clean or not a checkout
      * @throws BadInput if there is no patch or a damaged one, or with every hunk that fails in the first patch that does not apply
+     * @throws SetupException if the tree or a temporary file cannot be accessed
      */
     public static Series read(Path tree, @Nullable String spec, InputStream stdin) {
         try {

@@ -113,6 +113,7 @@ public record LinuxTarget(Request request, Setup setup, SearchSettings search, L
         return run(context, run -> run.replay(inputs, debug).listed());
     }
 
+    /** @throws BadInput if the file is not a kernel counterexample, or both it and the patch are standard input */
     @Override
     public RunResult shrink(Path file, RunContext context) {
         KernelInput.Calls calls = KernelInputs.readCalls(notThePatch(file));

@@ -31,6 +31,10 @@ final class OpenSeries implements OpenKernel {
         this.target = target;
     }
 
+    /**
+     * @throws BadInput if the series cannot be read or built, or {@code --no-functional-change} has no patch
+     * @throws Unsupported if setup is interrupted
+     */
     @Override
     public RunResult run(UserTests tests, RunContext context) {
         return run(tests, false, context, (run, compiled) -> run.run(compiled).brief());

@@ -57,6 +57,10 @@ public interface Engine extends AutoCloseable {
             }
         }
 
+        /**
+         * @throws RuntimeException if the job threw it
+         * @throws IllegalStateException if the wait is interrupted
+         */
         @Override
         public JobResult take() {
             // This thread works until the oldest job is done. A task that another thread has begun returns at once.

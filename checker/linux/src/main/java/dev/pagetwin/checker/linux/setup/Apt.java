@@ -254,6 +254,7 @@ final class Apt {
     /** Fills a directory from unpacked packages. */
     @FunctionalInterface
     interface Installer {
+        /** @throws IOException if the package's files cannot be copied */
         void install(Path unpacked, Path to) throws IOException;
     }
 

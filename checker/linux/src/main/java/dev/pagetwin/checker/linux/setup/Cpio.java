@@ -20,25 +20,41 @@ public final class Cpio {
     private final CpioArchiveOutputStream archive =
             new CpioArchiveOutputStream(bytes, CpioConstants.FORMAT_NEW, ALIGNMENT);
 
-    /** Starts an archive with {@code /dev/console}, which init needs for output. */
+    /**
+     * Starts an archive with {@code /dev/console}, which init needs for output.
+     *
+     * @throws UncheckedIOException if the archiver rejects the first entries
+     */
     public Cpio() {
         directory("dev");
         entry("dev/console", CONSOLE, CONSOLE_MAJOR, CONSOLE_MINOR, new byte[0]);
     }
 
-    /** Adds a directory. Its parent must already be in the archive. */
+    /**
+     * Adds a directory. Its parent must already be in the archive.
+     *
+     * @throws UncheckedIOException if the path is already in the archive, or the archive is finished
+     */
     public Cpio directory(String path) {
         entry(path, DIRECTORY, 0, 0, new byte[0]);
         return this;
     }
 
-    /** Adds an executable file. */
+    /**
+     * Adds an executable file.
+     *
+     * @throws UncheckedIOException if the path is already in the archive, or the archive is finished
+     */
     public Cpio file(String path, byte[] content) {
         entry(path, PROGRAM, 0, 0, content);
         return this;
     }
 
-    /** Finishes the archive and returns its bytes. */
+    /**
+     * Finishes the archive and returns its bytes.
+     *
+     * @throws UncheckedIOException if the archiver cannot write the trailer
+     */
     public byte[] end() {
         try {
             archive.close();

@@ -52,6 +52,7 @@ record Modules(Path root, String release, Path xz, Path scratch) {
     }
 
     private interface Unpacker {
+        /** @throws IOException if the module cannot be decompressed */
         Path unpack(Path module) throws IOException;
     }
 

@@ -142,17 +142,23 @@ final class QemuVm implements Vm {
         requests.forEach(request -> guest.exchange(request, new Trace()));
     }
 
+    /** @throws IllegalArgumentException if a program is paused, and this one does not continue it */
     @Override
     public Trace run(Program program, boolean profile) {
         return exchange(Protocol.run(program, profile, Protocol.NO_CALL), traceSoFar(program));
     }
 
+    /** @throws IllegalArgumentException if a program is paused, and this one does not continue it */
     @Override
     public Trace run(Program program, Hooks hooks) {
         guest.install(hooks);
         return run(program, false);
     }
 
+    /**
+     * @throws IllegalArgumentException if {@code calls} is not the end of a later step, or the program does not
+     *     continue the paused one
+     */
     @Override
     public Trace runTo(Program program, int calls, boolean profile) {
         Pause earlier = state.pause();

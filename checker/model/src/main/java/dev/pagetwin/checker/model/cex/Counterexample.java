@@ -92,6 +92,10 @@ public record Counterexample(
         }
     }
 
+    /**
+     * @throws IllegalArgumentException if a field does not fit the file format, or the divergence is not at the last
+     *     step
+     */
     public Counterexample {
         check("id", id, Texts.isName(id));
         check("title", title, Texts.isText(title, Texts.VALUE));

@@ -66,6 +66,7 @@ public final class Counterexamples {
      * Parses a counterexample file, or an email that contains one.
      *
      * @param file the name to use in errors
+     * @throws CexException if the text holds no valid counterexample, or one that is too long
      */
     public static Counterexample parse(String file, byte[] bytes) throws CexException {
         Counterexample cex = anywhere(file, bytes);
@@ -101,17 +102,31 @@ public final class Counterexamples {
         throw failure;
     }
 
-    /** Parses a counterexample from a string. */
+    /**
+     * Parses a counterexample from a string.
+     *
+     * @throws CexException if the text holds no valid counterexample, or one that is too long
+     */
     public static Counterexample parse(String file, String text) throws CexException {
         return parse(file, text.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** Parses a counterexample file. */
+    /**
+     * Parses a counterexample file.
+     *
+     * @throws IOException if the file cannot be read
+     * @throws CexException if the file is malformed or too long
+     */
     public static Counterexample load(Path file) throws IOException, CexException {
         return read(file).counterexample();
     }
 
-    /** Parses a file and keeps its text, for {@link Replay}. */
+    /**
+     * Parses a file and keeps its text, for {@link Replay}.
+     *
+     * @throws IOException if the file cannot be read
+     * @throws CexException if the file is malformed or too long
+     */
     public static CexFile read(Path file) throws IOException, CexException {
         try (InputStream in = Files.newInputStream(file)) {
             return read(file.toString(), in);
@@ -122,6 +137,8 @@ public final class Counterexamples {
      * Parses a stream.
      *
      * @param name the name to use in errors
+     * @throws IOException if the stream cannot be read
+     * @throws CexException if the text is malformed or too long
      */
     public static CexFile read(String name, InputStream in) throws IOException, CexException {
         // Read one byte past the limit to detect oversized input.
@@ -129,7 +146,11 @@ public final class Counterexamples {
         return new CexFile(name, new String(bytes, StandardCharsets.UTF_8), parse(name, bytes));
     }
 
-    /** Writes the canonical text, replacing the file atomically. */
+    /**
+     * Writes the canonical text, replacing the file atomically.
+     *
+     * @throws IOException if the text is too long to be read back, or the file cannot be written
+     */
     public static void save(Path file, Counterexample cex) throws IOException {
         byte[] bytes = bytes(cex);
         if (bytes.length > Texts.BYTES) {

@@ -39,6 +39,7 @@ public final class MimeDecoder {
      * The text of each part, in order. Input that needs no decoding is returned whole, so that errors have its line numbers.
      *
      * @param file the name to use in errors
+     * @throws CexException if the mail's MIME parts are malformed or nested too deeply
      */
     public static List<String> decode(String file, byte[] bytes) throws CexException {
         String plain = new String(bytes, StandardCharsets.UTF_8);

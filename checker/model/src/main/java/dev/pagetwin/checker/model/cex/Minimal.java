@@ -30,6 +30,7 @@ public record Minimal(int steps, @Nullable Integer from, Claim claim) {
 
     private static final Pattern FORM = Pattern.compile("([1-9]\\d{0,8})(?: of ([1-9]\\d{0,8}))? steps?, (.+)");
 
+    /** @throws IllegalArgumentException if {@code steps} is below 1 or above {@code from} */
     public Minimal {
         if (steps < 1 || (from != null && from < steps)) {
             throw new IllegalArgumentException(steps + " of " + from + " steps");

@@ -52,6 +52,7 @@ public final class StepFile {
         return hasStep;
     }
 
+    /** @throws CexException if a line is malformed, a setting follows a step, or the file has no step or is too long */
     public static StepFile parse(String name, byte[] bytes) throws CexException {
         if (bytes.length > Texts.BYTES) {
             throw new CexException(name, 1, 1, "a file that is too long", "at most " + Texts.BYTES + " bytes");

@@ -33,6 +33,7 @@ final class DesignLoader extends URLClassLoader {
         super(classpath, DesignLoader.class.getClassLoader());
     }
 
+    /** @throws ClassNotFoundException if neither the design's class path nor pagetwin's has the class */
     @Override
     protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
         if (name.startsWith(OWN) || findResource(file(name)) == null) {
@@ -44,6 +45,7 @@ final class DesignLoader extends URLClassLoader {
         }
     }
 
+    /** @throws ClassNotFoundException if the class file is missing or unreadable */
     @Override
     protected Class<?> findClass(String name) throws ClassNotFoundException {
         URL file = findResource(file(name));

@@ -47,7 +47,11 @@ public final class DesignPresets {
         return applying;
     }
 
-    /** One line for each reason to skip presets, and one if the design overrides a setting of some. */
+    /**
+     * One line for each reason to skip presets, and one if the design overrides a setting of some.
+     *
+     * @throws BadInput if none of the presets applies to the design
+     */
     public static List<String> notes(List<Preset> presets, Design design) {
         List<String> notes = skipped(presets, design);
         long changed = applying(presets, design).stream()

@@ -78,7 +78,12 @@ public final class UserDesign implements Design {
         }
     }
 
-    /** Reloads the class from its code source, instrumented for hang detection. */
+    /**
+     * Reloads the class from its code source, instrumented for hang detection.
+     *
+     * @throws DesignException if the class does not come from a file, implements no hooks, or cannot be instantiated
+     *     without arguments
+     */
     public static UserDesign of(Class<?> type) throws DesignException {
         CodeSource source = type.getProtectionDomain().getCodeSource();
         URL place = source == null ? null : source.getLocation();
@@ -173,6 +178,7 @@ public final class UserDesign implements Design {
         return inspector.notes();
     }
 
+    /** @throws Unsupported if a field takes a new value after every swap-out */
     @Override
     public void checkFinite() {
         String field = inspector.endlessField();

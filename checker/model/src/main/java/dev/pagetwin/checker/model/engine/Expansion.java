@@ -124,6 +124,7 @@ final class Expansion implements Sink {
         count = n + 1;
     }
 
+    /** @throws IllegalArgumentException if the model's states have a fixed length, and {@code length} differs */
     @Override
     public void next(int action, long hi, long lo, long[] words, int from, int length) {
         if (payloadWords >= 0 && length != payloadWords) {

@@ -10,6 +10,7 @@ import dev.pagetwin.checker.common.stop.Stop;
  * @param stop cancels the search, which then ends as incomplete
  */
 public record Options(int workers, long memory, ProgressListener observer, Stop stop) {
+    /** @throws IllegalArgumentException if {@code workers} or {@code memory} is below 1 */
     public Options {
         if (workers < 1 || memory < 1) {
             throw new IllegalArgumentException("workers and memory must be positive");

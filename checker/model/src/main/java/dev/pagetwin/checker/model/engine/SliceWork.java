@@ -34,6 +34,7 @@ public final class SliceWork {
     /**
      * @param partitions a power of two; breaks ties between traces of equal length
      * @param slices at most {@code partitions}; does not affect the result
+     * @throws IllegalArgumentException if {@code slices} is not 1 to {@code partitions}
      */
     public SliceWork(Model model, int partitions, int slices) {
         if (slices < 1 || slices > partitions) {
@@ -116,6 +117,7 @@ public final class SliceWork {
             return !ready.isEmpty();
         }
 
+        /** @throws NoSuchElementException if all messages have been returned */
         @Override
         public ShuffleMessage next() {
             if (!hasNext()) {

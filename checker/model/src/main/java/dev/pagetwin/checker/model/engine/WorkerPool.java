@@ -24,7 +24,12 @@ public final class WorkerPool implements AutoCloseable {
         });
     }
 
-    /** Gives the task each worker's number, and waits for all workers. Rethrows the failure of the lowest one. */
+    /**
+     * Gives the task each worker's number, and waits for all workers.
+     *
+     * @throws RuntimeException if a task threw it; the worker with the lowest number wins
+     * @throws IllegalStateException if the wait is interrupted
+     */
     public void run(IntConsumer task) {
         Throwable failure = null;
         List<FutureTask<Integer>> tasks = new ArrayList<>();

@@ -16,7 +16,11 @@ public final class Svg {
     private final StringWriter text = new StringWriter();
     private final XMLStreamWriter out;
 
-    /** Starts an SVG of this size in pixels; the label is for screen readers. */
+    /**
+     * Starts an SVG of this size in pixels; the label is for screen readers.
+     *
+     * @throws IllegalStateException if the JDK's XML writer rejects the element
+     */
     public Svg(double width, double height, String label) {
         try {
             out = FACTORY.createXMLStreamWriter(text);
@@ -81,7 +85,11 @@ public final class Svg {
         return element("path", style, "", new String[] {"d", commands});
     }
 
-    /** Text anchored at x by {@code start}, {@code middle} or {@code end}. */
+    /**
+     * Text anchored at x by {@code start}, {@code middle} or {@code end}.
+     *
+     * @throws IllegalStateException if the JDK's XML writer rejects the element
+     */
     public Svg text(String style, double x, double y, String anchor, String words) {
         try {
             out.writeStartElement("text");
@@ -113,7 +121,11 @@ public final class Svg {
         }
     }
 
-    /** Closes the SVG and returns its text. */
+    /**
+     * Closes the SVG and returns its text.
+     *
+     * @throws IllegalStateException if the JDK's XML writer rejects the element
+     */
     public String done() {
         try {
             out.writeEndElement();

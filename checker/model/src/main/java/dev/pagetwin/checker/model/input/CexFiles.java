@@ -24,7 +24,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public final class CexFiles {
     private CexFiles() {}
 
-    /** Reads a file, or standard input for {@code -}. */
+    /**
+     * Reads a file, or standard input for {@code -}.
+     *
+     * @throws BadInput if the input cannot be read, or is not a valid counterexample of model steps
+     */
     public static CexFile read(Path file) {
         return input(file).steps();
     }
@@ -32,7 +36,11 @@ public final class CexFiles {
     /** The bytes of a counterexample in either format. Standard input can be read only once. */
     public record Input(String name, byte[] bytes) {
 
-        /** The step-level counterexample. */
+        /**
+         * The step-level counterexample.
+         *
+         * @throws BadInput if the input is not a valid counterexample of model steps
+         */
         public CexFile steps() {
             try {
                 return new CexFile(name, new String(bytes, StandardCharsets.UTF_8), Counterexamples.parse(name, bytes));
@@ -42,7 +50,11 @@ public final class CexFiles {
         }
     }
 
-    /** Like {@link #read}, without parsing. */
+    /**
+     * Like {@link #read}, without parsing.
+     *
+     * @throws BadInput if the path is neither a readable file nor the name of a seeded bug
+     */
     public static Input input(Path file) {
         if (Files.isDirectory(file)) {
             throw new BadInput(file + ": found a directory, expected a counterexample file");
@@ -70,7 +82,11 @@ public final class CexFiles {
         }
     }
 
-    /** Replaces a file atomically. */
+    /**
+     * Replaces a file atomically.
+     *
+     * @throws BadInput if the file cannot be written
+     */
     public static void write(Path file, Counterexample cex) {
         try {
             Counterexamples.save(file, cex);
@@ -79,14 +95,22 @@ public final class CexFiles {
         }
     }
 
-    /** Throws {@link BadInput} for the file unless {@code wrong} is null. */
+    /**
+     * Reports a problem of the file, if there is one.
+     *
+     * @throws BadInput if {@code wrong} is not null
+     */
     public static void check(CexFile file, @Nullable String wrong) {
         if (wrong != null) {
             throw new BadInput(file.name() + ": " + wrong);
         }
     }
 
-    /** Expands arguments to files; directories are searched recursively. */
+    /**
+     * Expands arguments to files; directories are searched recursively.
+     *
+     * @throws BadInput if a directory cannot be read, or holds no counterexample
+     */
     public static List<Path> files(List<Path> arguments) {
         List<Path> files = new ArrayList<>();
         for (Path given : arguments) {
@@ -118,12 +142,20 @@ public final class CexFiles {
         return (below || argument.equals(Path.of("counterexamples"))) && Files.exists(inCorpus) ? inCorpus : argument;
     }
 
-    /** Every counterexample below a directory, in order; at least one. */
+    /**
+     * Every counterexample below a directory, in order; at least one.
+     *
+     * @throws BadInput if a directory cannot be read, or holds no counterexample
+     */
     public static List<Path> below(Path directory) {
         return below(directory, Counterexamples.ENDING);
     }
 
-    /** The same for the files with another ending. */
+    /**
+     * The files below a directory whose names have this ending, sorted.
+     *
+     * @throws BadInput if the directory cannot be read, or has no such file
+     */
     public static List<Path> below(Path directory, String ending) {
         if (!Files.isDirectory(directory)) {
             String found = Files.exists(directory) ? "a file" : "nothing";

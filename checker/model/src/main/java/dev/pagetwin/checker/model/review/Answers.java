@@ -54,7 +54,11 @@ public final class Answers {
             boolean complete,
             @Nullable Counterexample counterexample) {}
 
-    /** Answers each question for a design, counting only failures relevant to that question. */
+    /**
+     * Answers each question for a design, counting only failures relevant to that question.
+     *
+     * @throws IllegalArgumentException if a question has no design to run on
+     */
     public List<Answer> asked(Review review, Design design) {
         List<Answer> answers = new ArrayList<>();
         for (Concern concern : review.concerns()) {
@@ -79,7 +83,11 @@ public final class Answers {
                 question(bug.design(), bug.preset()).comparing(bug.compare()).onlyMatching(bug::shownBy), bug);
     }
 
-    /** Checks an alternative design once per preset, counting any failure. */
+    /**
+     * Checks an alternative design once per preset, counting any failure.
+     *
+     * @throws IllegalArgumentException if a question has no design to run on
+     */
     public List<Answer> other(Review review, Design design) {
         List<Answer> answers = new ArrayList<>();
         for (String preset : review.presets()) {

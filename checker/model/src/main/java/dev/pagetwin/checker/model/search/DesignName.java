@@ -29,7 +29,12 @@ public record DesignName(@Nullable String bug, String name, List<String> classpa
         this(bug, name, classpath, Compare.STATE);
     }
 
-    /** Resolves the reference. */
+    /**
+     * Resolves the reference.
+     *
+     * @throws IllegalStateException if the design's class cannot be loaded
+     * @throws IllegalArgumentException if the seeded bug is unknown
+     */
     public Design design() {
         String id = bug;
         if (id != null) {

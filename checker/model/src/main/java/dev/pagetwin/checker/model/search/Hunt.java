@@ -80,6 +80,8 @@ public final class Hunt {
     /**
      * Builds a simplified counterexample from a shortest trace of the exhaustive search. {@code bug} is null unless the
      * bug is seeded.
+     *
+     * @throws Unsupported if the trace does not fail when it is replayed from boot
      */
     public static Counterexample shortest(
             Design design, Compare compare, @Nullable SeededBug bug, Preset preset, List<Op> ops) {

@@ -17,6 +17,7 @@ public record ShrinkBudget(long trials, Stop stop) {
         this(trials, Stop.NEVER);
     }
 
+    /** @throws IllegalArgumentException if {@code trials} is below 1 */
     public ShrinkBudget {
         if (trials < 1) {
             throw new IllegalArgumentException(trials + " trials");

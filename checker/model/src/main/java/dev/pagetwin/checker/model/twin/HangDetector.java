@@ -40,7 +40,11 @@ public final class HangDetector {
         ofThread().left = MAX + (long) OF_SLOT * slots;
     }
 
-    /** Called by instrumented code on method entry and before each backward jump. */
+    /**
+     * Called by instrumented code on method entry and before each backward jump.
+     *
+     * @throws Hang if the design has used up its budget of calls and backward jumps
+     */
     public static void count() {
         if (--ofThread().left < 0) {
             begin(0);
@@ -51,6 +55,8 @@ public final class HangDetector {
     /**
      * Replaces a blocking acquire of a {@link Lock} or {@link Semaphore}. Runs are single-threaded, so blocking would
      * deadlock.
+     *
+     * @throws Hang if the lock is not available
      */
     public static void lock(Object lock) {
         if (!(lock instanceof Lock mutex ? mutex.tryLock() : ((Semaphore) lock).tryAcquire())) {

@@ -20,6 +20,7 @@ public final class Records {
         return COMPONENTS.get(value.getClass());
     }
 
+    /** @throws IllegalStateException if the accessor is inaccessible or throws */
     public static @Nullable Object get(Record value, RecordComponent component) {
         try {
             return component.getAccessor().invoke(value);

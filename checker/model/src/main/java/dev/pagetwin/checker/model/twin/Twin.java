@@ -84,7 +84,12 @@ public final class Twin {
         other.oracle().report(observer);
     }
 
-    /** Runs one step on specification and implementation. Returns the divergence, which ends the run, or null. */
+    /**
+     * Runs one step on specification and implementation. Returns the divergence, which ends the run, or null.
+     *
+     * @throws IllegalStateException if an earlier step diverged
+     * @throws Unsupported if the progress check reaches its limit of states
+     */
     public @Nullable Divergence step(Op op) {
         if (diverged) {
             throw new IllegalStateException("the run is over");

@@ -32,7 +32,11 @@ public class RecordFile implements Closeable {
         return open;
     }
 
-    /** Writes the record at index {@code place}. */
+    /**
+     * Writes the record at index {@code place}.
+     *
+     * @throws IOException if the file cannot be created or written
+     */
     public void write(long place, byte[] tags) throws IOException {
         buffer.clear().put(tags, 0, tagBytes).flip();
         long at = place * tagBytes;
@@ -41,7 +45,11 @@ public class RecordFile implements Closeable {
         }
     }
 
-    /** Reads the previously written record at index {@code place}. */
+    /**
+     * Reads the previously written record at index {@code place}.
+     *
+     * @throws IOException if the file cannot be read, or ends before the record does
+     */
     public void read(long place, byte[] recordOut) throws IOException {
         buffer.clear();
         long at = place * tagBytes;
@@ -55,18 +63,27 @@ public class RecordFile implements Closeable {
         buffer.flip().get(recordOut, 0, tagBytes);
     }
 
-    /** Truncates the file. */
+    /**
+     * Truncates the file.
+     *
+     * @throws IOException if the file cannot be truncated
+     */
     public void clear() throws IOException {
         if (channel != null) {
             channel.truncate(0);
         }
     }
 
-    /** The file size in bytes. */
+    /**
+     * The file size in bytes.
+     *
+     * @throws IOException if the size cannot be read
+     */
     public long length() throws IOException {
         return channel == null ? 0 : channel.size();
     }
 
+    /** @throws IOException if the spill file cannot be closed */
     @Override
     public void close() throws IOException {
         if (channel != null) {

@@ -150,6 +150,7 @@ public final class SpillingTagStore implements SavedTagStore, Closeable {
         return value != 0 && inner.get(key, packedOut);
     }
 
+    /** @throws UncheckedIOException if the tags are in the spill file, and it cannot be read */
     @Override
     public boolean read(long key, byte[] packedOut) {
         long value = index.get(key);
@@ -169,6 +170,7 @@ public final class SpillingTagStore implements SavedTagStore, Closeable {
         fileReads++;
     }
 
+    /** @throws UncheckedIOException if the tags are in the spill file, and it cannot be read */
     @Override
     public void stage(long key) {
         long value = index.get(key);
@@ -215,6 +217,7 @@ public final class SpillingTagStore implements SavedTagStore, Closeable {
         leave(index.remove(key));
     }
 
+    /** @throws UncheckedIOException if the spill file cannot be truncated */
     @Override
     public void clear() {
         inner.clear();
@@ -231,6 +234,7 @@ public final class SpillingTagStore implements SavedTagStore, Closeable {
         }
     }
 
+    /** @throws IOException if the spill file cannot be closed */
     @Override
     public void close() throws IOException {
         file.close();

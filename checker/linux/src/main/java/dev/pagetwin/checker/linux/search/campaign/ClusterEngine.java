@@ -49,6 +49,7 @@ public final class ClusterEngine implements Engine {
         waiting.add(job);
     }
 
+    /** @throws GuestException if the cluster or a worker's guest fails */
     @Override
     public JobResult take() {
         if (ready.isEmpty()) {

@@ -55,6 +55,7 @@ final class Codec {
             return context.serialize(Map.of(job.getClass().getName(), context.serialize(job)), Map.class);
         }
 
+        /** @throws JsonParseException if the JSON names a class that is missing or is not a job */
         @Override
         public Job deserialize(JsonElement json, Type type, JsonDeserializationContext context) {
             Map.Entry<String, JsonElement> soleEntry =

@@ -200,7 +200,11 @@ public final class Inspector {
             return copier;
         }
 
-        /** The length and words of each part that saves itself, and then the copied fields. */
+        /**
+         * The length and words of each part that saves itself, and then the copied fields.
+         *
+         * @throws Unsupported if the design has state that cannot be copied, such as a superclass from the JDK
+         */
         @Override
         public long[] save() {
             LongArrayList words = new LongArrayList();
@@ -215,6 +219,7 @@ public final class Inspector {
             return words.toArray();
         }
 
+        /** @throws Unsupported if the design has state that cannot be copied, such as a superclass from the JDK */
         @Override
         public void load(long[] words) {
             int at = 0;

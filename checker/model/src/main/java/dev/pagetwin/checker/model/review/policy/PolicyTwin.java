@@ -66,7 +66,11 @@ final class PolicyTwin {
         return usage;
     }
 
-    /** Applies an operation to specification and implementation. Throws {@link DivergedException} on a mismatch. */
+    /**
+     * Applies an operation to specification and implementation.
+     *
+     * @throws DivergedException if they disagree
+     */
     public Result step(Op op) {
         steps++;
         Divergence divergence = twin.step(op);
@@ -77,7 +81,12 @@ final class PolicyTwin {
         return twin.result();
     }
 
-    /** Takes a step that has to succeed. */
+    /**
+     * Takes a step that has to succeed.
+     *
+     * @throws IllegalStateException if the step is rejected or fails
+     * @throws DivergedException if specification and implementation disagree
+     */
     public void must(Op op) {
         Result result = step(op);
         if (!(result instanceof Result.Ok)) {

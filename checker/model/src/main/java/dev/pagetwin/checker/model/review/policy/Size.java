@@ -27,6 +27,7 @@ public record Size(int pages, int ratio, int block, int ticks) {
     private static final int LARGEST_BLOCK = 4;
     private static final int LONGEST = 100_000;
 
+    /** @throws IllegalArgumentException if a value is out of range; the message gives the range */
     public Size {
         check("pages", pages, MIN, MAX);
         check("ratio", ratio, MIN_RATIO, Region.RATIO);

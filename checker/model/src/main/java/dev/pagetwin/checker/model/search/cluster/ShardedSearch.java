@@ -52,6 +52,7 @@ public final class ShardedSearch {
      *
      * @param turn the number of steps before switching presets
      * @param telling selects failures to report in preference to the first, if one follows soon after it
+     * @throws IOException if the cluster fails
      */
     public RandomSearch.@Nullable Found steps(
             long totalSteps, long turn, Predicate<RandomSearch.Found> telling, Progress progress) throws IOException {

@@ -18,7 +18,11 @@ public final class Exploration {
     /** A search back end, local or distributed. */
     @FunctionalInterface
     public interface Searcher {
-        /** Searches as {@link Search} does. */
+        /**
+         * Searches as {@link Search} does.
+         *
+         * @throws IOException if the search's spill files or its cluster fail
+         */
         SearchResult search(Model model, Options options) throws IOException;
     }
 
@@ -31,7 +35,11 @@ public final class Exploration {
         return of(question, options, (model, watched) -> new Search(model, watched).run());
     }
 
-    /** Explores using the given back end. */
+    /**
+     * Explores using the given back end.
+     *
+     * @throws IOException if the search's spill files or its cluster fail
+     */
     public static ExplorationResult of(Question question, Options options, Searcher searcher) throws IOException {
         long startNanos = System.nanoTime();
         AtomicLong most = new AtomicLong();

@@ -82,6 +82,7 @@ final class PairExpander extends MachineExpander {
         return refines ? null : violation;
     }
 
+    /** @throws Unsupported if the design's state differs after it is saved and loaded */
     @Override
     public void expand(Sink sink) {
         coverageCounts.count(machine, sink);
