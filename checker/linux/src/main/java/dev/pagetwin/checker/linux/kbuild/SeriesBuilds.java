@@ -12,6 +12,7 @@ import dev.pagetwin.checker.linux.setup.Toolchain;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -29,6 +30,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 final class SeriesBuilds {
     private static final Pattern RELEASE = Pattern.compile("(?m)^VERSION *= *(\\d{1,4})\\s+PATCHLEVEL *= *(\\d{1,4})$");
+
+    private static final Pattern KERNEL_C_FILE = Pattern.compile("(?!scripts/|tools/).*\\.c");
 
     /** The most edited files that are compiled without an estimate of the time. */
     private static final int FEW_FILES = 30;
@@ -351,10 +354,7 @@ final class SeriesBuilds {
             boolean complete = !workspace.active().get(State.BUILT).isEmpty();
             Configured version = configure(job, job.strict());
             Set<String> edited = version.edited();
-            boolean relink = complete
-                    && version.sameRules()
-                    && edited.size() <= FEW_FILES
-                    && edited.stream().allMatch(path -> Jobs.isOnlyCompiled(path) && hasObject(path));
+            boolean relink = complete && version.sameRules() && canRelink(edited);
             int compiled = relink ? version.make().relink(edited) : image(job, version.make());
             workspace.active().set(State.BUILT, job.key());
             // Another run may be booting it.
@@ -369,6 +369,24 @@ final class SeriesBuilds {
             }
             throw e;
         }
+    }
+
+    /**
+     * Whether these edits need no walk over all Makefiles: each file is merely compiled, or is left out by the config, as most files of
+     * a rebase are. {@link Make#relink} notices if a host program reads one.
+     */
+    private boolean canRelink(Set<String> edited) throws IOException {
+        if (edited.size() > FEW_FILES) {
+            return false;
+        }
+        Set<String> others = new TreeSet<>(edited);
+        others.removeIf(path -> Jobs.isOnlyCompiled(path) && hasObject(path));
+        if (others.isEmpty()) {
+            return true;
+        }
+        BuildRecords records = new BuildRecords(workspace);
+        return others.stream().allMatch(path -> KERNEL_C_FILE.matcher(path).matches() && !hasObject(path))
+                && Collections.disjoint(others, records.inputs(records.targets(tools)));
     }
 
     /** Runs a whole make. If few objects use the changed headers, a pass for early errors would not pay. */

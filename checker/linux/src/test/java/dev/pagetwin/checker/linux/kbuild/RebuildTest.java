@@ -206,6 +206,27 @@ class RebuildTest {
     }
 
     @Test
+    void relinksAfterRebaseOfUnbuiltFiles() throws IOException {
+        build(series());
+        long walks = walks();
+        write("drivers/net/card.c", "int card;\n");
+        write("mm/a.c", "int a = 2;\n");
+        assertBuilds(series(), 1, 20);
+        assertEquals(walks, walks());
+    }
+
+    @Test
+    void runsWholeMakeForIncludedCFile() throws IOException {
+        write("drivers/shared.c", "int a = 2;\n");
+        write("mm/a.c", "#include \"../drivers/shared.c\"\n");
+        build(series());
+        long walks = walks();
+        write("drivers/shared.c", "int a = 3;\n");
+        assertBuilds(series(), 1, 30);
+        assertThat(walks()).isGreaterThan(walks);
+    }
+
+    @Test
     void anIncrementalImageEqualsACleanBuild() throws IOException {
         build(series());
         write("mm/main.c", "int main(void) { return __COUNTER__; }\n");
