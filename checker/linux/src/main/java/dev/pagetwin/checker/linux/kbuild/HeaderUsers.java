@@ -5,6 +5,7 @@ import dev.pagetwin.checker.linux.kbuild.CompileCommand.CommonHeaders;
 import dev.pagetwin.checker.linux.kbuild.Preprocessor.Printed;
 import dev.pagetwin.checker.linux.reuse.ChangedHeaders;
 import dev.pagetwin.checker.linux.reuse.ChangedMacros;
+import dev.pagetwin.checker.linux.reuse.Fingerprints;
 import dev.pagetwin.checker.linux.reuse.MustCompile;
 import dev.pagetwin.checker.linux.reuse.Preprocessed;
 import dev.pagetwin.checker.linux.reuse.TranslationUnit;
@@ -21,8 +22,20 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Compares the preprocessed sources of the base with those after a change to headers, to find whom it affects. */
 final class HeaderUsers {
-    /** A variant of the common headers whose always live code is unchanged. */
-    private record Prefix(TranslationUnit before, TranslationUnit after, ChangedMacros macros, Set<Long> unchecked) {}
+    /** The common headers on one side of the change. */
+    private record Side(TranslationUnit unit, Fingerprints fingerprints) {
+        static Side of(Preprocessed code) {
+            return new Side(TranslationUnit.of(null, code), Fingerprints.of(null, code));
+        }
+    }
+
+    /**
+     * A variant of the common headers whose always live code is unchanged.
+     *
+     * @param unchecked the new fingerprints in these headers
+     * @param sameNames whether both sides declare the same names in the same way
+     */
+    private record Prefix(Side before, Side after, ChangedMacros macros, Set<Long> unchecked, boolean sameNames) {}
 
     /** Not every warning has a -W option. After the common headers, a file's own pr_fmt is a harmless redefinition. */
     private static final Pattern WARNING = Pattern.compile("(?m)warning: (?!.* redefined$)");
@@ -81,11 +94,16 @@ final class HeaderUsers {
 
     private Prefix comparePrefix(CommonHeaders common) throws MustCompile {
         Printed old = base.read(common);
-        TranslationUnit before = TranslationUnit.of(null, parse(old));
-        TranslationUnit after = TranslationUnit.of(null, parseChanged(old, patched.read(common)));
-        after.movedSince(before, headers);
+        Side before = Side.of(parse(old));
+        Side after = Side.of(parseChanged(old, patched.read(common)));
+        after.unit.movedSince(before.unit, headers);
         ChangedMacros macros = new ChangedMacros(base.macros(common), patched.macros(common));
-        return new Prefix(before, after, macros, after.uncheckedSince(before));
+        return new Prefix(
+                before,
+                after,
+                macros,
+                after.fingerprints.newSince(before.fingerprints),
+                after.fingerprints.declaresSameAs(before.fingerprints));
     }
 
     private void compareAll(List<CompileCommand> commands, @Nullable Prefix prefix) throws IOException {
@@ -114,20 +132,30 @@ final class HeaderUsers {
         Printed old = base.read(command);
         Preprocessed oldCode = parse(old);
         Preprocessed newCode = outdated ? parseChanged(old, patched.read(command)) : oldCode;
-        TranslationUnit before = TranslationUnit.of(prefix == null ? null : prefix.before, oldCode);
-        TranslationUnit after = TranslationUnit.of(prefix == null ? null : prefix.after, newCode);
+        TranslationUnit before = TranslationUnit.of(prefix == null ? null : prefix.before.unit, oldCode);
+        TranslationUnit after = TranslationUnit.of(prefix == null ? null : prefix.after.unit, newCode);
         byte[] object = Directories.bytes(patched.make().workspace().objects().resolve(command.object()));
         reusable.put(command.object(), after.movedSince(before, headers).applyTo(object));
 
-        Set<Long> unchecked = after.uncheckedSince(before);
-        if (prefix != null) {
-            unchecked.addAll(prefix.unchecked);
-        }
+        Set<Long> unchecked = newFingerprints(prefix, oldCode, newCode);
         // The same tokens can give a new warning, for example about their indentation.
         boolean firstReader = checkedHeaders.addAll(after.filesAmong(headers));
         if (checked.addAll(unchecked) || firstReader) {
             checks.add(command.diagnosticsCommand());
         }
+    }
+
+    private static Set<Long> newFingerprints(@Nullable Prefix prefix, Preprocessed oldCode, Preprocessed newCode) {
+        if (prefix == null) {
+            return Fingerprints.of(null, newCode).newSince(Fingerprints.of(null, oldCode));
+        }
+        if (prefix.sameNames && newCode == oldCode) {
+            return prefix.unchecked;
+        }
+        Set<Long> added = Fingerprints.of(prefix.after.fingerprints, newCode)
+                .newSince(Fingerprints.of(prefix.before.fingerprints, oldCode));
+        added.addAll(prefix.unchecked);
+        return added;
     }
 
     private Preprocessed parseChanged(Printed old, Printed changed) throws MustCompile {

@@ -19,7 +19,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>A unit can continue another, so that the precompiled headers are analysed only once.
  */
 public final class TranslationUnit {
-    private static final long HASH_MULTIPLIER = 0x9e3779b97f4a7c15L;
 
     private final @Nullable TranslationUnit prefix;
     private final List<Declaration> declarations = new ArrayList<>();
@@ -29,10 +28,6 @@ public final class TranslationUnit {
     private final Set<String> files;
     private final Map<String, List<Integer>> indexesByName = new HashMap<>();
     private final Set<String> liveNames = new HashSet<>();
-    /** For each identifier so far, a hash of how it was declared. */
-    private final Map<String, Long> scope = new HashMap<>();
-
-    private final Set<Long> fingerprints = new HashSet<>();
 
     private TranslationUnit(@Nullable TranslationUnit prefix, Set<String> files) {
         this.prefix = prefix;
@@ -50,7 +45,6 @@ public final class TranslationUnit {
         for (Declaration declaration : code.declarations()) {
             int index = unit.declarations.size();
             unit.declarations.add(declaration);
-            unit.declare(declaration);
             if (declaration.isAlwaysLive() || unit.isLive(declaration.name())) {
                 roots.add(index);
             } else {
@@ -80,51 +74,6 @@ public final class TranslationUnit {
                 }
             }
         }
-    }
-
-    /** Records a declaration's fingerprint, and what it adds to the scope. */
-    private void declare(Declaration declaration) {
-        long fingerprint = declaration.text().hashCode();
-        for (String name : declaration.mentions()) {
-            long declared = lookUp(name);
-            fingerprint += declared * name.hashCode();
-            if (declared == 0 && declaration.isAlwaysLive()) {
-                addToScope(name, "mentioned");
-            }
-        }
-        fingerprints.add(fingerprint);
-        for (String tag : declaration.declaredTags()) {
-            if (lookUp("tag " + tag) == 0) {
-                addToScope("tag " + tag, "declared");
-                addToScope(tag, "declared");
-            }
-        }
-        declaration.tags().forEach(tag -> addToScope(tag, "complete"));
-        if (!declaration.isAlwaysLive()) {
-            addToScope(declaration.name(), declaration.text().substring(0, declaration.headLength()));
-        }
-    }
-
-    private void addToScope(String name, String definition) {
-        scope.put(name, (lookUp(name) + definition.hashCode()) * HASH_MULTIPLIER);
-    }
-
-    private long lookUp(String name) {
-        Long declared = scope.get(name);
-        if (declared != null) {
-            return declared;
-        }
-        return prefix == null ? 0 : prefix.lookUp(name);
-    }
-
-    /**
-     * Returns a hash for each declaration after the prefix that is new, or that names something which is now declared in
-     * another way. Even dead code can give errors and warnings, so the compiler must see each of them once.
-     */
-    public Set<Long> uncheckedSince(TranslationUnit base) {
-        Set<Long> unchecked = new HashSet<>(fingerprints);
-        unchecked.removeAll(base.fingerprints);
-        return unchecked;
     }
 
     /** Returns the changed headers that this unit or its prefix reads. */

@@ -35,6 +35,14 @@ class TranslationUnitTest {
         return unit;
     }
 
+    private Fingerprints fingerprints(String code) throws MustCompile {
+        Fingerprints fingerprints = null;
+        for (String part : code.split("§")) {
+            fingerprints = Fingerprints.of(fingerprints, parser.parse("# 1 \"mm.h\"\n" + part));
+        }
+        return fingerprints;
+    }
+
     private MovedLines compare(String example) throws MustCompile {
         return unit(after(example)).movedSince(unit(before(example)), headers);
     }
@@ -98,17 +106,28 @@ class TranslationUnitTest {
     @Test
     void checksAnUnusedCallerOnlyIfTheSignatureChanges() throws MustCompile {
         String caller = " § static inline void g(void) { f(); }";
-        TranslationUnit base = unit("static inline void f(void) {}" + caller);
-        assertThat(unit("static inline void f(void) { return; }" + caller).uncheckedSince(base))
+        Fingerprints base = fingerprints("static inline void f(void) {}" + caller);
+        assertThat(fingerprints("static inline void f(void) { return; }" + caller)
+                        .newSince(base))
                 .isEmpty();
-        assertThat(unit("static inline void f(int x) {}" + caller).uncheckedSince(base))
+        assertThat(fingerprints("static inline void f(int x) {}" + caller).newSince(base))
                 .hasSize(1);
     }
 
     @Test
     void checksTheUsersOfAStructThatOnlyAnUnusedPrototypeDeclared() throws MustCompile {
         String example = "«struct s *f(void);| » § void g(struct s *p);";
-        assertThat(unit(after(example)).uncheckedSince(unit(before(example)))).hasSize(1);
+        assertThat(fingerprints(after(example)).newSince(fingerprints(before(example))))
+                .hasSize(1);
+    }
+
+    @Test
+    void aNewBodyKeepsTheNamesButANewSignatureDoesNot() throws MustCompile {
+        Fingerprints base = fingerprints("static inline void f(void) {}");
+        assertThat(fingerprints("static inline void f(void) { return; }").declaresSameAs(base))
+                .isTrue();
+        assertThat(fingerprints("static inline void f(int x) {}").declaresSameAs(base))
+                .isFalse();
     }
 
     private boolean mayAffect(String macros, String output) {
