@@ -131,14 +131,14 @@ public final class Kernel extends KernelPaths {
         return new Footprint(
                 core.geometry.frames(),
                 List.of(
-                        new Footprint.Part("frames", core.frames.bytes(), false),
+                        new Footprint.Part("frames", core.frames.bytes(), /* tags= */ false),
                         new Footprint.Part(
-                                "tag memory, fixed", core.frames.tagMemory().bytesOfFrames(), false),
-                        new Footprint.Part("page tables", core.mms.tables().bytes(), false),
-                        new Footprint.Part("VMAs and pins", core.mms.bytes(), false),
-                        new Footprint.Part("swap map", core.swap.bytes(), false),
-                        new Footprint.Part("page cache", core.cache.bytes(), false),
-                        new Footprint.Part("tag bytes", core.frames.tagMemory().bytesOfTags(), true)));
+                                "tag memory, fixed", core.frames.tagMemory().bytesOfFrames(), /* tags= */ false),
+                        new Footprint.Part("page tables", core.mms.tables().bytes(), /* tags= */ false),
+                        new Footprint.Part("VMAs and pins", core.mms.bytes(), /* tags= */ false),
+                        new Footprint.Part("swap map", core.swap.bytes(), /* tags= */ false),
+                        new Footprint.Part("page cache", core.cache.bytes(), /* tags= */ false),
+                        new Footprint.Part("tag bytes", core.frames.tagMemory().bytesOfTags(), /* tags= */ true)));
     }
 
     /**

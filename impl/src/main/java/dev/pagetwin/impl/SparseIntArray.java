@@ -123,9 +123,9 @@ public final class SparseIntArray {
     // ---- snapshots
 
     public void save(Snapshot.Writer out) {
-        boolean none = none();
-        out.putInt(none ? 0 : 1);
-        for (int i = 0; !none && i < length; i++) {
+        boolean empty = none();
+        out.putInt(empty ? 0 : 1);
+        for (int i = 0; !empty && i < length; i++) {
             out.putInt(get(i));
         }
     }

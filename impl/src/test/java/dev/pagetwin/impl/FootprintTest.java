@@ -17,11 +17,12 @@ class FootprintTest {
 
     @Test
     void bookkeepingTakesFortyBytesAFrameAndTagBytesAreForTaggedPagesOnly() {
-        Kernel k = new Kernel(GIB, new Tuning(false, false), new MteSwapTags());
+        Kernel k = new Kernel(GIB, new Tuning(/* slotCache= */ false, /* syncDevice= */ false), new MteSwapTags());
         k.mmap.mmap(0, Ids.vpn(0), FRAMES, Prot.RW, true);
         int tagged = 0;
         for (int i = 0; i < FRAMES; i++) {
-            assertThat(k.fault.fault(0, Ids.vpn(i), true, Ids.pfn(i))).isEqualTo(ResultCode.OK);
+            assertThat(k.fault.fault(0, Ids.vpn(i), /* write= */ true, Ids.pfn(i)))
+                    .isEqualTo(ResultCode.OK);
             if (i % 10 == 0) {
                 assertThat(k.stg.stg(0, Ids.vpn(i), i % GRANULES, 1 + i % 15)).isEqualTo(ResultCode.OK);
                 tagged++;
@@ -38,7 +39,7 @@ class FootprintTest {
     @Test
     void snapshotRejectsAHugeKernel() {
         Geometry large = new Geometry(1, 1, 1 << 20, 1, GRANULES);
-        Kernel k = new Kernel(large, new Tuning(false, false), new MteSwapTags());
+        Kernel k = new Kernel(large, new Tuning(/* slotCache= */ false, /* syncDevice= */ false), new MteSwapTags());
         assertThat(k.canSnapshot()).isFalse();
         assertThatThrownBy(k::snapshot)
                 .isInstanceOf(UnsupportedOperationException.class)

@@ -53,7 +53,11 @@ class KernelTest {
             }
         }
         for (Tuning.Claim claim : Tuning.Claim.values()) {
-            setups.add(new Setup("tag storage", STORAGE, new Tuning(true, true, claim), MteSwapTags::new));
+            setups.add(new Setup(
+                    "tag storage",
+                    STORAGE,
+                    new Tuning(/* slotCache= */ true, /* syncDevice= */ true, claim),
+                    MteSwapTags::new));
         }
         return setups.stream();
     }
@@ -126,7 +130,8 @@ class KernelTest {
     void randomStepsReachEveryStateOfTagStorage() {
         Set<String> seen = new TreeSet<>();
         for (int seed = 0; seed < 20; seed++) {
-            Kernel k = new Kernel(STORAGE, new Tuning(true, true), new MteSwapTags());
+            Kernel k =
+                    new Kernel(STORAGE, new Tuning(/* slotCache= */ true, /* syncDevice= */ true), new MteSwapTags());
             KernelView view = k.view();
             RandomSteps steps = new RandomSteps(STORAGE, seed);
             for (int i = 0; i < STEPS / 4; i++) {
@@ -161,13 +166,13 @@ class KernelTest {
 
     @Test
     void staleTagsOfAFreeFrameAreInTheSnapshot() {
-        Kernel k = new Kernel(SMALL, new Tuning(false, true), new MteSwapTags());
+        Kernel k = new Kernel(SMALL, new Tuning(/* slotCache= */ false, /* syncDevice= */ true), new MteSwapTags());
         k.mmap.mmap(0, 0, 1, Prot.RW, true);
-        k.fault.fault(0, 0, true, 0);
+        k.fault.fault(0, 0, /* write= */ true, 0);
         Snapshot before = gone(k);
         k.restore(before);
         k.mmap.mmap(0, 0, 1, Prot.RW, true);
-        k.fault.fault(0, 0, true, 0);
+        k.fault.fault(0, 0, /* write= */ true, 0);
         k.stg.stg(0, 0, 0, 9);
         assertThat(gone(k)).isNotEqualTo(before);
         assertThat(k.view().tag(0, 0)).isEqualTo(9);
@@ -182,7 +187,7 @@ class KernelTest {
 
     @Test
     void aFrameIsAllocatedThenTaggedThenFlagged() {
-        Kernel k = new Kernel(SMALL, new Tuning(false, true), new MteSwapTags());
+        Kernel k = new Kernel(SMALL, new Tuning(/* slotCache= */ false, /* syncDevice= */ true), new MteSwapTags());
         List<String> heard = new ArrayList<>();
         k.setListener(new HardwareListener() {
             @Override
@@ -201,7 +206,7 @@ class KernelTest {
             }
         });
         k.mmap.mmap(0, 0, 1, Prot.RW, true);
-        k.fault.fault(0, 0, true, 2);
+        k.fault.fault(0, 0, /* write= */ true, 2);
         assertThat(heard).containsExactly("allocated 2", "tags 2", "flag 2");
         k.setListener(null);
         k.stg.stg(0, 0, 0, 1);
@@ -210,22 +215,22 @@ class KernelTest {
 
     @Test
     void aNumberOutOfTheGeometryIsAnError() {
-        Kernel k = new Kernel(SMALL, new Tuning(false, true), new MteSwapTags());
+        Kernel k = new Kernel(SMALL, new Tuning(/* slotCache= */ false, /* syncDevice= */ true), new MteSwapTags());
         k.mmap.mmap(0, 0, 2, Prot.RW, true);
-        k.fault.fault(0, 0, true, 1);
+        k.fault.fault(0, 0, /* write= */ true, 1);
         Stream.<ThrowingCallable>of(
                         () -> k.zap.zap(3),
                         () -> k.load.load(0, -1),
                         () -> k.load.load(0, 3),
                         () -> k.ldg.ldg(0, 0, 5),
-                        () -> k.fault.fault(0, 1, true, -2),
+                        () -> k.fault.fault(0, 1, /* write= */ true, -2),
                         () -> k.readahead.readahead(3, 0))
                 .forEach(step -> assertThatThrownBy(step).isInstanceOf(IndexOutOfBoundsException.class));
     }
 
     @Test
     void aRangeThatRunsOverTheEndIsRefused() {
-        Kernel k = new Kernel(SMALL, new Tuning(false, true), new MteSwapTags());
+        Kernel k = new Kernel(SMALL, new Tuning(/* slotCache= */ false, /* syncDevice= */ true), new MteSwapTags());
         for (int len : new int[] {0, -1, 3, Integer.MAX_VALUE}) {
             assertThat(k.mmap.mmap(0, 1, len, Prot.RW, true)).isEqualTo(ResultCode.rejected(Rejection.OUT_OF_RANGE));
             assertThat(k.munmap.munmap(0, 1, len)).isEqualTo(ResultCode.rejected(Rejection.OUT_OF_RANGE));

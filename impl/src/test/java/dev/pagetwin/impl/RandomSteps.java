@@ -91,7 +91,7 @@ public final class RandomSteps {
         sometimes(
                 k -> k.large.fault(mm(), va(), order(), pfn()),
                 k -> k.large.writebackFails(pfn(), random.nextInt(1 << g.order())),
-                k -> k.split.split(pfn(), rarely(), 0, false),
+                k -> k.split.split(pfn(), rarely(), 0, /* uneven= */ false),
                 k -> k.collapse.collapse(mm(), va(), order(), pfn(), rarely()),
                 k -> k.collapse.copy(mm()),
                 k -> k.collapse.install(mm()),

@@ -12,8 +12,8 @@ class SparseIntArrayTest {
     @Test
     void behavesLikeADenseArray() {
         Random random = new Random(2);
-        SparseIntArray array = new SparseIntArray(N, DEFAULT, false);
-        SparseIntArray map = new SparseIntArray(N, DEFAULT, true);
+        SparseIntArray array = new SparseIntArray(N, DEFAULT, /* sparse= */ false);
+        SparseIntArray map = new SparseIntArray(N, DEFAULT, /* sparse= */ true);
         for (int step = 0; step < 100_000; step++) {
             int at = random.nextInt(N);
             int count = random.nextInt(N / 2);
@@ -35,19 +35,20 @@ class SparseIntArrayTest {
                     map.set(at, value);
                 }
             }
-            assertThat(map.none()).isEqualTo(saved(map).equals(saved(new SparseIntArray(N, DEFAULT, true))));
+            assertThat(map.none())
+                    .isEqualTo(saved(map).equals(saved(new SparseIntArray(N, DEFAULT, /* sparse= */ true))));
             assertThat(array.none()).isEqualTo(map.none());
             assertThat(saved(map)).isEqualTo(saved(array));
         }
-        SparseIntArray other = new SparseIntArray(N, DEFAULT, true);
+        SparseIntArray other = new SparseIntArray(N, DEFAULT, /* sparse= */ true);
         other.load(new Snapshot.Reader(saved(array)));
         assertThat(saved(other)).isEqualTo(saved(array));
-        SparseIntArray dense = new SparseIntArray(N, DEFAULT, false);
-        SparseIntArray sparse = new SparseIntArray(N, DEFAULT, true);
+        SparseIntArray dense = new SparseIntArray(N, DEFAULT, /* sparse= */ false);
+        SparseIntArray sparse = new SparseIntArray(N, DEFAULT, /* sparse= */ true);
         sparse.set(0, DEFAULT + 1);
         dense.load(new Snapshot.Reader(saved(sparse)));
         assertThat(dense.none()).isFalse();
-        dense.load(new Snapshot.Reader(saved(new SparseIntArray(N, DEFAULT, true))));
+        dense.load(new Snapshot.Reader(saved(new SparseIntArray(N, DEFAULT, /* sparse= */ true))));
         assertThat(dense.none()).isTrue();
     }
 

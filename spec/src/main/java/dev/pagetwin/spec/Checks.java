@@ -14,7 +14,9 @@ public final class Checks {
     public void expect(boolean holds, Object... where) {
         reached++;
         if (!holds) {
-            broken = broken.isEmpty() ? new ArrayList<>() : broken;
+            if (broken.isEmpty()) {
+                broken = new ArrayList<>();
+            }
             broken.add(Stream.of(where).map(String::valueOf).collect(Collectors.joining(" ")));
         }
     }

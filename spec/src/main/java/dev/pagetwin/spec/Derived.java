@@ -174,8 +174,8 @@ public interface Derived extends TagStorageQueries {
      */
     default int references(Pfn page) {
         int held = kept(page) - mappingsWithoutRef(page);
-        for (Pfn one : pagesOf(page)) {
-            held += mappings(one) + pins(one) + mms().sum(mm -> mm.holds(one));
+        for (Pfn subpage : pagesOf(page)) {
+            held += mappings(subpage) + pins(subpage) + mms().sum(mm -> mm.holds(subpage));
         }
         return held;
     }
@@ -214,7 +214,7 @@ public interface Derived extends TagStorageQueries {
         Pfn page = by.page();
         return page != null
                 && pagesOf(page).stream()
-                        .anyMatch(one -> one.index() - page.index()
+                        .anyMatch(subpage -> subpage.index() - page.index()
                                 == slot.index() - by.slot().index());
     }
 

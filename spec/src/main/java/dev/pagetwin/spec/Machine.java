@@ -45,10 +45,10 @@ public record Machine(
 
     /** One empty address space, all memory free, swap on. */
     public static Machine boot(Bounds b) {
-        IdMap<MmId, Mm> none = IdMap.empty(b.mmIds());
+        IdMap<MmId, Mm> noProcesses = IdMap.empty(b.mmIds());
         return new Machine(
                 b,
-                none.with(MmId.of(0), Mm.empty(b.vaIds())),
+                noProcesses.with(MmId.of(0), Mm.empty(b.vaIds())),
                 SharedFile.empty(b.offsetIds(), b.granules()),
                 IdMap.empty(b.pfns()),
                 IdMap.filled(b.pfns(), Page.blank(b.granules())),
@@ -112,8 +112,8 @@ public record Machine(
     /** Reserves tag storage for every page of the folio. */
     public Machine withStorage(Pfn page) {
         IdMap<Pfn, Page> reserved = pages;
-        for (Pfn one : pagesOf(page)) {
-            reserved = reserved.with(one, page(one).withReserved(true));
+        for (Pfn subpage : pagesOf(page)) {
+            reserved = reserved.with(subpage, page(subpage).withReserved(true));
         }
         return new Machine(bounds, mms, file, folios, reserved, slots, devices);
     }
@@ -126,8 +126,8 @@ public record Machine(
     /** Frees and blanks the folio's pages. */
     public Machine withFree(Pfn page) {
         IdMap<Pfn, Page> blanked = pages;
-        for (Pfn one : pagesOf(page)) {
-            blanked = blanked.with(one, blank());
+        for (Pfn subpage : pagesOf(page)) {
+            blanked = blanked.with(subpage, blank());
         }
         return new Machine(bounds, mms, file, folios.without(head(page)), blanked, slots, devices);
     }

@@ -19,11 +19,11 @@ public record Profile(SaveAt save, boolean slotCache, Device device, boolean scr
 
     /** Without scrubbing. */
     public Profile(SaveAt save, boolean slotCache, Device device) {
-        this(save, slotCache, device, false);
+        this(save, slotCache, device, /* scrub= */ false);
     }
 
     /** arm64 MTE on a block device. */
-    public static final Profile DEFAULT = new Profile(SaveAt.WRITEBACK, true, Device.ASYNC);
+    public static final Profile DEFAULT = new Profile(SaveAt.WRITEBACK, /* slotCache= */ true, Device.ASYNC);
 
     /** The step that saves a page's tags. */
     public enum SaveAt {

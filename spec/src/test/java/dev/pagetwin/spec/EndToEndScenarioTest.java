@@ -140,7 +140,7 @@ class EndToEndScenarioTest {
         failed.shows(m -> m.folio(P0).dirty(), true).shows(m -> m.cachedAt(S0), P0);
         failed.mapCached(A, V0).reads(A, V0, 5).readsTag(A, V0, OLD);
         failed.then(new Reclaim.Isolate(P0))
-                .rejects(new Reclaim.Drop(P0, false), Rejection.DIRTY)
+                .rejects(new Reclaim.Drop(P0, /* busy= */ false), Rejection.DIRTY)
                 .write(P0)
                 .drop(P0)
                 .swapIn(A, V0, P1)
@@ -183,8 +183,9 @@ class EndToEndScenarioTest {
                 .stg(A, V0, NEW)
                 .shows(m -> m.cachedAt(S0), P0);
 
-        Scenario again =
-                kept.then(new Reclaim.Isolate(P0)).unmap(A, V0).rejects(new Reclaim.Drop(P0, false), Rejection.DIRTY);
+        Scenario again = kept.then(new Reclaim.Isolate(P0))
+                .unmap(A, V0)
+                .rejects(new Reclaim.Drop(P0, /* busy= */ false), Rejection.DIRTY);
         again.write(P0).drop(P0).swapIn(A, V0, P1).reads(A, V0, 6).readsTag(A, V0, NEW);
         again.putback(P0).mapCached(A, V0).readsTag(A, V0, NEW);
         kept.fork(A, B)
@@ -211,7 +212,7 @@ class EndToEndScenarioTest {
                 .then(new Reclaim.EndWriteback(P0))
                 .then(new Reclaim.Isolate(P0))
                 .unmap(A, V0)
-                .rejects(new Reclaim.Drop(P0, false), Rejection.DIRTY)
+                .rejects(new Reclaim.Drop(P0, /* busy= */ false), Rejection.DIRTY)
                 .write(P0)
                 .drop(P0)
                 .swapIn(A, V0, P1)
@@ -242,8 +243,10 @@ class EndToEndScenarioTest {
 
     @Test
     void tagsSurviveASwapCacheBypass() {
-        Scenario claimed =
-                owner(DIRECT).swapOut(A, V0, S0).then(new SwapIn.Lookup(A, V0)).then(new SwapIn.Read(A, P1, true));
+        Scenario claimed = owner(DIRECT)
+                .swapOut(A, V0, S0)
+                .then(new SwapIn.Lookup(A, V0))
+                .then(new SwapIn.Read(A, P1, /* bypass= */ true));
 
         claimed.rejects(new Readahead(S0, P2), Rejection.SLOT_CLAIMED)
                 .then(new SwapIn.Map(A))
@@ -255,7 +258,7 @@ class EndToEndScenarioTest {
     void tagsSurviveUntilTheChildWritesAndBeyond() {
         owner(SYNC)
                 .fork(A, B)
-                .then(new Cow.Copy(B, V0, P1, false))
+                .then(new Cow.Copy(B, V0, P1, /* busy= */ false))
                 .then(new Cow.Map(B))
                 .stg(B, V0, NEW)
                 .readsTag(A, V0, OLD)
@@ -305,7 +308,7 @@ class EndToEndScenarioTest {
     @Test
     void dontneedGivesZeroDataAndTags() {
         Madvise forget = new Madvise(A, V0, 1, Advice.DONTNEED);
-        Fault again = new Fault(A, V0, true, P1);
+        Fault again = new Fault(A, V0, /* write= */ true, P1);
 
         owner(SYNC).then(forget).zapAll(A).then(again).reads(A, V0, 0).readsTag(A, V0, 0);
         owner(SYNC)
@@ -483,7 +486,7 @@ class EndToEndScenarioTest {
     void cowMapNoticesThatReclaimTookThePte() {
         owner(SYNC)
                 .fork(A, B)
-                .then(new Cow.Copy(A, V0, P1, false))
+                .then(new Cow.Copy(A, V0, P1, /* busy= */ false))
                 .addToSwap(P0, S0)
                 .unmap(A, V0)
                 .fails(new Cow.Map(A), Errno.EAGAIN)
@@ -497,7 +500,7 @@ class EndToEndScenarioTest {
         owner(SYNC)
                 .swapOut(A, V0, S0)
                 .then(new SwapIn.Lookup(A, V0))
-                .then(new SwapIn.Read(A, P1, false))
+                .then(new SwapIn.Read(A, P1, /* bypass= */ false))
                 .then(new Swapoff())
                 .then(new Unuse(A, V0))
                 .then(new FreeSwap(P1))
@@ -511,7 +514,7 @@ class EndToEndScenarioTest {
     void swapInMapNoticesThatItsSlotWasReusedTwice() {
         Scenario lookedUp = owner(DIRECT)
                 .fork(A, B)
-                .then(new Cow.Copy(B, V0, P1, false))
+                .then(new Cow.Copy(B, V0, P1, /* busy= */ false))
                 .then(new Cow.Map(B))
                 .stg(B, V0, NEW)
                 .swapOut(A, V0, S0)
@@ -522,7 +525,7 @@ class EndToEndScenarioTest {
                 .then(new FreeSwap(P0))
                 .fails(new Swapoff.Interrupt(), Errno.EINTR)
                 .swapOut(B, V0, S0)
-                .then(new SwapIn.Read(A, P2, false));
+                .then(new SwapIn.Read(A, P2, /* bypass= */ false));
         Scenario namesTheSlotAgain = readsWhatIsB
                 .mapCached(B, V0)
                 .then(new FreeSwap(P2))
@@ -544,8 +547,8 @@ class EndToEndScenarioTest {
                 .fork(A, B)
                 .then(new SwapIn.Lookup(A, V0))
                 .then(new SwapIn.Lookup(B, V0))
-                .then(new SwapIn.Read(B, P1, false))
-                .rejects(new SwapIn.Read(A, P2, false), Rejection.CACHED)
+                .then(new SwapIn.Read(B, P1, /* bypass= */ false))
+                .rejects(new SwapIn.Read(A, P2, /* bypass= */ false), Rejection.CACHED)
                 .then(new SwapIn.Retry(A))
                 .then(new SwapIn.Map(B))
                 .mapCached(A, V0)
@@ -560,7 +563,7 @@ class EndToEndScenarioTest {
                 .unmap(A, V0)
                 .write(P0)
                 .then(new SwapIn.Lookup(A, V0))
-                .fails(new Reclaim.Drop(P0, false), Errno.EBUSY)
+                .fails(new Reclaim.Drop(P0, /* busy= */ false), Errno.EBUSY)
                 .then(new SwapIn.Map(A))
                 .readsTag(A, V0, OLD);
     }

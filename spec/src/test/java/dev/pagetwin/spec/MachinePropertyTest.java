@@ -181,7 +181,8 @@ class MachinePropertyTest {
                 .machine();
 
         assertThat(other.machine(original)).isEqualTo(renamed);
-        assertThat(other.op(new SwapIn.Read(B, P1, false))).isEqualTo(new SwapIn.Read(C, P0, false));
+        assertThat(other.op(new SwapIn.Read(B, P1, /* bypass= */ false)))
+                .isEqualTo(new SwapIn.Read(C, P0, /* bypass= */ false));
         assertThat(other.op(new Stg(B, V0, 1, 3))).isEqualTo(new Stg(C, V0, 1, 4));
         assertThat(other.result(new Ldg(B, V0, 0), new Result.Value(3))).isEqualTo(new Result.Value(4));
         assertThat(other.result(new Load(B, V0), new Result.Value(3))).isEqualTo(new Result.Value(3));
@@ -267,7 +268,9 @@ class MachinePropertyTest {
         IdMap<Pfn, Folio> outOfUse = empty.folios();
         for (Pfn page : end.folios().keys()) {
             Folio offline = Folio.NEW.withLock(FolioLock.OFFLINE);
-            outOfUse = end.folio(page).equals(offline) ? outOfUse.with(page, offline) : outOfUse;
+            if (end.folio(page).equals(offline)) {
+                outOfUse = outOfUse.with(page, offline);
+            }
         }
         assertThat(m.folios()).as("frames after %s", walk).isEqualTo(outOfUse);
         assertThat(m.pages()).as("contents after %s", walk).isEqualTo(empty.pages());

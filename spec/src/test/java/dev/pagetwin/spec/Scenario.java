@@ -36,10 +36,10 @@ import java.util.function.Function;
  * change, so several can go on from one.
  */
 public final class Scenario {
-    public static final Profile SYNC = new Profile(SaveAt.WRITEBACK, true, Device.SYNC);
-    public static final Profile DIRECT = new Profile(SaveAt.WRITEBACK, false, Device.SYNC);
-    public static final Profile ASYNC = new Profile(SaveAt.WRITEBACK, true, Device.ASYNC);
-    public static final Profile AT_UNMAP = new Profile(SaveAt.UNMAP, true, Device.SYNC);
+    public static final Profile SYNC = new Profile(SaveAt.WRITEBACK, /* slotCache= */ true, Device.SYNC);
+    public static final Profile DIRECT = new Profile(SaveAt.WRITEBACK, /* slotCache= */ false, Device.SYNC);
+    public static final Profile ASYNC = new Profile(SaveAt.WRITEBACK, /* slotCache= */ true, Device.ASYNC);
+    public static final Profile AT_UNMAP = new Profile(SaveAt.UNMAP, /* slotCache= */ true, Device.SYNC);
 
     public static final Bounds BOUNDS = new Bounds(3, 3, 4, 2, 2, 16, 16, SYNC);
 
@@ -135,12 +135,12 @@ public final class Scenario {
 
     /** One page of a tagged VMA, written to, so that it is in this frame. */
     public Scenario tagged(MmId mm, Va va, Pfn page) {
-        return then(new Mmap(mm, va, 1, Prot.RW, true)).then(new Fault(mm, va, true, page));
+        return then(new Mmap(mm, va, 1, Prot.RW, true)).then(new Fault(mm, va, /* write= */ true, page));
     }
 
     /** One page of a VMA without tags, written to, so that it is in this frame. */
     public Scenario untagged(MmId mm, Va va, Pfn page) {
-        return then(new Mmap(mm, va, 1, Prot.RW, false)).then(new Fault(mm, va, true, page));
+        return then(new Mmap(mm, va, 1, Prot.RW, false)).then(new Fault(mm, va, /* write= */ true, page));
     }
 
     public Scenario store(MmId mm, Va va, int data) {
@@ -211,7 +211,7 @@ public final class Scenario {
     }
 
     public Scenario drop(Pfn page) {
-        return then(new Reclaim.Drop(page, false));
+        return then(new Reclaim.Drop(page, /* busy= */ false));
     }
 
     public Scenario putback(Pfn page) {
@@ -227,7 +227,7 @@ public final class Scenario {
     /** A fault on a swap entry reads into the swap cache and maps. */
     public Scenario swapIn(MmId mm, Va va, Pfn page) {
         return then(new SwapIn.Lookup(mm, va))
-                .then(new SwapIn.Read(mm, page, false))
+                .then(new SwapIn.Read(mm, page, /* bypass= */ false))
                 .then(new SwapIn.Map(mm));
     }
 
@@ -244,7 +244,7 @@ public final class Scenario {
 
     /** The unmapped page is copied, and the copy takes its place. */
     public Scenario migrateTo(Pfn page, Pfn to) {
-        return then(new Migrate.Copy(page, to)).then(new Migrate.Move(page, false));
+        return then(new Migrate.Copy(page, to)).then(new Migrate.Move(page, /* busy= */ false));
     }
 
     private Call call(MmId mm) {

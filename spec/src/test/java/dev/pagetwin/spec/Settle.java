@@ -97,7 +97,7 @@ final class Settle {
                 new SwapIn.Map(mm),
                 new SwapInFree.SetPte(mm),
                 new Shmem.SwapIn(mm),
-                new SwapIn.Read(mm, null, false),
+                new SwapIn.Read(mm, null, /* bypass= */ false),
                 new SwapIn.Retry(mm));
     }
 

@@ -107,7 +107,8 @@ class TagStorageQueriesTest {
     void carvedOutStorageHoldsTagsFromBootAndNoDataEver() {
         Scenario boot = boot(Claim.ALWAYS, 10, PLAIN);
         assertThat(List.of(P8, P9)).allMatch(boot.machine()::unavailableForData);
-        boot.then(new Mmap(B, V0, 1, Prot.RW, false)).rejects(new Fault(B, V0, true, P8), Rejection.HOLDS_TAGS);
+        boot.then(new Mmap(B, V0, 1, Prot.RW, false))
+                .rejects(new Fault(B, V0, /* write= */ true, P8), Rejection.HOLDS_TAGS);
         Machine m = boot.tagged(A, V0, P0).stg(A, V0, 6).machine();
         assertThat(m.page(P0).reserved())
                 .as("nothing to note, as nothing changes")
@@ -123,7 +124,8 @@ class TagStorageQueriesTest {
         assertThat(boot.machine().unavailableForData(P9)).isFalse();
         Scenario tagged = boot.then(new Mmap(A, V0, 1, Prot.RW, true));
         assertThat(tagged.machine().unavailableForData(P9)).isTrue();
-        tagged.then(new Mmap(B, V1, 1, Prot.RW, false)).rejects(new Fault(B, V1, true, P9), Rejection.HOLDS_TAGS);
+        tagged.then(new Mmap(B, V1, 1, Prot.RW, false))
+                .rejects(new Fault(B, V1, /* write= */ true, P9), Rejection.HOLDS_TAGS);
         tagged.then(new Munmap(A, V0, 1)).shows(m -> m.unavailableForData(P9), false);
     }
 

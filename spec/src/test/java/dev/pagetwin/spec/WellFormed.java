@@ -47,8 +47,8 @@ final class WellFormed {
 
     private void storage(Pfn id, Page page) {
         expect(!page.reserved() || !m.free(id), "storage reserved for a free frame", id);
-        boolean had = m.managed() && m.bounds().profile().claim() != Profile.Claim.ALWAYS && m.taggable(id);
-        expect(!page.reserved() || had, "storage reserved that is not there", id);
+        boolean reservable = m.managed() && m.bounds().profile().claim() != Profile.Claim.ALWAYS && m.taggable(id);
+        expect(!page.reserved() || reservable, "storage reserved that is not there", id);
     }
 
     private void leaf(Va va, Leaf leaf) {

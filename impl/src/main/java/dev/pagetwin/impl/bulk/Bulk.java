@@ -75,7 +75,7 @@ public final class Bulk {
             @VpnNo int va = k.calls.va(mm);
             int n = sees ? mapRuns.fork(mm, child, va, k.geometry.vas() - va) : 0;
             if (n == 0) {
-                answer = steps.fork.copyPte(mm, false);
+                answer = steps.fork.copyPte(mm, /* dupFails= */ false);
             } else {
                 steps.fork.proceed(mm, child, va + n);
             }
@@ -171,7 +171,7 @@ public final class Bulk {
             @VpnNo int at = k.calls.next(mm);
             int n = sees ? changeRuns.move(mm, at, Ids.vpn(to + at - va), last - at + 1) : 0;
             if (n == 0) {
-                answer = steps.mremap.movePte(mm, false);
+                answer = steps.mremap.movePte(mm, /* tableFails= */ false);
             } else {
                 steps.mremap.proceed(mm, at + n);
             }
@@ -200,8 +200,10 @@ public final class Bulk {
         while (i < len) {
             @VpnNo int at = Ids.vpn(va + i);
             @PfnNo int page = Ids.pfn(firstPage + i);
-            long answer = steps.fault.fault(mm, at, true, page);
-            answer = answer == ResultCode.OK ? steps.store.store(mm, at, value) : answer;
+            long answer = steps.fault.fault(mm, at, /* write= */ true, page);
+            if (answer == ResultCode.OK) {
+                answer = steps.store.store(mm, at, value);
+            }
             if (answer != ResultCode.OK) {
                 return answer;
             }
@@ -291,16 +293,18 @@ public final class Bulk {
         if (isolated != ResultCode.OK) {
             return;
         }
-        boolean gone = steps.reclaim.unmap(mm, va, false, false) == ResultCode.OK && k.frames.mapcount(pfn) == 0;
-        if (gone && k.frames.dirty(pfn)) {
-            gone = steps.reclaim.writeback(pfn, false) == ResultCode.OK && !k.frames.free(pfn);
-            if (gone && k.frames.writeback(pfn)) {
+        boolean unmapped =
+                steps.reclaim.unmap(mm, va, /* dupFails= */ false, /* tagallocFails= */ false) == ResultCode.OK
+                        && k.frames.mapcount(pfn) == 0;
+        if (unmapped && k.frames.dirty(pfn)) {
+            unmapped = steps.reclaim.writeback(pfn, /* tagallocFails= */ false) == ResultCode.OK && !k.frames.free(pfn);
+            if (unmapped && k.frames.writeback(pfn)) {
                 steps.reclaim.endWriteback(pfn);
-                gone = steps.reclaim.isolate(pfn) == ResultCode.OK;
+                unmapped = steps.reclaim.isolate(pfn) == ResultCode.OK;
             }
         }
-        if (gone) {
-            steps.reclaim.drop(pfn, false);
+        if (unmapped) {
+            steps.reclaim.drop(pfn, /* busy= */ false);
         } else {
             steps.reclaim.putback(pfn);
         }
@@ -332,21 +336,23 @@ public final class Bulk {
         for (@VpnNo int at = k.mms.firstSwapped(mm, va, last);
                 at != Ids.NO_VPN;
                 at = at + n > last ? Ids.NO_VPN : k.mms.firstSwapped(mm, at + n, last)) {
-            n = swapInRun(mm, at, last - at + 1, true);
+            n = swapInRun(mm, at, last - at + 1, /* fault= */ true);
             if (n > 0) {
                 continue;
             }
             n = 1;
             @SlotNo int slot = k.swap.slot(k.mms.pte(mm, at));
             if (runs() && swapInRuns.faultReads(mm, at, slot) && nextFrame() != Ids.NO_PFN) {
-                swapInRuns.swapIn(mm, at, slot, nextFrame(), true);
+                swapInRuns.swapIn(mm, at, slot, nextFrame(), /* fault= */ true);
                 continue;
             }
             long answer = steps.swapIn.lookup(mm, at);
             if (answer == ResultCode.OK && k.calls.page(mm) == Ids.NO_PFN) {
-                answer = steps.swapIn.read(mm, nextFrame(), false);
+                answer = steps.swapIn.read(mm, nextFrame(), /* bypass= */ false);
             }
-            answer = answer == ResultCode.OK ? steps.swapIn.map(mm) : answer;
+            if (answer == ResultCode.OK) {
+                answer = steps.swapIn.map(mm);
+            }
             if (answer != ResultCode.OK) {
                 return answer;
             }
@@ -358,7 +364,9 @@ public final class Bulk {
     private int swapInRun(int mm, @VpnNo int va, int most, boolean fault) {
         @PfnNo int frame = runs() ? nextFrame() : Ids.NO_PFN;
         int n = frame == Ids.NO_PFN ? 0 : swapInRuns.in(mm, va, most, frame, fault);
-        cursor = n == 0 ? cursor : swapInRuns.lastFrame();
+        if (n != 0) {
+            cursor = swapInRuns.lastFrame();
+        }
         return n;
     }
 
@@ -407,7 +415,7 @@ public final class Bulk {
                 at = at + n > last ? Ids.NO_VPN : k.mms.firstSwapped(mm, at + n, last)) {
             @SlotNo int slot = k.swap.slot(k.mms.pte(mm, at));
             boolean leaves = k.geometry.swapDeviceOf(slot) == device;
-            n = leaves ? swapInRun(mm, at, last - at + 1, false) : 1;
+            n = leaves ? swapInRun(mm, at, last - at + 1, /* fault= */ false) : 1;
             if (n == 0) {
                 n = 1;
                 unuse(mm, at, slot);
@@ -420,7 +428,7 @@ public final class Bulk {
         boolean reads = !k.calls.writeLocked(mm) && k.guards.reads(slot) == null;
         boolean ordinary = reads && frame != Ids.NO_PFN && runs();
         if (ordinary) {
-            swapInRuns.swapIn(mm, va, slot, frame, false);
+            swapInRuns.swapIn(mm, va, slot, frame, /* fault= */ false);
         } else {
             readIntoSwapCache(slot);
             steps.unuse.unuse(mm, va);

@@ -37,7 +37,7 @@ final class ChangeRuns extends PteRuns {
         while (i < n && ordinary(words[at + i])) {
             if (PteCodec.withoutPfn(words[at + i]) != from) {
                 from = PteCodec.withoutPfn(words[at + i]);
-                to = path.changed(from, vma, true);
+                to = path.changed(from, vma, /* writable= */ true);
             }
             boolean exposes = PteCodec.exposesTags(to);
             if (quick && !exposes && !makesWritable && frames.noneLarge()) {

@@ -50,11 +50,11 @@ final class MapRuns extends PteRuns {
 
     /** Copies PTEs with the same tag access as the first, for unpinned pages that need no tag initialisation. */
     private static int share(long[] words, int from, int to, int n, long[] pages, boolean hookApplies) {
-        long like = PteCodec.exposure(words[from]);
-        long sharing = FrameWord.sharing(hookApplies && PteCodec.exposesTags(like));
+        long exposure = PteCodec.exposure(words[from]);
+        long sharing = FrameWord.sharing(hookApplies && PteCodec.exposesTags(exposure));
         for (int i = 0; i < n; i++) {
             long pte = words[from + i];
-            if (PteCodec.exposure(pte) != like || words[to + i] != PteCodec.NONE) {
+            if (PteCodec.exposure(pte) != exposure || words[to + i] != PteCodec.NONE) {
                 return i;
             }
             int pfn = PteCodec.pfn(pte);
@@ -118,13 +118,13 @@ final class MapRuns extends PteRuns {
         int n = k.mms.vmaRunLength(mm, va, room(at, most));
         byte vma = k.mms.vma(mm, va);
         boolean mte = VmaFlags.mte(vma);
-        long entry = PteCodec.present(Ids.pfn(0), VmaFlags.prot(vma), mte, true);
+        long entry = PteCodec.present(Ids.pfn(0), VmaFlags.prot(vma), mte, /* dirty= */ true);
         boolean quick = prepInitsTags && hookAffectsTaggedOnly();
         boolean tagged = mte && setPteInitsTags;
         int i = 0;
         while (i < n) {
             if (quick) {
-                long mapped = FrameWord.mapped(true, false, value);
+                long mapped = FrameWord.mapped(/* exclusive= */ true, /* dirty= */ false, value);
                 long word = tagged ? FrameWord.tagged(mapped) : mapped;
                 int taken = map(words, at + i, n - i, entry, pages, page + i, word);
                 if (tagged) {
@@ -160,7 +160,7 @@ final class MapRuns extends PteRuns {
             return false;
         }
         frames.allocate(pfn);
-        k.arch.prepNewPage(pfn, true, PteCodec.isTagged(pte));
+        k.arch.prepNewPage(pfn, /* zero= */ true, PteCodec.isTagged(pte));
         frames.setAnonExclusive(pfn, true);
         frames.addRmap(pfn);
         if (hookApplies(pte, pfn)) {

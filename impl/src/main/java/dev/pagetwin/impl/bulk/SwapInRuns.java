@@ -108,7 +108,7 @@ final class SwapInRuns extends PteRuns {
             if (until == slot) {
                 return i;
             }
-            pages[frame + i] = FrameWord.mapped(PteCodec.swapExclusive(pte), true, swap.data(slot));
+            pages[frame + i] = FrameWord.mapped(PteCodec.swapExclusive(pte), /* dirty= */ true, swap.data(slot));
             words[at + i] = PteCodec.advance(entry, frame + i);
             swap.leave(slot, cache);
         }
@@ -120,7 +120,7 @@ final class SwapInRuns extends PteRuns {
         if (!swap.isSole(slot)) {
             return false;
         }
-        pages[frame] = FrameWord.mapped(PteCodec.swapExclusive(words[at]), true, swap.data(slot));
+        pages[frame] = FrameWord.mapped(PteCodec.swapExclusive(words[at]), /* dirty= */ true, swap.data(slot));
         k.arch.swapRestore(slot, frame);
         if (exposes && !FrameWord.isTagged(pages[frame])) {
             k.arch.setPte(mm, va, pte);
@@ -180,7 +180,7 @@ final class SwapInRuns extends PteRuns {
     /** Swap-in with swap count 1. Skips the swap cache, which the page would leave immediately. */
     private void swapInAlone(int mm, @VpnNo int va, @SlotNo int slot, @PfnNo int pfn, boolean fault) {
         frames.allocate(pfn);
-        k.arch.prepNewPage(pfn, false, false);
+        k.arch.prepNewPage(pfn, /* zero= */ false, /* zeroTags= */ false);
         k.arch.swapSlotRead(slot);
         frames.setData(pfn, swap.data(slot));
         k.arch.swapCacheRead(slot, pfn);

@@ -66,13 +66,13 @@ final class SwapOutRuns extends PteRuns {
             }
             i++;
         }
-        tables.changedAll(at, first, swap.entry(slot, false), i);
+        tables.changedAll(at, first, swap.entry(slot, /* exclusive= */ false), i);
         return i;
     }
 
     /** The fast loop for untagged pages, which have no tags to save. */
     private static int untagged(long[] words, int at, int n, long[] pages, SwapMap swap, @SlotNo int slot) {
-        long entry = swap.entry(slot, false);
+        long entry = swap.entry(slot, /* exclusive= */ false);
         for (int i = 0; i < n; i++) {
             long pte = words[at + i];
             if (!ordinary(pte)) {
@@ -111,7 +111,7 @@ final class SwapOutRuns extends PteRuns {
             swap.setData(slot, frames.data(pfn));
             zap.free(pfn);
         } else {
-            frames.drop(pfn, true);
+            frames.drop(pfn, /* dirty= */ true);
             k.release.addToSwapCache(pfn, slot);
         }
     }
@@ -147,9 +147,9 @@ final class SwapOutRuns extends PteRuns {
         return true;
     }
 
-    private void replace(int at, long was, long is) {
-        words[at] = is;
-        tables.changedAll(at, was, is, 1);
+    private void replace(int at, long was, long now) {
+        words[at] = now;
+        tables.changedAll(at, was, now, 1);
     }
 
     /** Swap-out that also calls the unmap and swap cache removal hooks. */
@@ -165,7 +165,7 @@ final class SwapOutRuns extends PteRuns {
             return;
         }
         k.mms.setPte(mm, va, swap.entry(slot, frames.anonExclusive(pfn)));
-        frames.drop(pfn, false);
+        frames.drop(pfn, /* dirty= */ false);
         k.tagAccess.setBuffersFail(false);
         if (k.arch.prepareToSwapFolio(pfn, slot, 1)) {
             swap.setData(slot, frames.data(pfn));

@@ -277,12 +277,12 @@ public final class AddressSpaces {
 
     /** The number of PMD mappings of a folio in all address spaces. */
     public int leafMappings(@PfnNo int head) {
-        return leaves(head, false);
+        return leaves(head, /* migrating= */ false);
     }
 
     /** The number of PMD mappings and PMD migration entries of a folio in all address spaces. */
     public int pmdEntriesOf(@PfnNo int head) {
-        return leaves(head, true);
+        return leaves(head, /* migrating= */ true);
     }
 
     private int leaves(@PfnNo int head, boolean migrating) {

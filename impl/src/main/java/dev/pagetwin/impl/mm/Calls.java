@@ -163,17 +163,17 @@ public final class Calls {
     }
 
     /** Records a swap-in: the held page or {@link Ids#NO_PFN}, and whether it bypassed the swap cache. */
-    public void swapIn(int mm, @VpnNo int at, @SlotNo int of, @PfnNo int held, boolean bypass) {
+    public void swapIn(int mm, @VpnNo int at, @SlotNo int swapSlot, @PfnNo int held, boolean bypass) {
         begin(mm, CallKind.SWAPPING_IN, at);
-        slot[mm] = of;
+        slot[mm] = swapSlot;
         page[mm] = held;
         flag[mm] = (byte) (bypass ? 1 : 0);
     }
 
     /** Records a swap-in that has freed its slot and has yet to map the held page. */
-    public void install(int mm, @VpnNo int at, @SlotNo int of, @PfnNo int held) {
+    public void install(int mm, @VpnNo int at, @SlotNo int swapSlot, @PfnNo int held) {
         begin(mm, CallKind.INSTALLING, at);
-        slot[mm] = of;
+        slot[mm] = swapSlot;
         page[mm] = held;
     }
 

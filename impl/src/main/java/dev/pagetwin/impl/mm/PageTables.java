@@ -91,7 +91,7 @@ public class PageTables {
 
     /** Flushes the TLB for {@code count} pages, including the barrier. */
     protected final void flushed(int mm, int va, int count) {
-        flushed(mm, va, count, true);
+        flushed(mm, va, count, /* devices= */ true);
     }
 
     /** Flushes the TLB and, if {@code devices}, calls {@code arch_invalidate_secondary_tlbs}. */
@@ -158,7 +158,9 @@ public class PageTables {
     public long getAndClearAll(int mm, @VpnNo int va, int count) {
         long first = PteCodec.withoutCont(word(mm, va));
         long pte = anyDirty(mm, va, count) ? PteCodec.mkDirty(first) : PteCodec.canonical(first);
-        pte = anyYoung(mm, va, count) ? PteCodec.mkYoung(pte) : pte;
+        if (anyYoung(mm, va, count)) {
+            pte = PteCodec.mkYoung(pte);
+        }
         clearAll(mm, va, count);
         return pte;
     }
@@ -305,11 +307,11 @@ public class PageTables {
 
     /**
      * Accounts for {@code count} PTEs in one {@link #BLOCK} changing from the kind of {@code was} to that of
-     * {@code is}. Only for bulk operations that write {@link #words} directly. They must also report newly mapped PFNs
+     * {@code now}. Only for bulk operations that write {@link #words} directly. They must also report newly mapped PFNs
      * to {@link #widenPfnBounds}.
      */
-    public final void changedAll(int at, long was, long is, int count) {
-        counts.moved(at, PteCounts.kind(was), PteCounts.kind(is), count);
+    public final void changedAll(int at, long was, long now, int count) {
+        counts.moved(at, PteCounts.kind(was), PteCounts.kind(now), count);
     }
 
     /** Widens the address space's PFN bounds to include {@code count} frames from {@code first}. */

@@ -173,7 +173,7 @@ public final class PteCodec {
     /** {@code pte_mkclean}. */
     public static long clean(long pte) {
         long kept = pte & (CONT | WAITS);
-        return isPresent(pte) ? kept | aged(present(pfn(pte), prot(pte), isTagged(pte), false), pte) : pte;
+        return isPresent(pte) ? kept | aged(present(pfn(pte), prot(pte), isTagged(pte), /* dirty= */ false), pte) : pte;
     }
 
     /** {@code pte_wrprotect}. Preserves dirty and young. */
@@ -307,7 +307,7 @@ public final class PteCodec {
 
     /** A special PTE that maps the zero page, which is never writable. */
     public static long zero(boolean readable, boolean tagged) {
-        return SPECIAL | present(Ids.pfn(0), readable ? Prot.RO : Prot.NONE, tagged, false);
+        return SPECIAL | present(Ids.pfn(0), readable ? Prot.RO : Prot.NONE, tagged, /* dirty= */ false);
     }
 
     public static boolean isZero(long pte) {
@@ -315,8 +315,8 @@ public final class PteCodec {
     }
 
     /** Whether two valid PTEs map the same page. The zero page is distinct from PFN 0. */
-    public static boolean isSamePage(long one, long other) {
-        return pfn(one) == pfn(other) && isZero(one) == isZero(other);
+    public static boolean isSamePage(long first, long other) {
+        return pfn(first) == pfn(other) && isZero(first) == isZero(other);
     }
 
     // ---- swap entries

@@ -49,9 +49,9 @@ final class PteCounts {
     }
 
     /** Accounts for a PTE write. */
-    void changed(int at, long was, long is) {
+    void changed(int at, long was, long now) {
         int from = kind(was);
-        int to = kind(is);
+        int to = kind(now);
         if (from != to) {
             moved(at, from, to, 1);
         }

@@ -101,37 +101,37 @@ final class FrameWords {
 
     // ---- counts
 
-    private IntIntHashMap wide(int which) {
-        return which == REFERENCES ? references : mappings;
+    private IntIntHashMap wide(int countShift) {
+        return countShift == REFERENCES ? references : mappings;
     }
 
-    int count(int i, int which) {
-        int n = (int) (words[i] >>> which) & OVERFLOWED;
-        return n == OVERFLOWED ? wide(which).get(i) : n;
+    int count(int i, int countShift) {
+        int n = (int) (words[i] >>> countShift) & OVERFLOWED;
+        return n == OVERFLOWED ? wide(countShift).get(i) : n;
     }
 
-    void setCount(int i, int which, int value) {
-        long others = words[i] & ~((long) OVERFLOWED << which);
-        if (hasOverflowed(i, which)) {
-            wide(which).removeKey(i);
+    void setCount(int i, int countShift, int value) {
+        long others = words[i] & ~((long) OVERFLOWED << countShift);
+        if (hasOverflowed(i, countShift)) {
+            wide(countShift).removeKey(i);
         }
         if (value >= 0 && value < OVERFLOWED) {
-            words[i] = others | (long) value << which;
+            words[i] = others | (long) value << countShift;
         } else {
-            words[i] = others | (long) OVERFLOWED << which;
-            wide(which).put(i, value);
+            words[i] = others | (long) OVERFLOWED << countShift;
+            wide(countShift).put(i, value);
         }
     }
 
     /** Adds to a count and returns the new value. */
-    int add(int i, int which, int more) {
-        int n = (int) (words[i] >>> which) & OVERFLOWED;
+    int add(int i, int countShift, int more) {
+        int n = (int) (words[i] >>> countShift) & OVERFLOWED;
         int sum = n + more;
         if (n == OVERFLOWED || sum < 0 || sum >= OVERFLOWED) {
-            sum = count(i, which) + more;
-            setCount(i, which, sum);
+            sum = count(i, countShift) + more;
+            setCount(i, countShift, sum);
         } else {
-            words[i] += (long) more << which;
+            words[i] += (long) more << countShift;
         }
         return sum;
     }
@@ -160,9 +160,9 @@ final class FrameWords {
     void save(Snapshot.Writer out) {
         out.put(words);
         for (int i = 0; i < words.length && !(references.isEmpty() && mappings.isEmpty()); i++) {
-            for (int which = REFERENCES; which <= MAPPINGS; which += MAPPINGS - REFERENCES) {
-                if (hasOverflowed(i, which)) {
-                    out.put(new long[] {wide(which).get(i)});
+            for (int countShift = REFERENCES; countShift <= MAPPINGS; countShift += MAPPINGS - REFERENCES) {
+                if (hasOverflowed(i, countShift)) {
+                    out.put(new long[] {wide(countShift).get(i)});
                 }
             }
         }
@@ -178,16 +178,16 @@ final class FrameWords {
         long[] count = new long[1];
         for (int i = 0; i < words.length; i++) {
             large += order(i) == 0 ? 0 : 1;
-            for (int which = REFERENCES; which <= MAPPINGS; which += MAPPINGS - REFERENCES) {
-                if (hasOverflowed(i, which)) {
+            for (int countShift = REFERENCES; countShift <= MAPPINGS; countShift += MAPPINGS - REFERENCES) {
+                if (hasOverflowed(i, countShift)) {
                     in.get(count);
-                    wide(which).put(i, (int) count[0]);
+                    wide(countShift).put(i, (int) count[0]);
                 }
             }
         }
     }
 
-    private boolean hasOverflowed(int i, int which) {
-        return ((words[i] >>> which) & OVERFLOWED) == OVERFLOWED;
+    private boolean hasOverflowed(int i, int countShift) {
+        return ((words[i] >>> countShift) & OVERFLOWED) == OVERFLOWED;
     }
 }

@@ -20,9 +20,9 @@ public class Age extends KernelPath {
 
     /** A read with hardware access flag updates. */
     public long touch(int mm, @VpnNo int va) {
-        Rejection no = k.guards.accesses(mm, va, false);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = k.guards.accesses(mm, va, /* write= */ false);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         k.mms.markYoung(mm, va);
         return ResultCode.OK;
@@ -30,20 +30,22 @@ public class Age extends KernelPath {
 
     /** {@code folio_referenced_one}. */
     public long reference(int mm, @VpnNo int va) {
-        Rejection no = k.guards.canUnmapPte(mm, va);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = k.guards.canUnmapPte(mm, va);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         @PfnNo int head = k.frames.head(PteCodec.pfn(k.mms.pte(mm, va)));
         for (int i = 0; i < k.geometry.vas(); i++) {
             @VpnNo int other = Ids.vpn(i);
-            if (no == null && maps(mm, other, head)) {
-                no = k.guards.canUnmapPte(mm, other);
-                no = no == null ? k.guards.notLocked(mm, other, 1) : no;
+            if (rejection == null && maps(mm, other, head)) {
+                rejection = k.guards.canUnmapPte(mm, other);
+                if (rejection == null) {
+                    rejection = k.guards.notLocked(mm, other, 1);
+                }
             }
         }
-        if (no != null) {
-            return ResultCode.rejected(no);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         for (int i = 0; i < k.geometry.vas(); i++) {
             @VpnNo int page = Ids.vpn(i);
@@ -66,11 +68,11 @@ public class Age extends KernelPath {
      * @param races whether a userspace write races with clearing the young bit
      */
     public long cold(int mm, @VpnNo int va, boolean races) {
-        Rejection no = coldGuard(mm, va, races);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = coldGuard(mm, va, races);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
-        int n = batch.whole(mm, va, false);
+        int n = batch.whole(mm, va, /* write= */ false);
         @PfnNo int pfn = PteCodec.pfn(k.mms.pte(mm, va));
         boolean sole = k.frames.folioMapcount(pfn) == n;
         boolean racingWrite = races && sole && anyYoung(mm, va, n);
@@ -78,8 +80,8 @@ public class Age extends KernelPath {
             k.mms.markDirty(mm, va);
         }
         if (sole && anyYoung(mm, va, n)) {
-            k.mms.tables().clearYoungDirtyAll(mm, va, n, PageTables.YOUNG, one -> {
-                if (racingWrite && one == va) {
+            k.mms.tables().clearYoungDirtyAll(mm, va, n, PageTables.YOUNG, address -> {
+                if (racingWrite && address == va) {
                     k.mms.markDirty(mm, va);
                 }
             });
@@ -88,18 +90,20 @@ public class Age extends KernelPath {
     }
 
     private @Nullable Rejection coldGuard(int mm, @VpnNo int va, boolean races) {
-        Rejection no = k.guards.canBeginPrivateFault(mm, va);
-        no = no == null ? k.guards.notLocked(mm, va, 1) : no;
-        if (no != null) {
-            return no;
+        Rejection rejection = k.guards.canBeginPrivateFault(mm, va);
+        if (rejection == null) {
+            rejection = k.guards.notLocked(mm, va, 1);
+        }
+        if (rejection != null) {
+            return rejection;
         }
         if (k.mms.leaf(mm, va)) {
             return Rejection.PMD_MAPPED;
         }
-        if (batch.whole(mm, va, false) == 0) {
+        if (batch.whole(mm, va, /* write= */ false) == 0) {
             return Rejection.NOT_LARGE;
         }
-        return races ? k.guards.accesses(mm, va, true) : null;
+        return races ? k.guards.accesses(mm, va, /* write= */ true) : null;
     }
 
     private boolean anyYoung(int mm, @VpnNo int va, int count) {

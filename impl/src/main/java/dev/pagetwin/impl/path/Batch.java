@@ -66,9 +66,9 @@ public class Batch extends KernelPath {
 
     /** {@code copy_present_ptes}. */
     public long fork(int mm) {
-        Rejection no = k.guards.inCall(mm, CallKind.FORKING);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = k.guards.inCall(mm, CallKind.FORKING);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         @VpnNo int va = k.calls.va(mm);
         int child = k.calls.child(mm);
@@ -76,7 +76,7 @@ public class Batch extends KernelPath {
         if (!k.mms.leaf(mm, va) && PteCodec.isPresent(pte) && k.mapping.staysExclusive(PteCodec.pfn(pte))) {
             return ResultCode.rejected(Rejection.PINNED);
         }
-        int most = run(mm, va, k.mms.lastVa(), false);
+        int most = run(mm, va, k.mms.lastVa(), /* write= */ false);
         int n = 0;
         while (n < most && !k.mapping.staysExclusive(Ids.pfn(PteCodec.pfn(pte) + n))) {
             n++;
@@ -89,7 +89,9 @@ public class Batch extends KernelPath {
             k.frames.get(PteCodec.pfn(pte));
             fork.clearExclusive(Ids.pfn(PteCodec.pfn(pte) + i));
         }
-        copy = k.mms.tables().anyDirty(mm, va, n) ? PteCodec.mkDirty(copy) : copy;
+        if (k.mms.tables().anyDirty(mm, va, n)) {
+            copy = PteCodec.mkDirty(copy);
+        }
         k.mms.tables().wrprotectAll(mm, va, n);
         k.mapping.mapAll(child, va, copy, n);
         for (int i = 0; i < n; i++) {
@@ -103,12 +105,12 @@ public class Batch extends KernelPath {
 
     /** {@code zap_present_folio_ptes}. */
     public long zap(int mm) {
-        Rejection no = k.guards.inCall(mm, CallKind.ZAPPING);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = k.guards.inCall(mm, CallKind.ZAPPING);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         @VpnNo int va = k.mms.firstPopulated(mm, k.calls.va(mm), k.calls.last(mm));
-        int n = run(mm, va, k.calls.last(mm), false);
+        int n = run(mm, va, k.calls.last(mm), /* write= */ false);
         if (n < 2) {
             return ResultCode.rejected(Rejection.NOT_LARGE);
         }
@@ -119,8 +121,8 @@ public class Batch extends KernelPath {
         }
         long pte = k.mms.tables().getAndClearAll(mm, va, n);
         for (int i = 0; i < n; i++) {
-            long one = PteCodec.advance(pte, i);
-            k.zap.zapPresent(one, PteCodec.pfn(one));
+            long pagePte = PteCodec.advance(pte, i);
+            k.zap.zapPresent(pagePte, PteCodec.pfn(pagePte));
         }
         k.zap.finishIfDone(mm);
         return ResultCode.OK;
@@ -130,16 +132,16 @@ public class Batch extends KernelPath {
 
     /** {@code move_ptes}. */
     public long move(int mm) {
-        Rejection no = k.guards.inCall(mm, CallKind.MOVING);
-        if (no == null && k.calls.next(mm) == Ids.NO_VPN) {
-            no = Rejection.NO_SUCH_CALL;
+        Rejection rejection = k.guards.inCall(mm, CallKind.MOVING);
+        if (rejection == null && k.calls.next(mm) == Ids.NO_VPN) {
+            rejection = Rejection.NO_SUCH_CALL;
         }
-        if (no != null) {
-            return ResultCode.rejected(no);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         @VpnNo int from = k.calls.next(mm);
         int moved = Math.min(k.calls.len(mm), k.calls.size(mm));
-        int n = run(mm, from, Ids.vpn(k.calls.va(mm) + moved - 1), true);
+        int n = run(mm, from, Ids.vpn(k.calls.va(mm) + moved - 1), /* write= */ true);
         if (n < 2) {
             return ResultCode.rejected(Rejection.NOT_LARGE);
         }
@@ -158,13 +160,13 @@ public class Batch extends KernelPath {
 
     /** {@code change_present_ptes}: stops at the first page that needs tag initialisation. */
     public long protect(int mm) {
-        Rejection no = mprotect.canChangePte(mm);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = mprotect.canChangePte(mm);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         @VpnNo int va = k.calls.va(mm);
         byte vma = k.mms.vma(mm, va);
-        int n = run(mm, va, k.calls.last(mm), true);
+        int n = run(mm, va, k.calls.last(mm), /* write= */ true);
         long target = n == 0 ? PteCodec.NONE : mprotect.changed(k.mms.pte(mm, va), vma);
         int ready = 0;
         while (ready < n && !mprotect.needsTagInit(PteCodec.advance(target, ready))) {
@@ -213,12 +215,14 @@ public class Batch extends KernelPath {
 
     /** {@code madvise_free_pte_range}, for a whole large folio, and {@code madvise_free_huge_pmd}. */
     public long free(int mm, @VpnNo int va) {
-        Rejection no = k.guards.canBeginPrivateFault(mm, va);
-        no = no == null ? k.guards.notLocked(mm, va, 1) : no;
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = k.guards.canBeginPrivateFault(mm, va);
+        if (rejection == null) {
+            rejection = k.guards.notLocked(mm, va, 1);
         }
-        int n = whole(mm, va, false);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
+        }
+        int n = whole(mm, va, /* write= */ false);
         if (n == 0) {
             return ResultCode.rejected(Rejection.NOT_LARGE);
         }
@@ -235,7 +239,7 @@ public class Batch extends KernelPath {
             if (k.mms.leaf(mm, va)) {
                 k.pmd.clearYoungDirty(mm, va);
             } else {
-                k.mms.tables().clearYoungDirtyAll(mm, va, n, PageTables.YOUNG | PageTables.DIRTY, one -> {});
+                k.mms.tables().clearYoungDirtyAll(mm, va, n, PageTables.YOUNG | PageTables.DIRTY, address -> {});
             }
         }
         return ResultCode.OK;
@@ -247,10 +251,10 @@ public class Batch extends KernelPath {
      * @param busy whether there is a transient extra reference
      */
     public long discard(int mm, @VpnNo int va, boolean busy) {
-        Rejection no = lazyFree.discards(mm, va);
-        int n = no == null ? whole(mm, va, true) : 0;
+        Rejection rejection = lazyFree.discards(mm, va);
+        int n = rejection == null ? whole(mm, va, /* write= */ true) : 0;
         if (n == 0) {
-            return ResultCode.rejected(no == null ? Rejection.NOT_LARGE : no);
+            return ResultCode.rejected(rejection == null ? Rejection.NOT_LARGE : rejection);
         }
         @PfnNo int pfn = PteCodec.pfn(k.mms.pte(mm, va));
         for (int i = 0; i < n; i++) {

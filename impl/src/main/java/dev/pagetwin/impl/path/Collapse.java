@@ -25,9 +25,9 @@ public class Collapse extends KernelPath {
      * reference.
      */
     public long collapse(int mm, @VpnNo int va, int order, @PfnNo int pfn, boolean busy) {
-        Rejection no = guard(mm, va, order, pfn);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = guard(mm, va, order, pfn);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         if (pfn == Ids.NO_PFN) {
             return ResultCode.failed(Errno.ENOMEM);
@@ -39,7 +39,7 @@ public class Collapse extends KernelPath {
                 return ResultCode.failed(Errno.EBUSY);
             }
         }
-        k.pages.alloc(pfn, order, false, false);
+        k.pages.alloc(pfn, order, /* zero= */ false, /* tagged= */ false);
         for (int at = va; at <= last; at++) {
             @PfnNo int source = source(mm, Ids.vpn(at));
             if (source != Ids.NO_PFN && !k.frames.locked(source)) {
@@ -47,26 +47,26 @@ public class Collapse extends KernelPath {
                 k.frames.setLock(source, FolioLock.COLLAPSE);
             }
         }
-        k.calls.collapse(mm, va, last, pfn, false);
+        k.calls.collapse(mm, va, last, pfn, /* copied= */ false);
         return ResultCode.OK;
     }
 
     private @Nullable Rejection guard(int mm, @VpnNo int va, int order, @PfnNo int pfn) {
-        Rejection no = k.guards.alignedRange(mm, va, order);
-        if (no != null) {
-            return no;
+        Rejection rejection = k.guards.alignedRange(mm, va, order);
+        if (rejection != null) {
+            return rejection;
         }
         if (!VmaFlags.prot(k.mms.vma(mm, va)).readable()) {
             return Rejection.NOT_PERMITTED;
         }
-        boolean any = false;
+        boolean anyPresent = false;
         boolean locked = false;
         for (int i = 0; i < 1 << order; i++) {
             long pte = k.mms.pte(mm, Ids.vpn(va + i));
             if (PteCodec.isSwap(pte) || PteCodec.isMigration(pte)) {
                 return Rejection.NOT_PRESENT;
             }
-            any |= PteCodec.isPresent(pte);
+            anyPresent |= PteCodec.isPresent(pte);
             locked |= PteCodec.isPresent(pte) && k.frames.locked(PteCodec.pfn(pte));
         }
         if (k.mms.leaf(mm, va)) {
@@ -75,10 +75,10 @@ public class Collapse extends KernelPath {
         if (k.storage.managed() && VmaFlags.mte(k.mms.vma(mm, va))) {
             return Rejection.NOT_TAGGABLE;
         }
-        if (!any) {
+        if (!anyPresent) {
             return Rejection.NOT_PRESENT;
         }
-        return locked ? Rejection.FOLIO_LOCKED : k.guards.allocates(pfn, order, false);
+        return locked ? Rejection.FOLIO_LOCKED : k.guards.allocates(pfn, order, /* tagged= */ false);
     }
 
     /** The page mapped at {@code va}, or {@link Ids#NO_PFN}. */
@@ -97,9 +97,9 @@ public class Collapse extends KernelPath {
 
     /** {@code __collapse_huge_page_copy}: page by page, with tags; a hole is zeroed. */
     public long copy(int mm) {
-        Rejection no = k.guards.inCall(mm, CallKind.COLLAPSING);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = k.guards.inCall(mm, CallKind.COLLAPSING);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         if (k.calls.copied(mm)) {
             return ResultCode.rejected(Rejection.COPIED);
@@ -116,7 +116,7 @@ public class Collapse extends KernelPath {
                 copyPage(target, source);
             }
         }
-        k.calls.collapse(mm, first, last, to, true);
+        k.calls.collapse(mm, first, last, to, /* copied= */ true);
         return ResultCode.OK;
     }
 
@@ -133,16 +133,16 @@ public class Collapse extends KernelPath {
     /** {@code clear_user_highpage}: zeroes the data. Tags are initialised when the page is mapped. */
     protected void clearPage(@PfnNo int to) {
         k.frames.setData(to, 0);
-        k.arch.prepNewPage(to, true, false);
+        k.arch.prepNewPage(to, /* zero= */ true, /* zeroTags= */ false);
     }
 
     // ---- install
 
     /** {@code __collapse_huge_page_copy_succeeded}, and the new PTEs. */
     public long install(int mm) {
-        Rejection no = k.guards.inCall(mm, CallKind.COLLAPSING);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = k.guards.inCall(mm, CallKind.COLLAPSING);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         if (!k.calls.copied(mm)) {
             return ResultCode.rejected(Rejection.NOT_COPIED);
@@ -161,7 +161,8 @@ public class Collapse extends KernelPath {
             k.mapping.mapNew(
                     mm,
                     Ids.vpn(at),
-                    PteCodec.present(Ids.pfn(to + at - first), VmaFlags.prot(vma), VmaFlags.mte(vma), true));
+                    PteCodec.present(
+                            Ids.pfn(to + at - first), VmaFlags.prot(vma), VmaFlags.mte(vma), /* dirty= */ true));
             if (PteCodec.isPresent(old)) {
                 k.release.keepDirty(old, PteCodec.pfn(old));
                 // folio_remove_rmap_pte, free_swap_cache and folio_put.
@@ -175,9 +176,9 @@ public class Collapse extends KernelPath {
 
     /** {@code __collapse_huge_page_copy_failed}: restores the old PTEs and frees the new folio. */
     public long abort(int mm) {
-        Rejection no = k.guards.inCall(mm, CallKind.COLLAPSING);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = k.guards.inCall(mm, CallKind.COLLAPSING);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         @PfnNo int to = k.calls.page(mm);
         abandonSources(mm, k.calls.va(mm), k.calls.last(mm));

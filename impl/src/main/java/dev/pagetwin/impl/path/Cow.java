@@ -19,9 +19,9 @@ public class Cow extends KernelPath {
     }
 
     protected @Nullable Rejection guard(int mm, @VpnNo int va) {
-        Rejection no = k.guards.canBeginFault(mm, va);
-        if (no != null) {
-            return no;
+        Rejection rejection = k.guards.canBeginFault(mm, va);
+        if (rejection != null) {
+            return rejection;
         }
         if (!VmaFlags.prot(k.mms.vma(mm, va)).writable()) {
             return Rejection.NOT_PERMITTED;
@@ -55,9 +55,9 @@ public class Cow extends KernelPath {
 
     /** {@code wp_page_reuse}: the sole owner keeps the page. An already exclusive page stays in the swap cache. */
     public long reuse(int mm, @VpnNo int va) {
-        Rejection no = guard(mm, va);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = guard(mm, va);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         @PfnNo int pfn = PteCodec.pfn(k.mms.pte(mm, va));
         boolean exclusive = exclusive(pfn);
@@ -75,7 +75,8 @@ public class Cow extends KernelPath {
 
     /** The PTE becomes writable. */
     protected void open(int mm, @VpnNo int va, long pte) {
-        k.mms.setAccessFlags(mm, va, PteCodec.present(PteCodec.pfn(pte), Prot.RW, PteCodec.isTagged(pte), true));
+        k.mms.setAccessFlags(
+                mm, va, PteCodec.present(PteCodec.pfn(pte), Prot.RW, PteCodec.isTagged(pte), /* dirty= */ true));
     }
 
     // ---- copy
@@ -84,23 +85,23 @@ public class Cow extends KernelPath {
      * {@code wp_page_copy}, up to retaking the page table lock. Holds a reference on both pages. Can fail with ENOMEM.
      */
     public long copy(int mm, @VpnNo int va, @PfnNo int to, boolean busy) {
-        Rejection no = guard(mm, va);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = guard(mm, va);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         @PfnNo int from = PteCodec.pfn(k.mms.pte(mm, va));
         if (exclusive(from) || (!busy && reusable(from))) {
             return ResultCode.rejected(Rejection.EXCLUSIVE);
         }
-        no = k.guards.allocates(to, VmaFlags.mte(k.mms.vma(mm, va)));
-        if (no != null) {
-            return ResultCode.rejected(no);
+        rejection = k.guards.allocates(to, VmaFlags.mte(k.mms.vma(mm, va)));
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         if (to == Ids.NO_PFN) {
             return ResultCode.failed(Errno.ENOMEM);
         }
         k.frames.get(from);
-        k.pages.alloc(to, false, VmaFlags.mte(k.mms.vma(mm, va)));
+        k.pages.alloc(to, /* zero= */ false, VmaFlags.mte(k.mms.vma(mm, va)));
         copyPage(to, from, VmaFlags.mte(k.mms.vma(mm, va)));
         k.calls.copy(mm, va, from, to, unshares());
         return ResultCode.OK;
@@ -125,9 +126,9 @@ public class Cow extends KernelPath {
 
     /** The rest of {@code wp_page_copy}: maps the copy, or fails with EAGAIN if the PTE changed. */
     public long map(int mm) {
-        Rejection no = k.guards.inCall(mm, CallKind.COPYING);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = k.guards.inCall(mm, CallKind.COPYING);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         @VpnNo int va = k.calls.va(mm);
         @PfnNo int from = k.calls.from(mm);

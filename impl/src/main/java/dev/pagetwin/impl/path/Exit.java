@@ -13,9 +13,9 @@ public class Exit extends KernelPath {
     }
 
     public long exit(int mm) {
-        Rejection no = k.guards.canBeginCall(mm);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = k.guards.canBeginCall(mm);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         if (others(mm) == 0) {
             return ResultCode.rejected(Rejection.LAST_MM);

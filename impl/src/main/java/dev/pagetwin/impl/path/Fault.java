@@ -18,24 +18,24 @@ public class Fault extends KernelPath {
     }
 
     public long fault(int mm, @VpnNo int va, boolean write, @PfnNo int pfn) {
-        Rejection no = guard(mm, va, write, pfn);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = guard(mm, va, write, pfn);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         if (pfn == Ids.NO_PFN) {
             return ResultCode.failed(Errno.ENOMEM);
         }
         boolean mte = VmaFlags.mte(k.mms.vma(mm, va));
         // vma_alloc_zeroed_movable_folio: for a tagged VMA the tags are zeroed with the data.
-        k.pages.alloc(pfn, true, mte);
+        k.pages.alloc(pfn, /* zero= */ true, mte);
         k.mapping.mapNew(mm, va, PteCodec.present(pfn, write ? Prot.RW : Prot.RO, mte, write));
         return ResultCode.OK;
     }
 
     private @Nullable Rejection guard(int mm, @VpnNo int va, boolean write, @PfnNo int pfn) {
-        Rejection no = k.guards.canBeginPrivateFault(mm, va);
-        if (no != null) {
-            return no;
+        Rejection rejection = k.guards.canBeginPrivateFault(mm, va);
+        if (rejection != null) {
+            return rejection;
         }
         Prot prot = VmaFlags.prot(k.mms.vma(mm, va));
         if (!(write ? prot.writable() : prot.readable())) {

@@ -19,9 +19,9 @@ public class Fork extends KernelPath {
     }
 
     public long fork(int mm, int child) {
-        Rejection no = k.guards.canBeginCall(mm);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = k.guards.canBeginCall(mm);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         if (k.mms.alive(child)) {
             return ResultCode.rejected(Rejection.MM_EXISTS);
@@ -55,9 +55,9 @@ public class Fork extends KernelPath {
      * @param dupFails whether {@code swap_duplicate} fails; fork then fails with ENOMEM and tears down the child
      */
     public long copyPte(int mm, boolean dupFails) {
-        Rejection no = k.guards.inCall(mm, CallKind.FORKING);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = k.guards.inCall(mm, CallKind.FORKING);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         @VpnNo int va = k.calls.va(mm);
         int child = k.calls.child(mm);

@@ -31,21 +31,21 @@ public class ForkCopy extends Fork {
         if (k.mms.leaf(mm, va)) {
             return ResultCode.rejected(Rejection.PMD_MAPPED);
         }
-        Rejection no = k.guards.allocates(to, VmaFlags.mte(k.mms.vma(mm, va)));
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = k.guards.allocates(to, VmaFlags.mte(k.mms.vma(mm, va)));
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         int child = k.calls.child(mm);
         if (to == Ids.NO_PFN) {
             return abort(mm, child);
         }
         byte vma = k.mms.vma(child, va);
-        k.pages.alloc(to, false, VmaFlags.mte(vma));
+        k.pages.alloc(to, /* zero= */ false, VmaFlags.mte(vma));
         k.frames.setData(to, k.frames.data(PteCodec.pfn(pte)));
         k.storage.setAtomic(true);
         copyTags(to, PteCodec.pfn(pte), VmaFlags.mte(vma));
         k.storage.setAtomic(false);
-        long copy = PteCodec.present(to, VmaFlags.prot(vma), VmaFlags.mte(vma), true);
+        long copy = PteCodec.present(to, VmaFlags.prot(vma), VmaFlags.mte(vma), /* dirty= */ true);
         k.mapping.mapNew(child, va, copy);
         proceed(mm, child, va + 1);
         return ResultCode.OK;

@@ -14,9 +14,9 @@ public class FreeSwap extends KernelPath {
 
     public long freeSwap(@PfnNo int page) {
         @PfnNo int pfn = k.frames.head(page);
-        Rejection no = k.guards.cachedAndIdle(pfn);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = k.guards.cachedAndIdle(pfn);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         for (int i = 0; i < k.frames.pages(pfn); i++) {
             if (hasUsers(k.frames.slot(Ids.pfn(pfn + i)))) {

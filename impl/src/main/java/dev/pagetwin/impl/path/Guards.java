@@ -40,8 +40,8 @@ public final class Guards {
 
     /** Requires a present PTE, not a PMD mapping, whose page table lock is free. */
     public @Nullable Rejection canUnmapPte(int mm, @VpnNo int va) {
-        Rejection no = canUnmapPteOrPmd(mm, va);
-        return no == null && k.mms.leaf(mm, va) ? Rejection.PMD_MAPPED : no;
+        Rejection rejection = canUnmapPteOrPmd(mm, va);
+        return rejection == null && k.mms.leaf(mm, va) ? Rejection.PMD_MAPPED : rejection;
     }
 
     /** Like {@link #canUnmapPte}, but also accepts a PMD mapping. */
@@ -70,9 +70,9 @@ public final class Guards {
 
     /** Requires {@link #canBeginCall} and a range fully covered by VMAs. */
     public @Nullable Rejection canBeginRangeCall(int mm, @VpnNo int va, int len) {
-        Rejection no = canBeginCall(mm);
-        if (no != null) {
-            return no;
+        Rejection rejection = canBeginCall(mm);
+        if (rejection != null) {
+            return rejection;
         }
         if (!inRange(va, len)) {
             return Rejection.OUT_OF_RANGE;
@@ -87,9 +87,9 @@ public final class Guards {
 
     /** Requires {@link #canBeginRangeCall} and a naturally aligned, private range with uniform VMA flags. */
     public @Nullable Rejection alignedRange(int mm, @VpnNo int va, int order) {
-        Rejection no = canBeginRangeCall(mm, va, 1 << order);
-        if (no != null) {
-            return no;
+        Rejection rejection = canBeginRangeCall(mm, va, 1 << order);
+        if (rejection != null) {
+            return rejection;
         }
         if (!Geometry.aligned(va, order, k.geometry.vas())) {
             return Rejection.NOT_ALIGNED;
@@ -117,9 +117,9 @@ public final class Guards {
 
     /** Requires a writable {@link #alignedRange} with empty PTEs, and free frames for the folio. */
     public @Nullable Rejection largeFault(int mm, @VpnNo int va, int order, @PfnNo int pfn) {
-        Rejection no = alignedRange(mm, va, order);
-        if (no != null) {
-            return no;
+        Rejection rejection = alignedRange(mm, va, order);
+        if (rejection != null) {
+            return rejection;
         }
         if (!VmaFlags.prot(k.mms.vma(mm, va)).writable()) {
             return Rejection.NOT_PERMITTED;
@@ -134,15 +134,15 @@ public final class Guards {
 
     /** Requires {@link #canBeginCall} and a range without VMAs. */
     public @Nullable Rejection canBeginMmap(int mm, @VpnNo int va, int len) {
-        Rejection no = canBeginCall(mm);
-        if (no != null) {
-            return no;
+        Rejection rejection = canBeginCall(mm);
+        if (rejection != null) {
+            return rejection;
         }
         if (!inRange(va, len)) {
             return Rejection.OUT_OF_RANGE;
         }
-        boolean none = !VmaFlags.mapped(k.mms.vma(mm, va)) && k.mms.vmaRunLength(mm, va, len) == len;
-        return none ? null : Rejection.ALREADY_MAPPED;
+        boolean unmapped = !VmaFlags.mapped(k.mms.vma(mm, va)) && k.mms.vmaRunLength(mm, va, len) == len;
+        return unmapped ? null : Rejection.ALREADY_MAPPED;
     }
 
     /** Whether a range of offsets is not empty and ends within the shmem file. */
@@ -157,9 +157,9 @@ public final class Guards {
 
     /** Requires {@link #canBeginFault} and a private VMA. */
     public @Nullable Rejection canBeginPrivateFault(int mm, @VpnNo int va) {
-        Rejection no = canBeginFault(mm, va);
-        if (no != null) {
-            return no;
+        Rejection rejection = canBeginFault(mm, va);
+        if (rejection != null) {
+            return rejection;
         }
         return VmaFlags.shared(k.mms.vma(mm, va)) ? Rejection.FILE_BACKED : null;
     }
@@ -219,10 +219,13 @@ public final class Guards {
         if (!on) {
             return Rejection.SWAP_NOT_ON;
         }
-        Rejection no = allocatesSlots(slot, order);
-        return no == null && slot != Ids.NO_SLOT && higherPriorityHasRoom(slot, order)
+        Rejection rejection = allocatesSlots(slot, order);
+        if (rejection != null) {
+            return rejection;
+        }
+        return slot != Ids.NO_SLOT && higherPriorityHasRoom(slot, order)
                 ? Rejection.HIGHER_PRIORITY_DEVICE_HAS_ROOM
-                : no;
+                : null;
     }
 
     private boolean higherPriorityHasRoom(@SlotNo int slot, int order) {
@@ -278,9 +281,9 @@ public final class Guards {
 
     /** Requires {@link #accesses} and a tagged PTE. */
     public @Nullable Rejection accessesTags(int mm, @VpnNo int va, boolean write) {
-        Rejection no = accesses(mm, va, write);
-        if (no != null) {
-            return no;
+        Rejection rejection = accesses(mm, va, write);
+        if (rejection != null) {
+            return rejection;
         }
         return PteCodec.isTagged(k.mms.pte(mm, va)) ? null : Rejection.NOT_TAGGED;
     }

@@ -17,9 +17,9 @@ public class Ksm extends KernelPath {
     }
 
     private @Nullable Rejection finds(int mm, @VpnNo int va) {
-        Rejection no = k.guards.canBeginPrivateFault(mm, va);
-        if (no != null) {
-            return no;
+        Rejection rejection = k.guards.canBeginPrivateFault(mm, va);
+        if (rejection != null) {
+            return rejection;
         }
         long pte = k.mms.pte(mm, va);
         if (!PteCodec.isPresent(pte)) {
@@ -42,9 +42,9 @@ public class Ksm extends KernelPath {
      * @param busy whether there is a transient extra reference
      */
     public long protect(int mm, @VpnNo int va, boolean busy) {
-        Rejection no = finds(mm, va);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = finds(mm, va);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         long pte = k.mms.pte(mm, va);
         @PfnNo int pfn = PteCodec.pfn(pte);
@@ -70,22 +70,23 @@ public class Ksm extends KernelPath {
 
     /** {@code replace_page}: the PTE maps another page of the same content. */
     public long merge(int mm, @VpnNo int va, @PfnNo int to) {
-        Rejection no = mergeGuard(mm, va, to);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = mergeGuard(mm, va, to);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         long pte = k.mms.pte(mm, va);
         byte vma = k.mms.vma(mm, va);
         getMerged(to);
-        k.mapping.map(mm, va, PteCodec.present(to, VmaFlags.prot(vma).min(Prot.RO), VmaFlags.mte(vma), false));
+        k.mapping.map(
+                mm, va, PteCodec.present(to, VmaFlags.prot(vma).min(Prot.RO), VmaFlags.mte(vma), /* dirty= */ false));
         dropOldMapping(pte);
         return ResultCode.OK;
     }
 
     private @Nullable Rejection mergeGuard(int mm, @VpnNo int va, @PfnNo int to) {
-        Rejection no = finds(mm, va);
-        if (no != null) {
-            return no;
+        Rejection rejection = finds(mm, va);
+        if (rejection != null) {
+            return rejection;
         }
         if (k.frames.free(to)) {
             return Rejection.PAGE_FREE;
@@ -133,9 +134,9 @@ public class Ksm extends KernelPath {
 
     /** {@code replace_page} with {@code use_zero_pages}. */
     public long mergeZero(int mm, @VpnNo int va) {
-        Rejection no = finds(mm, va);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = finds(mm, va);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         long pte = k.mms.pte(mm, va);
         @PfnNo int pfn = PteCodec.pfn(pte);

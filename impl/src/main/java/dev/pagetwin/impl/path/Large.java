@@ -22,16 +22,16 @@ public class Large extends KernelPath {
      * with ENOMEM.
      */
     public long fault(int mm, @VpnNo int va, int order, @PfnNo int pfn) {
-        Rejection no = k.guards.largeFault(mm, va, order, pfn);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = k.guards.largeFault(mm, va, order, pfn);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         if (pfn == Ids.NO_PFN) {
             return ResultCode.failed(Errno.ENOMEM);
         }
         boolean mte = VmaFlags.mte(k.mms.vma(mm, va));
         // vma_alloc_folio: for a tagged VMA the tags of each page are zeroed with the data.
-        k.pages.alloc(pfn, order, true, mte);
+        k.pages.alloc(pfn, order, /* zero= */ true, mte);
         k.mapping.mapNewFolio(mm, va, pfn, mte);
         return ResultCode.OK;
     }
@@ -43,9 +43,9 @@ public class Large extends KernelPath {
      */
     public long writebackFails(@PfnNo int page, int at) {
         @PfnNo int pfn = k.frames.head(page);
-        Rejection no = reclaim.writebackGuard(pfn, true);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = reclaim.writebackGuard(pfn, /* tagallocFails= */ true);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         if (at >= k.frames.pages(pfn) || !k.storage.tagged(Ids.pfn(pfn + at))) {
             return ResultCode.rejected(Rejection.CANNOT_FAIL);

@@ -18,9 +18,9 @@ public class LargeReuse extends KernelPath {
 
     /** {@code wp_page_reuse} of one page of a large folio. */
     public long largeReuse(int mm, @VpnNo int va) {
-        Rejection no = cow.guard(mm, va);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = cow.guard(mm, va);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         @PfnNo int pfn = PteCodec.pfn(k.mms.pte(mm, va));
         if (k.frames.order(pfn) == 0) {

@@ -27,17 +27,23 @@ public class LargeSwapIn extends KernelPath {
      * {@code swap_cache_alloc_folio}, or {@code alloc_swap_folio}: reads the aligned range around the faulting slot.
      */
     public long read(int mm, @PfnNo int pfn, int order, boolean bypass) {
-        Rejection no = swapIn.reads(mm);
-        no = no == null ? range(mm, order) : no;
-        no = no == null ? slots(mm, order, bypass) : no;
-        no = no == null ? k.guards.allocates(pfn, order, swapIn.tagged(mm)) : no;
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = swapIn.reads(mm);
+        if (rejection == null) {
+            rejection = range(mm, order);
+        }
+        if (rejection == null) {
+            rejection = slots(mm, order, bypass);
+        }
+        if (rejection == null) {
+            rejection = k.guards.allocates(pfn, order, swapIn.tagged(mm));
+        }
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         @SlotNo int slot = k.calls.slot(mm);
         int before = before(slot, order);
         @SlotNo int first = Ids.slot(slot - before);
-        k.pages.alloc(pfn, order, false, swapIn.tagged(mm));
+        k.pages.alloc(pfn, order, /* zero= */ false, swapIn.tagged(mm));
         if (bypass) {
             claim(first, 1 << order);
         } else {
@@ -81,14 +87,14 @@ public class LargeSwapIn extends KernelPath {
     private @Nullable Rejection slots(int mm, int order, boolean bypass) {
         @SlotNo int slot = k.calls.slot(mm);
         int first = slot - before(slot, order);
-        Rejection no = null;
-        for (int i = 0; no == null && i < 1 << order; i++) {
-            no = k.guards.reads(Ids.slot(first + i));
+        Rejection rejection = null;
+        for (int i = 0; rejection == null && i < 1 << order; i++) {
+            rejection = k.guards.reads(Ids.slot(first + i));
         }
-        for (int i = 0; no == null && bypass && i < 1 << order; i++) {
-            no = swapIn.bypassesSwapCache(Ids.slot(first + i)) ? null : Rejection.NO_BYPASS;
+        for (int i = 0; rejection == null && bypass && i < 1 << order; i++) {
+            rejection = swapIn.bypassesSwapCache(Ids.slot(first + i)) ? null : Rejection.NO_BYPASS;
         }
-        return no;
+        return rejection;
     }
 
     /** {@code swapcache_prepare} of all slots that are read. */
@@ -102,14 +108,14 @@ public class LargeSwapIn extends KernelPath {
 
     /** Maps the whole folio if its swap entries are unchanged. Otherwise maps one page or fails with EAGAIN. */
     public long map(int mm) {
-        return map(mm, false);
+        return map(mm, /* writable= */ false);
     }
 
     /** @param writable whether an exclusive page gets a writable PTE */
     long map(int mm, boolean writable) {
-        Rejection no = mapGuard(mm);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = mapGuard(mm);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         @PfnNo int pfn = k.calls.page(mm);
         @SlotNo int slot = k.calls.slot(mm);
@@ -140,9 +146,9 @@ public class LargeSwapIn extends KernelPath {
     }
 
     private @Nullable Rejection mapGuard(int mm) {
-        Rejection no = swapIn.maps(mm);
-        if (no != null) {
-            return no;
+        Rejection rejection = swapIn.maps(mm);
+        if (rejection != null) {
+            return rejection;
         }
         @PfnNo int pfn = k.calls.page(mm);
         if (k.frames.order(pfn) == 0) {

@@ -19,10 +19,12 @@ public class LazyFree extends KernelPath {
 
     /** {@code madvise_free_pte_range}, for one page. */
     public long mark(int mm, @VpnNo int va) {
-        Rejection no = k.guards.canBeginPrivateFault(mm, va);
-        no = no == null ? k.guards.notLocked(mm, va, 1) : no;
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = k.guards.canBeginPrivateFault(mm, va);
+        if (rejection == null) {
+            rejection = k.guards.notLocked(mm, va, 1);
+        }
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         if (k.mms.leaf(mm, va)) {
             return ResultCode.rejected(Rejection.PMD_MAPPED);
@@ -80,12 +82,12 @@ public class LazyFree extends KernelPath {
      * @param busy whether there is a transient extra reference
      */
     public long discard(int mm, @VpnNo int va, boolean busy) {
-        Rejection no = discards(mm, va);
-        if (no == null && k.frames.large(PteCodec.pfn(k.mms.pte(mm, va)))) {
-            no = Rejection.LARGE;
+        Rejection rejection = discards(mm, va);
+        if (rejection == null && k.frames.large(PteCodec.pfn(k.mms.pte(mm, va)))) {
+            rejection = Rejection.LARGE;
         }
-        if (no != null) {
-            return ResultCode.rejected(no);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         long pte = k.mms.pte(mm, va);
         @PfnNo int pfn = PteCodec.pfn(pte);
@@ -103,9 +105,9 @@ public class LazyFree extends KernelPath {
     /** Checks the preconditions for discarding a lazyfree mapping. */
     @Nullable
     Rejection discards(int mm, @VpnNo int va) {
-        Rejection no = k.guards.canUnmapPteOrPmd(mm, va);
-        if (no != null) {
-            return no;
+        Rejection rejection = k.guards.canUnmapPteOrPmd(mm, va);
+        if (rejection != null) {
+            return rejection;
         }
         @PfnNo int pfn = PteCodec.pfn(k.mms.pte(mm, va));
         if (k.frames.locked(pfn)) {

@@ -12,8 +12,8 @@ public class Ldg extends KernelPath {
     }
 
     public long ldg(int mm, @VpnNo int va, int granule) {
-        Rejection no = k.guards.accessesTags(mm, va, false);
-        return no == null ? ResultCode.value(tag(k.mms.pte(mm, va), granule)) : ResultCode.rejected(no);
+        Rejection rejection = k.guards.accessesTags(mm, va, /* write= */ false);
+        return rejection == null ? ResultCode.value(tag(k.mms.pte(mm, va), granule)) : ResultCode.rejected(rejection);
     }
 
     private int tag(long pte, int granule) {

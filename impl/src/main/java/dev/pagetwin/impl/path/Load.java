@@ -12,8 +12,8 @@ public class Load extends KernelPath {
     }
 
     public long load(int mm, @VpnNo int va) {
-        Rejection no = k.guards.accesses(mm, va, false);
-        return no == null ? ResultCode.value(data(k.mms.pte(mm, va))) : ResultCode.rejected(no);
+        Rejection rejection = k.guards.accesses(mm, va, /* write= */ false);
+        return rejection == null ? ResultCode.value(data(k.mms.pte(mm, va))) : ResultCode.rejected(rejection);
     }
 
     private int data(long pte) {

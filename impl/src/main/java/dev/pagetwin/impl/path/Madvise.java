@@ -14,10 +14,12 @@ public class Madvise extends KernelPath {
     }
 
     public long madvise(int mm, @VpnNo int va, int len, Advice advice) {
-        Rejection no = k.guards.canBeginRangeCall(mm, va, len);
-        no = no == null ? k.guards.notLocked(mm, va, len) : no;
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = k.guards.canBeginRangeCall(mm, va, len);
+        if (rejection == null) {
+            rejection = k.guards.notLocked(mm, va, len);
+        }
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         switch (advice) {
             case DONTNEED -> k.zap.begin(mm, va, Ids.vpn(va + len - 1), ZapReason.DONTNEED);

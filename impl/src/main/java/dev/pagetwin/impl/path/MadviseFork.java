@@ -14,9 +14,9 @@ public class MadviseFork extends KernelPath {
     }
 
     public long madviseFork(int mm, @VpnNo int va, int len, ForkAdvice advice) {
-        Rejection no = k.guards.canBeginRangeCall(mm, va, len);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = k.guards.canBeginRangeCall(mm, va, len);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         for (int i = va; i < va + len; i++) {
             if (advice == ForkAdvice.WIPEONFORK && !canWipe(mm, Ids.vpn(i))) {

@@ -59,7 +59,7 @@ public class Mapping extends KernelPath {
     /** Maps a new folio for a write fault. The first PTE inherits the allocation's reference. */
     public void mapNewFolio(int mm, @VpnNo int va, @PfnNo int head, boolean mte) {
         int pages = k.frames.pages(head);
-        long pte = PteCodec.present(head, Prot.RW, mte, true);
+        long pte = PteCodec.present(head, Prot.RW, mte, /* dirty= */ true);
         for (int i = 1; i < pages; i++) {
             k.frames.get(head);
         }
@@ -74,9 +74,9 @@ public class Mapping extends KernelPath {
     public void mapAll(int mm, @VpnNo int va, long pte, int pages) {
         long first = withStorageCheck(pte);
         for (int i = 0; i < pages; i++) {
-            long one = PteCodec.advance(first, i);
-            k.frames.addRmap(PteCodec.pfn(one));
-            syncTags(mm, Ids.vpn(va + i), one);
+            long pagePte = PteCodec.advance(first, i);
+            k.frames.addRmap(PteCodec.pfn(pagePte));
+            syncTags(mm, Ids.vpn(va + i), pagePte);
         }
         k.mms.tables().setAll(mm, va, first, pages);
     }
@@ -113,7 +113,7 @@ public class Mapping extends KernelPath {
     /** The PTE that swap-in installs: the VMA's protection without write access, which needs a separate write fault. */
     public long swappedIn(int mm, @VpnNo int va, @PfnNo int pfn) {
         byte vma = k.mms.vma(mm, va);
-        return PteCodec.present(pfn, VmaFlags.prot(vma).min(Prot.RO), VmaFlags.mte(vma), false);
+        return PteCodec.present(pfn, VmaFlags.prot(vma).min(Prot.RO), VmaFlags.mte(vma), /* dirty= */ false);
     }
 
     /** {@code arch_swap_restore} for the whole folio that contains the page. */

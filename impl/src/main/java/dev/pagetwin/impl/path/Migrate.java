@@ -28,9 +28,9 @@ public class Migrate extends KernelPath {
 
     /** Requires an isolated page whose destination has not replaced it. */
     private @Nullable Rejection uncommitted(@PfnNo int pfn) {
-        Rejection no = isolated(pfn);
-        if (no != null) {
-            return no;
+        Rejection rejection = isolated(pfn);
+        if (rejection != null) {
+            return rejection;
         }
         if (k.frames.moved(pfn)) {
             return Rejection.MOVED;
@@ -53,9 +53,9 @@ public class Migrate extends KernelPath {
     /** {@code isolate_folio_to_list}: isolates a folio that is mapped, or in the page cache or swap cache. */
     public long isolate(@PfnNo int page) {
         @PfnNo int pfn = k.frames.head(page);
-        Rejection no = isolateGuard(pfn);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = isolateGuard(pfn);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         k.frames.get(pfn);
         k.frames.setLock(pfn, FolioLock.MIGRATION);
@@ -82,15 +82,15 @@ public class Migrate extends KernelPath {
      * EBUSY if pinned.
      */
     public long unmap(int mm, @VpnNo int va) {
-        Rejection no = k.guards.canUnmapPte(mm, va);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = k.guards.canUnmapPte(mm, va);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         long pte = k.mms.pte(mm, va);
         @PfnNo int pfn = PteCodec.pfn(pte);
-        no = isolated(pfn);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        rejection = isolated(pfn);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         k.tagAccess.setBuffersFail(false);
         boolean saved = k.arch.migrateOne(mm, va, pte, pfn);
@@ -137,9 +137,9 @@ public class Migrate extends KernelPath {
     /** {@code folio_mc_copy} to a new folio, or to the destination that the page has. Can fail with ENOMEM. */
     public long copy(@PfnNo int page, @PfnNo int to) {
         @PfnNo int pfn = k.frames.head(page);
-        Rejection no = copyGuard(pfn, to);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = copyGuard(pfn, to);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         if (to == Ids.NO_PFN) {
             return ResultCode.failed(Errno.ENOMEM);
@@ -154,16 +154,16 @@ public class Migrate extends KernelPath {
 
     /** {@code get_new_folio}: allocates and locks an empty destination. */
     void allocDestination(@PfnNo int pfn, @PfnNo int to) {
-        k.pages.alloc(to, k.frames.order(pfn), false, tagged(pfn));
+        k.pages.alloc(to, k.frames.order(pfn), /* zero= */ false, tagged(pfn));
         k.frames.setLock(to, FolioLock.DESTINATION);
-        k.frames.setMigrationTo(pfn, to, false);
+        k.frames.setMigrationTo(pfn, to, /* moved= */ false);
         k.frames.setEmpty(to, true);
     }
 
     private @Nullable Rejection copyGuard(@PfnNo int pfn, @PfnNo int to) {
-        Rejection no = isolated(pfn);
-        if (no != null) {
-            return no;
+        Rejection rejection = isolated(pfn);
+        if (rejection != null) {
+            return rejection;
         }
         if (k.frames.moved(pfn)) {
             return Rejection.MOVED;
@@ -187,10 +187,10 @@ public class Migrate extends KernelPath {
             for (int i = 0; k.mms.alive(mm) && i < k.geometry.vas(); i++) {
                 @VpnNo int va = Ids.vpn(i);
                 long pte = k.mms.pte(mm, va);
-                boolean back =
+                boolean migratesThisFolio =
                         PteCodec.isMigration(pte) && k.frames.head(PteCodec.migrationPfn(pte)) == k.frames.head(pfn);
                 boolean maps = PteCodec.isPresent(pte) && k.frames.head(PteCodec.pfn(pte)) == k.frames.head(pfn);
-                if ((back || maps) && VmaFlags.mte(k.mms.vma(mm, va))) {
+                if ((migratesThisFolio || maps) && VmaFlags.mte(k.mms.vma(mm, va))) {
                     return true;
                 }
             }
@@ -224,9 +224,9 @@ public class Migrate extends KernelPath {
      */
     public long move(@PfnNo int page, boolean busy) {
         @PfnNo int pfn = k.frames.head(page);
-        Rejection no = uncommitted(pfn);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = uncommitted(pfn);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         if (k.frames.awaitsCopy(pfn)) {
             return ResultCode.rejected(Rejection.NOT_COPIED);
@@ -244,7 +244,7 @@ public class Migrate extends KernelPath {
         if (k.cache.holds(pfn)) {
             moveInFile(to, pfn);
         }
-        k.frames.setMigrationTo(pfn, to, true);
+        k.frames.setMigrationTo(pfn, to, /* moved= */ true);
         return ResultCode.OK;
     }
 
@@ -279,12 +279,12 @@ public class Migrate extends KernelPath {
     /** {@code migrate_folio_undo_dst}: frees the destination, so that the source is remapped. */
     public long undo(@PfnNo int page) {
         @PfnNo int pfn = k.frames.head(page);
-        Rejection no = uncommitted(pfn);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = uncommitted(pfn);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         @PfnNo int to = k.frames.migrationTo(pfn);
-        k.frames.setMigrationTo(pfn, Ids.NO_PFN, false);
+        k.frames.setMigrationTo(pfn, Ids.NO_PFN, /* moved= */ false);
         k.frames.setEmpty(to, false);
         putDestination(to);
         return ResultCode.OK;
@@ -300,9 +300,9 @@ public class Migrate extends KernelPath {
      * {@code remove_migration_pte}: replaces a migration entry with a present PTE, using the VMA's current protection.
      */
     public long remap(int mm, @VpnNo int va) {
-        Rejection no = canBeginRemap(mm, va);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = canBeginRemap(mm, va);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         long entry = k.mms.pte(mm, va);
         @PfnNo int pfn = migrationTarget(PteCodec.migrationPfn(entry));
@@ -365,9 +365,9 @@ public class Migrate extends KernelPath {
     /** {@code migrate_folio_done} and {@code migrate_folio_undo_src}: no migration entry is left. */
     public long finish(@PfnNo int page) {
         @PfnNo int pfn = k.frames.head(page);
-        Rejection no = isolated(pfn);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = isolated(pfn);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         if (copyUncommitted(pfn)) {
             return ResultCode.rejected(Rejection.NOT_MOVED);
@@ -378,7 +378,7 @@ public class Migrate extends KernelPath {
             }
         }
         @PfnNo int to = k.frames.migrationTo(pfn);
-        k.frames.setMigrationTo(pfn, Ids.NO_PFN, false);
+        k.frames.setMigrationTo(pfn, Ids.NO_PFN, /* moved= */ false);
         k.release.unlock(pfn);
         if (to != Ids.NO_PFN) {
             k.release.unlock(to);

@@ -18,18 +18,18 @@ public class MigrateAlloc extends KernelPath {
 
     public long migrateAlloc(@PfnNo int page, @PfnNo int to) {
         @PfnNo int pfn = k.frames.head(page);
-        Rejection no = guard(pfn, to);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = guard(pfn, to);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         migrate.allocDestination(pfn, to);
         return ResultCode.OK;
     }
 
     private @Nullable Rejection guard(@PfnNo int pfn, @PfnNo int to) {
-        Rejection no = k.guards.isolated(pfn, FolioLock.MIGRATION);
-        if (no != null) {
-            return no;
+        Rejection rejection = k.guards.isolated(pfn, FolioLock.MIGRATION);
+        if (rejection != null) {
+            return rejection;
         }
         if (k.frames.migrationTo(pfn) != Ids.NO_PFN) {
             return Rejection.COPIED;

@@ -13,14 +13,14 @@ public class Mlock extends KernelPath {
     }
 
     public long mlock(int mm, @VpnNo int va, int len) {
-        return change(mm, va, len, true);
+        return change(mm, va, len, /* locked= */ true);
     }
 
     /** Sets or clears {@code VM_LOCKED} on the range. */
     protected long change(int mm, @VpnNo int va, int len, boolean locked) {
-        Rejection no = k.guards.canBeginRangeCall(mm, va, len);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = k.guards.canBeginRangeCall(mm, va, len);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         for (int i = va; i < va + len; i++) {
             k.mms.setVma(mm, Ids.vpn(i), VmaFlags.locked(k.mms.vma(mm, Ids.vpn(i)), locked));

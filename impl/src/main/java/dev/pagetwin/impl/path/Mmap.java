@@ -14,9 +14,9 @@ public class Mmap extends KernelPath {
     }
 
     public long mmap(int mm, @VpnNo int va, int len, Prot prot, boolean mte) {
-        Rejection no = k.guards.canBeginMmap(mm, va, len);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = k.guards.canBeginMmap(mm, va, len);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         for (int i = 0; i < len; i++) {
             k.mms.setVma(mm, Ids.vpn(va + i), VmaFlags.of(prot, mte));

@@ -21,9 +21,9 @@ public class Mprotect extends KernelPath {
     }
 
     public long mprotect(int mm, @VpnNo int va, int len, Prot prot, boolean mte) {
-        Rejection no = k.guards.canBeginRangeCall(mm, va, len);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = k.guards.canBeginRangeCall(mm, va, len);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         k.pmd.splitAcross(mm, va, Ids.vpn(va + len - 1));
         for (int i = va, n; i < va + len; i += n) {
@@ -51,7 +51,7 @@ public class Mprotect extends KernelPath {
         if (next == Ids.NO_VPN) {
             k.calls.end(mm);
         } else {
-            k.calls.protect(mm, next, last, false);
+            k.calls.protect(mm, next, last, /* clearing= */ false);
         }
     }
 
@@ -108,9 +108,9 @@ public class Mprotect extends KernelPath {
     /** Checks the preconditions for initialising the tags of the next page. */
     @Nullable
     Rejection canClearTags(int mm) {
-        Rejection no = k.guards.inCall(mm, CallKind.PROTECTING);
-        if (no != null) {
-            return no;
+        Rejection rejection = k.guards.inCall(mm, CallKind.PROTECTING);
+        if (rejection != null) {
+            return rejection;
         }
         long target = target(mm);
         if (target == PteCodec.NONE) {
@@ -126,13 +126,13 @@ public class Mprotect extends KernelPath {
     }
 
     public long clearTags(int mm) {
-        Rejection no = canClearTags(mm);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = canClearTags(mm);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         // Takes PG_mte_lock and zeroes the tags.
         k.arch.clearTags(PteCodec.pfn(target(mm)));
-        k.calls.protect(mm, k.calls.va(mm), k.calls.last(mm), true);
+        k.calls.protect(mm, k.calls.va(mm), k.calls.last(mm), /* clearing= */ true);
         return ResultCode.OK;
     }
 
@@ -141,9 +141,9 @@ public class Mprotect extends KernelPath {
     /** Checks the preconditions for changing the next PTE or PMD. */
     @Nullable
     Rejection canChangePte(int mm) {
-        Rejection no = k.guards.inCall(mm, CallKind.PROTECTING);
-        if (no != null || k.calls.clearing(mm)) {
-            return no;
+        Rejection rejection = k.guards.inCall(mm, CallKind.PROTECTING);
+        if (rejection != null || k.calls.clearing(mm)) {
+            return rejection;
         }
         @VpnNo int va = k.calls.va(mm);
         int pages = k.mms.pages(mm, va);
@@ -158,9 +158,9 @@ public class Mprotect extends KernelPath {
     }
 
     public long changePte(int mm) {
-        Rejection no = canChangePte(mm);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = canChangePte(mm);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         @VpnNo int va = k.calls.va(mm);
         if (k.mms.leaf(mm, va)) {
@@ -185,7 +185,9 @@ public class Mprotect extends KernelPath {
     /** Another task has initialised the tags since this one saw the page untagged. Only a lock tells the hooks so. */
     private void resumeTagInit(int mm, @VpnNo int va, long pte) {
         @PfnNo int pfn = PteCodec.pfn(pte);
-        k.tagAccess.staleFlags().resume(pfn, () -> k.arch.clearTags(pfn), () -> install(mm, va, pte, true));
+        k.tagAccess
+                .staleFlags()
+                .resume(pfn, () -> k.arch.clearTags(pfn), () -> install(mm, va, pte, /* cleared= */ true));
     }
 
     /** {@code change_huge_pmd}: changes the PMD and initialises its pages' tags in one step. */

@@ -27,15 +27,15 @@ public class Mremap extends KernelPath {
      * @param to the destination, or {@link Ids#NO_VPN} to resize in place
      */
     public long mremap(int mm, @VpnNo int va, int len, int size, @VpnNo int to) {
-        Rejection no = guard(mm, va, len, size, to);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = guard(mm, va, len, size, to);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         if (to != Ids.NO_VPN) {
             splitHuge(mm, va, len, size, to);
             removeVmas(mm, to, size);
             removeVmas(mm, va + size, len - size);
-            k.calls.move(mm, va, len, to, size, Ids.NO_VPN, false);
+            k.calls.move(mm, va, len, to, size, Ids.NO_VPN, /* back= */ false);
             startIfClear(mm);
         } else if (size < len) {
             k.zap.begin(mm, Ids.vpn(va + size), Ids.vpn(va + len - 1), ZapReason.MUNMAP);
@@ -46,9 +46,9 @@ public class Mremap extends KernelPath {
     }
 
     private @Nullable Rejection guard(int mm, @VpnNo int va, int len, int size, @VpnNo int to) {
-        Rejection no = k.guards.canBeginRangeCall(mm, va, len);
-        if (no != null) {
-            return no;
+        Rejection rejection = k.guards.canBeginRangeCall(mm, va, len);
+        if (rejection != null) {
+            return rejection;
         }
         boolean stays = to == Ids.NO_VPN;
         if (!k.guards.inRange(stays ? va : to, size)) {
@@ -102,12 +102,12 @@ public class Mremap extends KernelPath {
     }
 
     /**
-     * Maps an empty range with the VMA flags of page {@code like}. File offsets start {@code further} pages after that
+     * Maps an empty range with the VMA flags of page {@code template}. File offsets start {@code further} pages after that
      * page's.
      */
-    private void addVmas(int mm, int first, int count, @VpnNo int like, int further) {
-        int off = k.mms.offset(mm, like);
-        byte flags = k.mms.vma(mm, like);
+    private void addVmas(int mm, int first, int count, @VpnNo int template, int further) {
+        int off = k.mms.offset(mm, template);
+        byte flags = k.mms.vma(mm, template);
         if (count > 0) {
             k.mms.setVmas(mm, Ids.vpn(first), count, flags);
         }
@@ -197,7 +197,7 @@ public class Mremap extends KernelPath {
     /** Starts rolling back a partial move. */
     protected void rollBack(int mm) {
         @VpnNo int from = k.calls.to(mm);
-        k.calls.move(mm, from, k.calls.size(mm), k.calls.va(mm), k.calls.len(mm), from, true);
+        k.calls.move(mm, from, k.calls.size(mm), k.calls.va(mm), k.calls.len(mm), from, /* back= */ true);
         proceed(mm, from);
     }
 

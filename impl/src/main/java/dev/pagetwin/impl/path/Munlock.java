@@ -9,6 +9,6 @@ public class Munlock extends Mlock {
     }
 
     public long munlock(int mm, @VpnNo int va, int len) {
-        return change(mm, va, len, false);
+        return change(mm, va, len, /* locked= */ false);
     }
 }

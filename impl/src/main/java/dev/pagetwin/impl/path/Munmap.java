@@ -13,9 +13,9 @@ public class Munmap extends KernelPath {
     }
 
     public long munmap(int mm, @VpnNo int va, int len) {
-        Rejection no = k.guards.canBeginRangeCall(mm, va, len);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = k.guards.canBeginRangeCall(mm, va, len);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         k.zap.begin(mm, va, Ids.vpn(va + len - 1), ZapReason.MUNMAP);
         return ResultCode.OK;

@@ -36,8 +36,8 @@ public class PageAlloc extends KernelPath {
             k.storage.tryReserve(pfn);
         }
         for (int i = 0; i < 1 << order; i++) {
-            @PfnNo int one = Ids.pfn(pfn + i);
-            prepNewPage(one, zero, zero && zeroTags && k.storage.hasStorage(one));
+            @PfnNo int subpage = Ids.pfn(pfn + i);
+            prepNewPage(subpage, zero, zero && zeroTags && k.storage.hasStorage(subpage));
         }
     }
 

@@ -26,9 +26,9 @@ public class Pageout extends KernelPath {
 
     /** {@code isolate_lru_folios}: locks a page cache page and takes a reference. */
     public long isolate(@PfnNo int pfn) {
-        Rejection no = isolateGuard(pfn);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = isolateGuard(pfn);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         k.frames.get(pfn);
         k.frames.setLock(pfn, FolioLock.PAGEOUT);
@@ -47,16 +47,18 @@ public class Pageout extends KernelPath {
 
     /** {@code try_to_unmap_one} for shmem: clears the PTE without calling an arch hook. */
     public long unmap(int mm, @VpnNo int va) {
-        Rejection no = k.guards.canUnmapPte(mm, va);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = k.guards.canUnmapPte(mm, va);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         long pte = k.mms.pte(mm, va);
         @PfnNo int pfn = PteCodec.pfn(pte);
-        no = isolated(pfn);
-        no = no == null ? k.guards.notLocked(mm, va, 1) : no;
-        if (no != null) {
-            return ResultCode.rejected(no);
+        rejection = isolated(pfn);
+        if (rejection == null) {
+            rejection = k.guards.notLocked(mm, va, 1);
+        }
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         k.release.keepDirty(pte, pfn);
         k.mms.setPte(mm, va, PteCodec.NONE);
@@ -72,9 +74,9 @@ public class Pageout extends KernelPath {
      * @param tagallocFails whether tag buffer allocation fails; only if tags are saved at unmap
      */
     public long writepage(@PfnNo int pfn, @SlotNo int slot, boolean tagallocFails) {
-        Rejection no = writepageGuard(pfn, slot, tagallocFails);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = writepageGuard(pfn, slot, tagallocFails);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         if (slot == Ids.NO_SLOT) {
             k.release.unlock(pfn);
@@ -95,16 +97,16 @@ public class Pageout extends KernelPath {
     }
 
     private @Nullable Rejection writepageGuard(@PfnNo int pfn, @SlotNo int slot, boolean tagallocFails) {
-        Rejection no = isolated(pfn);
-        if (no != null) {
-            return no;
+        Rejection rejection = isolated(pfn);
+        if (rejection != null) {
+            return rejection;
         }
         if (k.frames.mapcount(pfn) > 0) {
             return Rejection.STILL_MAPPED;
         }
-        no = canAllocSlot(slot);
-        if (no != null) {
-            return no;
+        rejection = canAllocSlot(slot);
+        if (rejection != null) {
+            return rejection;
         }
         boolean saves = slot != Ids.NO_SLOT && k.arch.savesAtUnmap() && k.storage.tagged(pfn);
         return tagallocFails && !saves ? Rejection.CANNOT_FAIL : null;
@@ -133,9 +135,9 @@ public class Pageout extends KernelPath {
 
     /** {@code putback_lru_folios}: reclaim gives up on the page. */
     public long putback(@PfnNo int pfn) {
-        Rejection no = isolated(pfn);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = isolated(pfn);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         k.release.unlock(pfn);
         return ResultCode.OK;

@@ -17,17 +17,17 @@ public class Pin extends KernelPath {
     }
 
     public long pin(int mm, @VpnNo int va, boolean write) {
-        Rejection no = guard(mm, va, write);
-        if (no == null && refusesLongTerm(PteCodec.pfn(k.mms.pte(mm, va)))) {
-            no = Rejection.TAG_STORAGE;
+        Rejection rejection = guard(mm, va, write);
+        if (rejection == null && refusesLongTerm(PteCodec.pfn(k.mms.pte(mm, va)))) {
+            rejection = Rejection.TAG_STORAGE;
         }
-        return no == null ? pinned(mm, va, write) : ResultCode.rejected(no);
+        return rejection == null ? pinned(mm, va, write) : ResultCode.rejected(rejection);
     }
 
     /** {@code pin_user_pages} without {@code FOLL_LONGTERM}: also accepts tag storage pages. */
     long pinShortly(int mm, @VpnNo int va, boolean write) {
-        Rejection no = guard(mm, va, write);
-        return no == null ? pinned(mm, va, write) : ResultCode.rejected(no);
+        Rejection rejection = guard(mm, va, write);
+        return rejection == null ? pinned(mm, va, write) : ResultCode.rejected(rejection);
     }
 
     /** Whether the page is tag storage and so fails {@code folio_is_longterm_pinnable}. */
@@ -51,9 +51,9 @@ public class Pin extends KernelPath {
         if (exits || k.calls.is(mm, CallKind.FORKING) || k.calls.beingForked(mm)) {
             return Rejection.MMAP_LOCKED;
         }
-        Rejection no = k.guards.accesses(mm, va, write);
-        if (no != null) {
-            return no;
+        Rejection rejection = k.guards.accesses(mm, va, write);
+        if (rejection != null) {
+            return rejection;
         }
         if (!PteCodec.isPresent(k.mms.pte(mm, va))) {
             return Rejection.NOT_PRESENT;

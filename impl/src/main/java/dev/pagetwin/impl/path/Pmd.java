@@ -75,17 +75,17 @@ public class Pmd extends KernelPath {
         if (order == 0) {
             return ResultCode.rejected(Rejection.NOT_LARGE);
         }
-        Rejection no = k.guards.largeFault(mm, va, order, pfn);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = k.guards.largeFault(mm, va, order, pfn);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         if (pfn == Ids.NO_PFN) {
             return ResultCode.failed(Errno.ENOMEM);
         }
-        k.pages.alloc(pfn, order, true, VmaFlags.mte(k.mms.vma(mm, va)), false);
+        k.pages.alloc(pfn, order, /* zero= */ true, VmaFlags.mte(k.mms.vma(mm, va)), /* zeroTags= */ false);
         setExclusive(pfn, pages(), true);
         addRmap(pfn, pages());
-        setPmd(mm, va, pages(), PteCodec.present(pfn, Prot.RW, VmaFlags.mte(k.mms.vma(mm, va)), true));
+        setPmd(mm, va, pages(), PteCodec.present(pfn, Prot.RW, VmaFlags.mte(k.mms.vma(mm, va)), /* dirty= */ true));
         k.mms.setLeaf(mm, va, true);
         return ResultCode.OK;
     }
@@ -98,9 +98,9 @@ public class Pmd extends KernelPath {
      * @param freeze whether to install migration entries, in preparation for a folio split
      */
     public long split(int mm, @VpnNo int va, boolean freeze) {
-        Rejection no = freeze ? isolated(mm, va) : begins(mm, va);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = freeze ? isolated(mm, va) : begins(mm, va);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         if (freeze && !k.mapping.staysExclusive(PteCodec.pfn(k.mms.pte(mm, va)))) {
             setMigration(mm, va);
@@ -119,8 +119,8 @@ public class Pmd extends KernelPath {
             getMappings(PteCodec.pfn(pte), pages - 1);
         }
         for (int i = 0; i < pages; i++) {
-            long one = k.mms.pte(mm, Ids.vpn(first + i));
-            k.mms.setPte(mm, Ids.vpn(first + i), pteAfterSplit(one, i));
+            long pagePte = k.mms.pte(mm, Ids.vpn(first + i));
+            k.mms.setPte(mm, Ids.vpn(first + i), pteAfterSplit(pagePte, i));
         }
     }
 
@@ -237,10 +237,10 @@ public class Pmd extends KernelPath {
         }
         k.mms.setLeaf(child, va, true);
         for (int i = 0; i < pages; i++) {
-            long one = shared(k.mms.pte(mm, Ids.vpn(va + i)));
-            k.mms.setPte(mm, Ids.vpn(va + i), one);
-            k.mms.setPte(child, Ids.vpn(va + i), PteCodec.isPresent(one) ? PteCodec.mkYoung(one) : one);
-            k.arch.copyPte(mm, child, Ids.vpn(va + i), one);
+            long pagePte = shared(k.mms.pte(mm, Ids.vpn(va + i)));
+            k.mms.setPte(mm, Ids.vpn(va + i), pagePte);
+            k.mms.setPte(child, Ids.vpn(va + i), PteCodec.isPresent(pagePte) ? PteCodec.mkYoung(pagePte) : pagePte);
+            k.arch.copyPte(mm, child, Ids.vpn(va + i), pagePte);
         }
         return true;
     }
@@ -256,9 +256,9 @@ public class Pmd extends KernelPath {
     // ---- migration
 
     private @Nullable Rejection isolated(int mm, @VpnNo int va) {
-        Rejection no = begins(mm, va);
-        if (no != null) {
-            return no;
+        Rejection rejection = begins(mm, va);
+        if (rejection != null) {
+            return rejection;
         }
         long pte = k.mms.pte(mm, va);
         if (!PteCodec.isPresent(pte)) {
@@ -269,9 +269,9 @@ public class Pmd extends KernelPath {
 
     /** {@code set_pmd_migration_entry}; {@code arch_unmap_one} is not called. */
     public long unmap(int mm, @VpnNo int va) {
-        Rejection no = isolated(mm, va);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = isolated(mm, va);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         if (k.mapping.staysExclusive(PteCodec.pfn(k.mms.pte(mm, va)))) {
             return ResultCode.failed(Errno.EBUSY);
@@ -303,9 +303,9 @@ public class Pmd extends KernelPath {
 
     /** {@code remove_migration_pmd}; {@code arch_do_swap_page} is not called. */
     public long remap(int mm, @VpnNo int va) {
-        Rejection no = begins(mm, va);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = begins(mm, va);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         for (int i = 0; i < pages(); i++) {
             Rejection page = ready(mm, Ids.vpn(va + i));
@@ -362,9 +362,9 @@ public class Pmd extends KernelPath {
 
     /** {@code do_huge_pmd_wp_page}: makes the PMD writable for the folio's sole owner. */
     public long reuse(int mm, @VpnNo int va) {
-        Rejection no = reuseGuard(mm, va);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = reuseGuard(mm, va);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         long pte = k.mms.pte(mm, va);
         @PfnNo int pfn = PteCodec.pfn(pte);
@@ -373,16 +373,16 @@ public class Pmd extends KernelPath {
         }
         setExclusive(pfn, pages(), true);
         for (int i = 0; i < pages(); i++) {
-            long one = PteCodec.present(Ids.pfn(pfn + i), Prot.RW, PteCodec.isTagged(pte), true);
-            k.mms.setPte(mm, Ids.vpn(va + i), one);
+            long pagePte = PteCodec.present(Ids.pfn(pfn + i), Prot.RW, PteCodec.isTagged(pte), /* dirty= */ true);
+            k.mms.setPte(mm, Ids.vpn(va + i), pagePte);
         }
         return ResultCode.OK;
     }
 
     private @Nullable Rejection reuseGuard(int mm, @VpnNo int va) {
-        Rejection no = k.guards.canBeginFault(mm, va);
-        if (no != null) {
-            return no;
+        Rejection rejection = k.guards.canBeginFault(mm, va);
+        if (rejection != null) {
+            return rejection;
         }
         if (!VmaFlags.prot(k.mms.vma(mm, va)).writable()) {
             return Rejection.NOT_PERMITTED;

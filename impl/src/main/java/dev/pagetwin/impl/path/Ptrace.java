@@ -16,9 +16,9 @@ public class Ptrace extends KernelPath {
     }
 
     private @Nullable Rejection finds(int mm, @VpnNo int va) {
-        Rejection no = k.guards.canBeginFault(mm, va);
-        if (no != null) {
-            return no;
+        Rejection rejection = k.guards.canBeginFault(mm, va);
+        if (rejection != null) {
+            return rejection;
         }
         long pte = k.mms.pte(mm, va);
         return PteCodec.isPresent(pte) || PteCodec.isZero(pte) ? null : Rejection.NOT_PRESENT;
@@ -30,11 +30,15 @@ public class Ptrace extends KernelPath {
 
     /** {@code PTRACE_PEEKMTETAGS}, one granule. */
     public long peek(int mm, @VpnNo int va, int granule) {
-        Rejection no = finds(mm, va);
-        no = no == null ? tagged(mm, va) : no;
-        no = no == null ? hasRoom(k.mms.pte(mm, va)) : no;
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = finds(mm, va);
+        if (rejection == null) {
+            rejection = tagged(mm, va);
+        }
+        if (rejection == null) {
+            rejection = hasRoom(k.mms.pte(mm, va));
+        }
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         long pte = k.mms.pte(mm, va);
         return ResultCode.value(PteCodec.isZero(pte) ? 0 : tag(PteCodec.pfn(pte), granule));
@@ -53,12 +57,12 @@ public class Ptrace extends KernelPath {
 
     /** {@code PTRACE_POKEMTETAGS}, one granule, up to where the folio lock is taken; the page is held. */
     public long poke(int mm, @VpnNo int va, int granule, int tag) {
-        Rejection no = finds(mm, va);
-        if (no == null) {
-            no = followsWrite(k.mms.pte(mm, va)) ? tagged(mm, va) : Rejection.NOT_ACCESSIBLE;
+        Rejection rejection = finds(mm, va);
+        if (rejection == null) {
+            rejection = followsWrite(k.mms.pte(mm, va)) ? tagged(mm, va) : Rejection.NOT_ACCESSIBLE;
         }
-        if (no != null) {
-            return ResultCode.rejected(no);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         @PfnNo int pfn = PteCodec.pfn(k.mms.pte(mm, va));
         k.frames.get(pfn);
@@ -74,9 +78,9 @@ public class Ptrace extends KernelPath {
 
     /** {@code set_page_dirty_lock} and {@code put_page}. */
     public long finish(int mm) {
-        Rejection no = k.guards.inCall(mm, CallKind.POKING);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = k.guards.inCall(mm, CallKind.POKING);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         @PfnNo int pfn = k.calls.page(mm);
         if (k.frames.locked(pfn)) {

@@ -17,9 +17,9 @@ public class Punch extends KernelPath {
 
     public long punch(int off) {
         @PfnNo int pfn = k.cache.page(off);
-        Rejection no = pfn == Ids.NO_PFN ? null : guard(pfn);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = pfn == Ids.NO_PFN ? null : guard(pfn);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         @SlotNo int slot = k.cache.slot(off);
         if (pfn != Ids.NO_PFN) {

@@ -13,10 +13,12 @@ public class Readahead extends KernelPath {
     }
 
     public long readahead(@SlotNo int slot, @PfnNo int pfn) {
-        Rejection no = unreadable(slot);
-        no = no == null ? k.guards.allocates(pfn, false) : no;
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = unreadable(slot);
+        if (rejection == null) {
+            rejection = k.guards.allocates(pfn, /* tagged= */ false);
+        }
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         intoCache(k, slot, pfn);
         return ResultCode.OK;
@@ -24,7 +26,7 @@ public class Readahead extends KernelPath {
 
     /** Reads the slot into a new swap cache page. */
     public static void intoCache(Core k, @SlotNo int slot, @PfnNo int pfn) {
-        k.pages.alloc(pfn, false, false);
+        k.pages.alloc(pfn, /* zero= */ false, /* tagged= */ false);
         k.release.addToSwapCache(pfn, slot);
         k.frames.setData(pfn, k.swap.data(slot));
         k.arch.swapSlotRead(slot);

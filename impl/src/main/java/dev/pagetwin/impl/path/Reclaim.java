@@ -34,9 +34,9 @@ public class Reclaim extends KernelPath {
     /** {@code add_to_swap}: isolates a mapped folio and allocates a slot per page. Can fail with ENOSPC. */
     public long addToSwap(@PfnNo int page, @SlotNo int slot) {
         @PfnNo int pfn = k.frames.head(page);
-        Rejection no = addToSwapGuard(pfn, slot);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = addToSwapGuard(pfn, slot);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         if (slot == Ids.NO_SLOT) {
             return ResultCode.failed(Errno.ENOSPC);
@@ -80,9 +80,9 @@ public class Reclaim extends KernelPath {
     /** {@code isolate_lru_folios}: a page that is in the swap cache already. */
     public long isolate(@PfnNo int page) {
         @PfnNo int pfn = k.frames.head(page);
-        Rejection no = k.guards.cachedAndIdle(pfn);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = k.guards.cachedAndIdle(pfn);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         lock(pfn);
         return ResultCode.OK;
@@ -91,9 +91,9 @@ public class Reclaim extends KernelPath {
     /** {@code putback_lru_folios}: reclaim gives up on the page. */
     public long putback(@PfnNo int page) {
         @PfnNo int pfn = k.frames.head(page);
-        Rejection no = isolated(pfn);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = isolated(pfn);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         k.release.unlock(pfn);
         return ResultCode.OK;
@@ -108,9 +108,9 @@ public class Reclaim extends KernelPath {
      * @param tagallocFails whether tag buffer allocation fails; only if tags are saved at unmap
      */
     public long unmap(int mm, @VpnNo int va, boolean dupFails, boolean tagallocFails) {
-        Rejection no = unmapGuard(mm, va, dupFails, tagallocFails);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = unmapGuard(mm, va, dupFails, tagallocFails);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         long pte = k.mms.pte(mm, va);
         @PfnNo int pfn = PteCodec.pfn(pte);
@@ -158,16 +158,18 @@ public class Reclaim extends KernelPath {
     }
 
     private @Nullable Rejection unmapGuard(int mm, @VpnNo int va, boolean dupFails, boolean tagallocFails) {
-        Rejection no = k.guards.canUnmapPte(mm, va);
-        if (no != null) {
-            return no;
+        Rejection rejection = k.guards.canUnmapPte(mm, va);
+        if (rejection != null) {
+            return rejection;
         }
         long pte = k.mms.pte(mm, va);
         @PfnNo int pfn = PteCodec.pfn(pte);
-        no = isolated(pfn);
-        no = no == null ? notLocked(mm, va) : no;
-        if (no != null) {
-            return no;
+        rejection = isolated(pfn);
+        if (rejection == null) {
+            rejection = notLocked(mm, va);
+        }
+        if (rejection != null) {
+            return rejection;
         }
         boolean saves = k.arch.savesAtUnmap() && k.storage.tagged(pfn) && k.arch.savesForPte(pte, pfn) && !dupFails;
         return tagallocFails && !saves ? Rejection.CANNOT_FAIL : null;
@@ -209,9 +211,9 @@ public class Reclaim extends KernelPath {
      */
     public long writeback(@PfnNo int page, boolean tagallocFails) {
         @PfnNo int pfn = k.frames.head(page);
-        Rejection no = writebackGuard(pfn, tagallocFails);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = writebackGuard(pfn, tagallocFails);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         return write(pfn, tagallocFails ? 0 : Integer.MAX_VALUE);
     }
@@ -258,9 +260,9 @@ public class Reclaim extends KernelPath {
 
     @Nullable
     Rejection writebackGuard(@PfnNo int pfn, boolean tagallocFails) {
-        Rejection no = isolated(pfn);
-        if (no != null) {
-            return no;
+        Rejection rejection = isolated(pfn);
+        if (rejection != null) {
+            return rejection;
         }
         if (k.frames.folioMapcount(pfn) > 0) {
             return Rejection.STILL_MAPPED;
@@ -312,9 +314,9 @@ public class Reclaim extends KernelPath {
      */
     public long drop(@PfnNo int page, boolean busy) {
         @PfnNo int pfn = k.frames.head(page);
-        Rejection no = isolated(pfn);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = isolated(pfn);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         if (k.frames.folioMapcount(pfn) > 0) {
             return ResultCode.rejected(Rejection.STILL_MAPPED);

@@ -24,9 +24,9 @@ public class Shmem extends KernelPath {
 
     /** {@code mmap_region} and {@code shmem_mmap}: the pages of the VMA map the shmem file from {@code off} on. */
     public long mmap(int mm, @VpnNo int va, int len, int off, Prot prot, boolean mte) {
-        Rejection no = k.guards.canBeginMmap(mm, va, len);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = k.guards.canBeginMmap(mm, va, len);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         if (!k.guards.inFile(off, len)) {
             return ResultCode.rejected(Rejection.OUT_OF_RANGE);
@@ -45,14 +45,14 @@ public class Shmem extends KernelPath {
      * with ENOMEM.
      */
     public long add(int off, @PfnNo int pfn) {
-        Rejection no = k.cache.hole(off) ? k.guards.allocates(pfn, false) : Rejection.POPULATED;
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = k.cache.hole(off) ? k.guards.allocates(pfn, /* tagged= */ false) : Rejection.POPULATED;
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         if (pfn == Ids.NO_PFN) {
             return ResultCode.failed(Errno.ENOMEM);
         }
-        k.pages.alloc(pfn, true, false);
+        k.pages.alloc(pfn, /* zero= */ true, /* tagged= */ false);
         k.cache.insert(off, pfn);
         return ResultCode.OK;
     }
@@ -60,9 +60,9 @@ public class Shmem extends KernelPath {
     // ---- faults
 
     private @Nullable Rejection canBeginFault(int mm, @VpnNo int va) {
-        Rejection no = k.guards.canBeginFault(mm, va);
-        if (no != null) {
-            return no;
+        Rejection rejection = k.guards.canBeginFault(mm, va);
+        if (rejection != null) {
+            return rejection;
         }
         byte vma = k.mms.vma(mm, va);
         if (!VmaFlags.shared(vma)) {
@@ -73,9 +73,9 @@ public class Shmem extends KernelPath {
 
     /** {@code shmem_fault} and {@code finish_fault}: a page of the page cache is mapped as the VMA permits. */
     public long fault(int mm, @VpnNo int va, boolean write) {
-        Rejection no = faultGuard(mm, va, write);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = faultGuard(mm, va, write);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         @PfnNo int pfn = k.cache.page(k.mms.offset(mm, va));
         k.frames.get(pfn);
@@ -84,9 +84,9 @@ public class Shmem extends KernelPath {
     }
 
     private @Nullable Rejection faultGuard(int mm, @VpnNo int va, boolean write) {
-        Rejection no = canBeginFault(mm, va);
-        if (no != null) {
-            return no;
+        Rejection rejection = canBeginFault(mm, va);
+        if (rejection != null) {
+            return rejection;
         }
         if (write && !VmaFlags.prot(k.mms.vma(mm, va)).writable()) {
             return Rejection.NOT_PERMITTED;
@@ -113,9 +113,9 @@ public class Shmem extends KernelPath {
 
     /** {@code shmem_swapin_folio}: looks up the swap cache and takes a reference on a hit. */
     public long lookup(int mm, @VpnNo int va) {
-        Rejection no = canBeginFault(mm, va);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = canBeginFault(mm, va);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         @SlotNo int slot = k.cache.slot(k.mms.offset(mm, va));
         if (slot == Ids.NO_SLOT) {
@@ -125,7 +125,7 @@ public class Shmem extends KernelPath {
         if (found != Ids.NO_PFN) {
             k.frames.get(found);
         }
-        k.calls.swapIn(mm, va, slot, found, false);
+        k.calls.swapIn(mm, va, slot, found, /* bypass= */ false);
         return ResultCode.OK;
     }
 
@@ -134,9 +134,9 @@ public class Shmem extends KernelPath {
      * changed.
      */
     public long swapIn(int mm) {
-        Rejection no = swapInGuard(mm);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = swapInGuard(mm);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         @PfnNo int pfn = k.calls.page(mm);
         @SlotNo int slot = k.calls.slot(mm);
@@ -207,9 +207,9 @@ public class Shmem extends KernelPath {
             return ResultCode.rejected(Rejection.NOT_SWAPPED);
         }
         @PfnNo int pfn = k.swap.cachedAt(slot);
-        Rejection no = takes(pfn);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = takes(pfn);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         if (!unchanged(off, slot, pfn)) {
             return ResultCode.failed(Errno.EAGAIN);

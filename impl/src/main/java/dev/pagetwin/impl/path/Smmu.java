@@ -14,26 +14,26 @@ public class Smmu extends KernelPath {
 
     /** A device read, including any access flag fault. Fails with EAGAIN if the fault would repeat. */
     public long touch(int mm, @VpnNo int va) {
-        Rejection no = k.guards.accesses(mm, va, false);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = k.guards.accesses(mm, va, /* write= */ false);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
-        if (!k.mms.permits(mm, va, false)) {
+        if (!k.mms.permits(mm, va, /* write= */ false)) {
             k.mms.setAccessFlags(mm, va, PteCodec.mkYoung(k.mms.pte(mm, va)));
         }
-        return k.mms.permits(mm, va, false) ? ResultCode.OK : ResultCode.failed(Errno.EAGAIN);
+        return k.mms.permits(mm, va, /* write= */ false) ? ResultCode.OK : ResultCode.failed(Errno.EAGAIN);
     }
 
     /** A device write, including any access or dirty flag fault. Fails with EAGAIN if the fault would repeat. */
     public long store(int mm, @VpnNo int va, int data) {
-        Rejection no = k.guards.accesses(mm, va, true);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = k.guards.accesses(mm, va, /* write= */ true);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
-        if (!k.mms.permits(mm, va, true)) {
+        if (!k.mms.permits(mm, va, /* write= */ true)) {
             k.mms.setAccessFlags(mm, va, PteCodec.mkYoung(PteCodec.mkDirty(k.mms.pte(mm, va))));
         }
-        if (!k.mms.permits(mm, va, true)) {
+        if (!k.mms.permits(mm, va, /* write= */ true)) {
             // The device would fault forever.
             return ResultCode.failed(Errno.EAGAIN);
         }

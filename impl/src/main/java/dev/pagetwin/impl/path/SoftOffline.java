@@ -14,12 +14,12 @@ public class SoftOffline extends KernelPath {
     }
 
     public long softOffline(@PfnNo int pfn) {
-        Rejection no = guard(pfn);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = guard(pfn);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         @PfnNo int to = k.frames.migrationTo(pfn);
-        k.frames.setMigrationTo(pfn, Ids.NO_PFN, false);
+        k.frames.setMigrationTo(pfn, Ids.NO_PFN, /* moved= */ false);
         k.release.unlock(pfn);
         k.release.unlock(to);
         takeOffBuddy(pfn);

@@ -23,9 +23,9 @@ public class Split extends KernelPath {
      */
     public long split(@PfnNo int page, boolean busy, int into, boolean uneven) {
         @PfnNo int pfn = k.frames.head(page);
-        Rejection no = guard(pfn, into, uneven);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = guard(pfn, into, uneven);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         if (held(pfn, busy)) {
             return ResultCode.failed(Errno.EAGAIN);

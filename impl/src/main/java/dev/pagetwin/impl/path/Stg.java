@@ -12,9 +12,9 @@ public class Stg extends KernelPath {
     }
 
     public long stg(int mm, @VpnNo int va, int granule, int tag) {
-        Rejection no = k.guards.accessesTags(mm, va, true);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = k.guards.accessesTags(mm, va, /* write= */ true);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         k.frames.setTag(PteCodec.pfn(k.mms.pte(mm, va)), granule, tag);
         dirty(mm, va);

@@ -34,9 +34,9 @@ public class Storage extends KernelPath {
     }
 
     private @Nullable Rejection waits(int mm, @VpnNo int va) {
-        Rejection no = k.guards.canBeginFault(mm, va);
-        if (no != null) {
-            return no;
+        Rejection rejection = k.guards.canBeginFault(mm, va);
+        if (rejection != null) {
+            return rejection;
         }
         if (!PteCodec.isWaiting(k.mms.pte(mm, va))) {
             return Rejection.NOT_WAITING;
@@ -48,9 +48,9 @@ public class Storage extends KernelPath {
 
     /** Restores the VMA's protection to the PTE once its page has tag storage. */
     public long map(int mm, @VpnNo int va) {
-        Rejection no = waits(mm, va);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = waits(mm, va);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         long target = mprotect.changed(k.mms.pte(mm, va), k.mms.vma(mm, va));
         if (!hasRoom(PteCodec.pfn(target))) {
@@ -71,21 +71,21 @@ public class Storage extends KernelPath {
 
     /** Takes the tag storage mutex and blocks data allocations from the folio's tag storage. */
     public long reserve(int mm, @VpnNo int va) {
-        Rejection no = reserveGuard(mm, va);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = reserveGuard(mm, va);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         @PfnNo int pfn = PteCodec.pfn(k.mms.pte(mm, va));
         k.frames.get(pfn);
         k.storage.claim(pfn);
-        k.calls.reserve(mm, va, pfn, k.storage.nextBlock(pfn, Ids.NO_PFN), false);
+        k.calls.reserve(mm, va, pfn, k.storage.nextBlock(pfn, Ids.NO_PFN), /* allocating= */ false);
         return ResultCode.OK;
     }
 
     private @Nullable Rejection reserveGuard(int mm, @VpnNo int va) {
-        Rejection no = k.guards.canBeginFault(mm, va);
-        if (no != null) {
-            return no;
+        Rejection rejection = k.guards.canBeginFault(mm, va);
+        if (rejection != null) {
+            return rejection;
         }
         long pte = k.mms.pte(mm, va);
         if (!PteCodec.isPresent(pte)) {
@@ -119,9 +119,9 @@ public class Storage extends KernelPath {
 
     /** {@code cma_alloc_range} for one tag storage block. The last block completes the reservation. */
     public long claim(int mm) {
-        Rejection no = k.guards.inCall(mm, CallKind.RESERVING);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = k.guards.inCall(mm, CallKind.RESERVING);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         @PfnNo int block = k.calls.block(mm);
         if (!k.storage.empty(block)) {
@@ -135,7 +135,7 @@ public class Storage extends KernelPath {
         }
         k.storage.finish(pfn);
         if (k.calls.allocating(mm)) {
-            k.mapping.mapNewFolio(mm, k.calls.va(mm), pfn, true);
+            k.mapping.mapNewFolio(mm, k.calls.va(mm), pfn, /* mte= */ true);
         } else {
             k.release.put(pfn);
         }
@@ -151,9 +151,9 @@ public class Storage extends KernelPath {
      * @param why {@link #BUSY}, {@link #SIGNAL} or {@link #NOMEM}
      */
     public long fail(int mm, int why) {
-        Rejection no = k.guards.inCall(mm, CallKind.RESERVING);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = k.guards.inCall(mm, CallKind.RESERVING);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         @PfnNo int block = k.calls.block(mm);
         if (why == BUSY && k.storage.empty(block)) {
@@ -213,9 +213,9 @@ public class Storage extends KernelPath {
 
     /** Starts migrating a page that cannot be tagged: it is tag storage, or outside all tag regions. */
     public long evacuate(int mm, @VpnNo int va) {
-        Rejection no = waits(mm, va);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = waits(mm, va);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         @PfnNo int pfn = PteCodec.pfn(k.mms.pte(mm, va));
         return k.storage.folioTaggable(pfn) ? ResultCode.rejected(Rejection.TAGGABLE) : isolateForMigration(pfn);

@@ -12,9 +12,9 @@ public class Store extends KernelPath {
     }
 
     public long store(int mm, @VpnNo int va, int data) {
-        Rejection no = k.guards.accesses(mm, va, true);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = k.guards.accesses(mm, va, /* write= */ true);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         k.frames.setData(PteCodec.pfn(k.mms.pte(mm, va)), data);
         // The hardware dirty bit update.

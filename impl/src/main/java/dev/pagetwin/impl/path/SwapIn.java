@@ -32,9 +32,9 @@ public class SwapIn extends KernelPath {
 
     /** {@code swap_cache_get_folio}: takes a reference on a hit. */
     public long lookup(int mm, @VpnNo int va) {
-        Rejection no = k.guards.canBeginFault(mm, va);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = k.guards.canBeginFault(mm, va);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         if (!VmaFlags.prot(k.mms.vma(mm, va)).readable()) {
             return ResultCode.rejected(Rejection.NOT_PERMITTED);
@@ -48,7 +48,7 @@ public class SwapIn extends KernelPath {
         if (found != Ids.NO_PFN) {
             k.frames.get(found);
         }
-        k.calls.swapIn(mm, va, slot, found, false);
+        k.calls.swapIn(mm, va, slot, found, /* bypass= */ false);
         return ResultCode.OK;
     }
 
@@ -59,16 +59,16 @@ public class SwapIn extends KernelPath {
      * {@code SWAP_HAS_CACHE}. Can fail with ENOMEM.
      */
     public long read(int mm, @PfnNo int pfn, boolean bypass) {
-        Rejection no = readGuard(mm, pfn, bypass);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = readGuard(mm, pfn, bypass);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         if (pfn == Ids.NO_PFN) {
             k.calls.end(mm);
             return ResultCode.failed(Errno.ENOMEM);
         }
         @SlotNo int slot = k.calls.slot(mm);
-        k.pages.alloc(pfn, false, tagged(mm));
+        k.pages.alloc(pfn, /* zero= */ false, tagged(mm));
         if (bypass) {
             // swapcache_prepare: prevents concurrent reading and freeing of the slot.
             k.swap.setHasCache(slot);
@@ -87,19 +87,19 @@ public class SwapIn extends KernelPath {
     /** Requires a swap-in fault in progress that has no page yet. */
     @Nullable
     Rejection reads(int mm) {
-        Rejection no = k.guards.inCall(mm, CallKind.SWAPPING_IN);
-        return no == null && k.calls.page(mm) != Ids.NO_PFN ? Rejection.CACHED : no;
+        Rejection rejection = k.guards.inCall(mm, CallKind.SWAPPING_IN);
+        return rejection == null && k.calls.page(mm) != Ids.NO_PFN ? Rejection.CACHED : rejection;
     }
 
     private @Nullable Rejection readGuard(int mm, @PfnNo int pfn, boolean bypass) {
-        Rejection no = reads(mm);
-        if (no != null) {
-            return no;
+        Rejection rejection = reads(mm);
+        if (rejection != null) {
+            return rejection;
         }
         @SlotNo int slot = k.calls.slot(mm);
-        no = k.guards.reads(slot);
-        if (no != null) {
-            return no;
+        rejection = k.guards.reads(slot);
+        if (rejection != null) {
+            return rejection;
         }
         if (bypass && (!bypassesSwapCache(slot) || shared(mm))) {
             return Rejection.NO_BYPASS;
@@ -117,9 +117,9 @@ public class SwapIn extends KernelPath {
     /** Requires a swap-in fault in a private VMA that holds an unlocked page. */
     @Nullable
     Rejection maps(int mm) {
-        Rejection no = k.guards.inCall(mm, CallKind.SWAPPING_IN);
-        if (no != null) {
-            return no;
+        Rejection rejection = k.guards.inCall(mm, CallKind.SWAPPING_IN);
+        if (rejection != null) {
+            return rejection;
         }
         if (shared(mm)) {
             return Rejection.NO_SUCH_CALL;
@@ -136,14 +136,14 @@ public class SwapIn extends KernelPath {
      * PTE changed.
      */
     public long map(int mm) {
-        return map(mm, false);
+        return map(mm, /* writable= */ false);
     }
 
     /** @param writable whether an exclusive page gets a writable PTE */
     long map(int mm, boolean writable) {
-        Rejection no = maps(mm);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = maps(mm);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         @PfnNo int pfn = k.calls.page(mm);
         if (k.calls.bypass(mm) && k.frames.order(pfn) > 0) {
@@ -212,7 +212,7 @@ public class SwapIn extends KernelPath {
     protected void install(int mm, @VpnNo int va, @SlotNo int slot, @PfnNo int pfn, boolean writable) {
         long pte = k.mapping.swappedIn(mm, va, pfn);
         if (writable && mayWrite(pfn)) {
-            pte = PteCodec.present(pfn, VmaFlags.prot(k.mms.vma(mm, va)), PteCodec.isTagged(pte), false);
+            pte = PteCodec.present(pfn, VmaFlags.prot(k.mms.vma(mm, va)), PteCodec.isTagged(pte), /* dirty= */ false);
         }
         k.mapping.map(mm, va, pte);
         k.arch.doSwapPage(mm, va, pte, slot, pfn);
@@ -230,9 +230,9 @@ public class SwapIn extends KernelPath {
 
     /** Ends the fault for a retry, after another thread read or freed the slot. */
     public long retry(int mm) {
-        Rejection no = reads(mm);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = reads(mm);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         if (k.guards.reads(k.calls.slot(mm)) == null) {
             return ResultCode.rejected(Rejection.SLOT_READABLE);

@@ -20,14 +20,14 @@ public class SwapInFree extends KernelPath {
 
     /** {@code arch_swap_restore}, {@code swap_free}, {@code folio_free_swap}. */
     public long slot(int mm) {
-        Rejection no = slotGuard(mm);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = slotGuard(mm);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         @VpnNo int va = k.calls.va(mm);
         @SlotNo int slot = k.calls.slot(mm);
         @PfnNo int pfn = k.calls.page(mm);
-        swapIn.restore(slot, pfn, false);
+        swapIn.restore(slot, pfn, /* bypass= */ false);
         k.arch.restoreOne(mm, va, k.mapping.swappedIn(mm, va, pfn), slot, pfn);
         k.release.swapFree(slot);
         k.release.freeSwap(pfn);
@@ -38,9 +38,9 @@ public class SwapInFree extends KernelPath {
     }
 
     private @Nullable Rejection slotGuard(int mm) {
-        Rejection no = swapIn.maps(mm);
-        if (no != null) {
-            return no;
+        Rejection rejection = swapIn.maps(mm);
+        if (rejection != null) {
+            return rejection;
         }
         @SlotNo int slot = k.calls.slot(mm);
         @PfnNo int pfn = k.calls.page(mm);
@@ -53,26 +53,28 @@ public class SwapInFree extends KernelPath {
         if (k.frames.writeback(pfn)) {
             return Rejection.UNDER_WRITEBACK;
         }
-        return k.mms.pte(mm, k.calls.va(mm)) == k.swap.entry(slot, true) ? null : Rejection.NOT_EXCLUSIVE;
+        return k.mms.pte(mm, k.calls.va(mm)) == k.swap.entry(slot, /* exclusive= */ true)
+                ? null
+                : Rejection.NOT_EXCLUSIVE;
     }
 
     /** {@code set_pte_at} over a swap entry whose slot may have been reused. */
     public long setPte(int mm) {
-        return setPte(mm, false);
+        return setPte(mm, /* writable= */ false);
     }
 
     /** @param writable whether an exclusive page gets a writable PTE */
     long setPte(int mm, boolean writable) {
-        Rejection no = k.guards.inCall(mm, CallKind.INSTALLING);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = k.guards.inCall(mm, CallKind.INSTALLING);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         @VpnNo int va = k.calls.va(mm);
         @SlotNo int slot = k.calls.slot(mm);
         @PfnNo int pfn = k.calls.page(mm);
         k.calls.end(mm);
-        k.mms.setPte(mm, va, k.swap.entry(slot, true));
-        k.mapping.prepareRemap(pfn, true);
+        k.mms.setPte(mm, va, k.swap.entry(slot, /* exclusive= */ true));
+        k.mapping.prepareRemap(pfn, /* exclusive= */ true);
         swapIn.install(mm, va, slot, pfn, writable);
         return ResultCode.OK;
     }

@@ -13,9 +13,9 @@ public class TagInit extends KernelPath {
     }
 
     public long tagInit(int mm) {
-        Rejection no = mprotect.canClearTags(mm);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = mprotect.canClearTags(mm);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         if (k.calls.sawUntagged(mm)) {
             return ResultCode.rejected(Rejection.PTE_LOCKED);

@@ -14,13 +14,13 @@ public class TagRange extends KernelPath {
     }
 
     public long tagRange(int mm, @VpnNo int va, TagSpan granules, int tag) {
-        Rejection no = k.guards.accessesTags(mm, va, true);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = k.guards.accessesTags(mm, va, /* write= */ true);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         @PfnNo int pfn = PteCodec.pfn(k.mms.pte(mm, va));
-        int all = k.geometry.granules();
-        for (int granule = granules.first(all); granule < granules.end(all); granule++) {
+        int granuleCount = k.geometry.granules();
+        for (int granule = granules.first(granuleCount); granule < granules.end(granuleCount); granule++) {
             k.frames.setTag(pfn, granule, tag);
         }
         k.mms.markDirty(mm, va);

@@ -21,29 +21,31 @@ public class TaggedAlloc extends KernelPath {
 
     /** Allocates a folio, and starts to reserve its blocks. Its tags are zeroed when it is mapped. */
     public long large(int mm, @VpnNo int va, int order, @PfnNo int pfn) {
-        Rejection no = guard(mm, va, order, pfn);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = guard(mm, va, order, pfn);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         alloc(pfn, order);
         k.storage.claim(pfn);
-        k.calls.reserve(mm, va, pfn, k.storage.nextBlock(pfn, Ids.NO_PFN), true);
+        k.calls.reserve(mm, va, pfn, k.storage.nextBlock(pfn, Ids.NO_PFN), /* allocating= */ true);
         return ResultCode.OK;
     }
 
     /** Zeroes only the data, since the tag storage is not the folio's yet. */
     protected void alloc(@PfnNo int pfn, int order) {
-        k.pages.alloc(pfn, order, true, false);
+        k.pages.alloc(pfn, order, /* zero= */ true, /* tagged= */ false);
     }
 
     private @Nullable Rejection guard(int mm, @VpnNo int va, int order, @PfnNo int pfn) {
-        Rejection no = k.guards.largeFault(mm, va, order, Ids.NO_PFN);
-        if (no != null) {
-            return no;
+        Rejection rejection = k.guards.largeFault(mm, va, order, Ids.NO_PFN);
+        if (rejection != null) {
+            return rejection;
         }
-        no = VmaFlags.mte(k.mms.vma(mm, va)) ? k.guards.allocates(pfn, order, true) : Rejection.NOT_TAGGED;
-        if (no != null) {
-            return no;
+        rejection = VmaFlags.mte(k.mms.vma(mm, va))
+                ? k.guards.allocates(pfn, order, /* tagged= */ true)
+                : Rejection.NOT_TAGGED;
+        if (rejection != null) {
+            return rejection;
         }
         if (k.storage.hasStorage(pfn) || k.storage.canReserveNow(pfn, 1 << order)) {
             return Rejection.HAS_STORAGE;

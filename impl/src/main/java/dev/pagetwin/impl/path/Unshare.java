@@ -17,9 +17,9 @@ public class Unshare extends Cow {
 
     @Override
     protected @Nullable Rejection guard(int mm, @VpnNo int va) {
-        Rejection no = k.guards.canBeginPrivateFault(mm, va);
-        if (no != null) {
-            return no;
+        Rejection rejection = k.guards.canBeginPrivateFault(mm, va);
+        if (rejection != null) {
+            return rejection;
         }
         long pte = k.mms.pte(mm, va);
         if (!PteCodec.isPresent(pte)) {

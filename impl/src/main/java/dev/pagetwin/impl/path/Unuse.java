@@ -17,9 +17,9 @@ public class Unuse extends KernelPath {
     }
 
     public long unuse(int mm, @VpnNo int va) {
-        Rejection no = guard(mm, va);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = guard(mm, va);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         @SlotNo int slot = k.swap.slot(k.mms.pte(mm, va));
         unusePte(mm, va, slot, k.swap.cachedAt(slot));

@@ -17,18 +17,20 @@ public class Willneed extends KernelPath {
 
     /** {@code swapin_walk_pmd_entry} or {@code shmem_swapin_range}, for one page. */
     public long willneed(int mm, @VpnNo int va, @PfnNo int pfn) {
-        Rejection no = k.guards.canBeginFault(mm, va);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = k.guards.canBeginFault(mm, va);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         @SlotNo int slot = slot(mm, va);
         if (slot == Ids.NO_SLOT) {
             return ResultCode.rejected(Rejection.NOT_SWAPPED);
         }
-        no = k.guards.reads(slot);
-        no = no == null ? k.guards.allocates(pfn, false) : no;
-        if (no != null) {
-            return ResultCode.rejected(no);
+        rejection = k.guards.reads(slot);
+        if (rejection == null) {
+            rejection = k.guards.allocates(pfn, /* tagged= */ false);
+        }
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         read(slot, pfn);
         return ResultCode.OK;

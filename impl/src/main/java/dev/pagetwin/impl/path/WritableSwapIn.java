@@ -18,9 +18,9 @@ public class WritableSwapIn extends KernelPath {
     /** Ends the swap fault in progress. Fails with EAGAIN if the folio or PTE changed. */
     public long writableSwapIn(int mm, boolean large) {
         if (large) {
-            return largeSwapIn.map(mm, true);
+            return largeSwapIn.map(mm, /* writable= */ true);
         }
         boolean slotFreed = k.guards.inCall(mm, CallKind.INSTALLING) == null;
-        return slotFreed ? swapInFree.setPte(mm, true) : swapIn.map(mm, true);
+        return slotFreed ? swapInFree.setPte(mm, /* writable= */ true) : swapIn.map(mm, /* writable= */ true);
     }
 }

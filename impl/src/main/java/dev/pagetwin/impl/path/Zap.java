@@ -17,9 +17,9 @@ public class Zap extends KernelPath {
     }
 
     public long zap(int mm) {
-        Rejection no = k.guards.inCall(mm, CallKind.ZAPPING);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = k.guards.inCall(mm, CallKind.ZAPPING);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         @VpnNo int va = k.mms.firstPopulated(mm, k.calls.va(mm), k.calls.last(mm));
         if (va != Ids.NO_VPN) {

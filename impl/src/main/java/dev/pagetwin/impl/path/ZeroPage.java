@@ -24,18 +24,18 @@ public class ZeroPage extends KernelPath {
 
     /** {@code do_anonymous_page}, for a read. */
     public long fault(int mm, @VpnNo int va) {
-        Rejection no = faultGuard(mm, va);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = faultGuard(mm, va);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
-        k.mms.setPte(mm, va, PteCodec.zero(true, VmaFlags.mte(k.mms.vma(mm, va))));
+        k.mms.setPte(mm, va, PteCodec.zero(/* readable= */ true, VmaFlags.mte(k.mms.vma(mm, va))));
         return ResultCode.OK;
     }
 
     private @Nullable Rejection faultGuard(int mm, @VpnNo int va) {
-        Rejection no = k.guards.canBeginPrivateFault(mm, va);
-        if (no != null) {
-            return no;
+        Rejection rejection = k.guards.canBeginPrivateFault(mm, va);
+        if (rejection != null) {
+            return rejection;
         }
         if (!VmaFlags.prot(k.mms.vma(mm, va)).readable()) {
             return Rejection.NOT_PERMITTED;
@@ -45,23 +45,23 @@ public class ZeroPage extends KernelPath {
 
     /** {@code wp_page_copy}, for the zero page: there is nothing to copy. */
     public long cow(int mm, @VpnNo int va, @PfnNo int pfn) {
-        Rejection no = cowGuard(mm, va, pfn);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = cowGuard(mm, va, pfn);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         if (pfn == Ids.NO_PFN) {
             return ResultCode.failed(Errno.ENOMEM);
         }
         boolean mte = VmaFlags.mte(k.mms.vma(mm, va));
         allocZeroed(pfn, mte);
-        k.mapping.mapNew(mm, va, PteCodec.present(pfn, Prot.RW, mte, true));
+        k.mapping.mapNew(mm, va, PteCodec.present(pfn, Prot.RW, mte, /* dirty= */ true));
         return ResultCode.OK;
     }
 
     private @Nullable Rejection cowGuard(int mm, @VpnNo int va, @PfnNo int pfn) {
-        Rejection no = k.guards.canBeginFault(mm, va);
-        if (no != null) {
-            return no;
+        Rejection rejection = k.guards.canBeginFault(mm, va);
+        if (rejection != null) {
+            return rejection;
         }
         if (!VmaFlags.prot(k.mms.vma(mm, va)).writable()) {
             return Rejection.NOT_PERMITTED;
@@ -72,16 +72,16 @@ public class ZeroPage extends KernelPath {
 
     /** {@code vma_alloc_zeroed_movable_folio}: for a tagged VMA the tags are zeroed with the data. */
     protected void allocZeroed(@PfnNo int pfn, boolean mte) {
-        k.pages.alloc(pfn, true, mte);
+        k.pages.alloc(pfn, /* zero= */ true, mte);
     }
 
     // ---- remap
 
     /** {@code try_to_map_unused_to_zeropage}: maps the zero page in place of an untagged, zero-filled page. */
     public long remap(int mm, @VpnNo int va) {
-        Rejection no = remapGuard(mm, va);
-        if (no != null) {
-            return ResultCode.rejected(no);
+        Rejection rejection = remapGuard(mm, va);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
         }
         byte vma = k.mms.vma(mm, va);
         k.mms.setPte(mm, va, PteCodec.zero(VmaFlags.prot(vma).readable(), VmaFlags.mte(vma)));
@@ -89,9 +89,9 @@ public class ZeroPage extends KernelPath {
     }
 
     private @Nullable Rejection remapGuard(int mm, @VpnNo int va) {
-        Rejection no = migrate.canBeginRemap(mm, va);
-        if (no != null) {
-            return no;
+        Rejection rejection = migrate.canBeginRemap(mm, va);
+        if (rejection != null) {
+            return rejection;
         }
         @PfnNo int pfn = PteCodec.migrationPfn(k.mms.pte(mm, va));
         if (k.frames.large(pfn)) {
@@ -103,8 +103,8 @@ public class ZeroPage extends KernelPath {
         if (k.cache.holds(pfn)) {
             return Rejection.FILE_BACKED;
         }
-        no = k.guards.notLocked(mm, va, 1);
-        return no == null && !isUnused(pfn) ? Rejection.DIFFERENT : no;
+        rejection = k.guards.notLocked(mm, va, 1);
+        return rejection == null && !isUnused(pfn) ? Rejection.DIFFERENT : rejection;
     }
 
     /** {@code pages_identical} with the zero page: a tagged page is equal to no other. */

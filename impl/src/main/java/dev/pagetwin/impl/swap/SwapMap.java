@@ -296,12 +296,12 @@ public final class SwapMap {
         return wrong.isEmpty() ? miscounted(inSlotCache, slotCacheCounts, "are in the swap slot cache") : wrong;
     }
 
-    private String miscounted(byte[] bytes, int[] counts, String which) {
+    private String miscounted(byte[] bytes, int[] counts, String label) {
         int[] counted = new int[counts.length];
         count(bytes, counted);
         for (int device = 0; device < counts.length; device++) {
             if (counts[device] != counted[device]) {
-                return "swap device " + device + ": counts " + counts[device] + " slots that " + which + ", has "
+                return "swap device " + device + ": counts " + counts[device] + " slots that " + label + ", has "
                         + counted[device];
             }
         }

@@ -67,16 +67,19 @@ class OwnDesignTest {
 
     @Test
     void tagsSurviveInAUserDefinedStore() {
-        Kernel k = new Kernel(new Geometry(1, 1, 1, 1, 2), new Tuning(false, true), new OwnStore());
+        Kernel k = new Kernel(
+                new Geometry(1, 1, 1, 1, 2),
+                new Tuning(/* slotCache= */ false, /* syncDevice= */ true),
+                new OwnStore());
         k.mmap.mmap(0, 0, 1, Prot.RW, true);
-        k.fault.fault(0, 0, true, 0);
+        k.fault.fault(0, 0, /* write= */ true, 0);
         k.stg.stg(0, 0, 1, 6);
         k.reclaim.addToSwap(0, 0);
-        k.reclaim.unmap(0, 0, false, false);
-        k.reclaim.writeback(0, false);
-        assertThat(k.reclaim.drop(0, false)).isEqualTo(ResultCode.OK);
+        k.reclaim.unmap(0, 0, /* dupFails= */ false, /* tagallocFails= */ false);
+        k.reclaim.writeback(0, /* tagallocFails= */ false);
+        assertThat(k.reclaim.drop(0, /* busy= */ false)).isEqualTo(ResultCode.OK);
         k.swapIn.lookup(0, 0);
-        k.swapIn.read(0, 0, true);
+        k.swapIn.read(0, 0, /* bypass= */ true);
         k.swapIn.map(0);
         assertThat(k.ldg.ldg(0, 0, 1)).isEqualTo(ResultCode.value(6));
         k.view().leakedTags(hasLeakedTags -> assertThat(hasLeakedTags).isNull());
@@ -84,7 +87,10 @@ class OwnDesignTest {
 
     @Test
     void aDesignThatDoesNotSaveItsStateSaysSo() {
-        Kernel k = new Kernel(new Geometry(1, 1, 1, 1, 2), new Tuning(false, true), new OwnStore());
+        Kernel k = new Kernel(
+                new Geometry(1, 1, 1, 1, 2),
+                new Tuning(/* slotCache= */ false, /* syncDevice= */ true),
+                new OwnStore());
         assertThat(k.canSnapshot()).isFalse();
         assertThatThrownBy(k::snapshot)
                 .isInstanceOf(UnsupportedOperationException.class)

@@ -32,8 +32,8 @@ class BulkAtScaleTest {
     @CsvSource({"70000, 256", "6300, 1024"})
     void bulkCallsMatchTheirStepsAndPreserveEveryPage(int pages, int granules) {
         Geometry geometry = new Geometry(2, 2 * pages, 2 * pages, pages, granules);
-        batched = new Kernel(geometry, new Tuning(true, true), new MteSwapTags());
-        stepped = new Kernel(geometry, new Tuning(true, true), new MteSwapTags());
+        batched = new Kernel(geometry, new Tuning(/* slotCache= */ true, /* syncDevice= */ true), new MteSwapTags());
+        stepped = new Kernel(geometry, new Tuning(/* slotCache= */ true, /* syncDevice= */ true), new MteSwapTags());
         Bulk bulk = batched.bulk();
         StepByStep steps = new StepByStep(stepped);
 

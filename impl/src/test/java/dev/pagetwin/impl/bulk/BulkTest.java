@@ -104,7 +104,7 @@ class BulkTest {
             Kernel whole = new Kernel(g, tuning, design.get());
             Kernel steps = new Kernel(g, tuning, design.get());
             boolean populates = random.nextBoolean();
-            Numbers last = Numbers.of(g, random, 1, false);
+            Numbers last = Numbers.of(g, random, 1, /* first= */ false);
             RandomSteps before = new RandomSteps(g, random.nextLong());
             for (int j = 0; j < casesEach; j++) {
                 boolean fresh = populates && j < 2;
@@ -141,10 +141,10 @@ class BulkTest {
             for (int i = 0; i < 3 * g.vas(); i++) {
                 k.zap.zap(mm);
                 k.mremap.clear(mm);
-                k.mremap.movePte(mm, false);
+                k.mremap.movePte(mm, /* tableFails= */ false);
                 k.mprotect.clearTags(mm);
                 k.mprotect.changePte(mm);
-                k.fork.copyPte(mm, false);
+                k.fork.copyPte(mm, /* dupFails= */ false);
                 k.cow.map(mm);
                 k.swapIn.map(mm);
                 k.swapIn.retry(mm);
@@ -258,7 +258,7 @@ class BulkTest {
     @Test
     void forkAndExitOfManyPagesAllocateNothing() {
         Geometry g = new Geometry(2, PAGES, PAGES, 1, 256);
-        Kernel k = new Kernel(g, new Tuning(false, false), new MteSwapTags());
+        Kernel k = new Kernel(g, new Tuning(/* slotCache= */ false, /* syncDevice= */ false), new MteSwapTags());
         Bulk bulk = k.bulk();
         assertThat(k.mmap.mmap(0, 0, PAGES, Prot.RW, true)).isEqualTo(ResultCode.OK);
         assertThat(bulk.populate(0, 0, PAGES, 0, 7)).isEqualTo(ResultCode.OK);
@@ -280,7 +280,7 @@ class BulkTest {
     void ordinaryPtesAreProcessedInBlocks() {
         Geometry g = new Geometry(2, PAGES, PAGES, PAGES, 256);
         ArchHooks design = new MteSwapTags();
-        Core core = new Core(g, new Tuning(false, false), design, Paths.REFERENCE);
+        Core core = new Core(g, new Tuning(/* slotCache= */ false, /* syncDevice= */ false), design, Paths.REFERENCE);
         design.attach(core.tagAccess);
         Set<Guarantee> guarantees = Guarantee.of(design);
         MapRuns mapRuns = new MapRuns(core, guarantees);
@@ -320,7 +320,10 @@ class BulkTest {
     })
     void uniformPtesTakeTheFastPath(Call call, long batched) {
         int n = 10_000;
-        Kernel k = new Kernel(new Geometry(2, 2 * n, 2 * n, n, 4), new Tuning(false, false), new MteSlab());
+        Kernel k = new Kernel(
+                new Geometry(2, 2 * n, 2 * n, n, 4),
+                new Tuning(/* slotCache= */ false, /* syncDevice= */ false),
+                new MteSlab());
         Bulk bulk = k.bulk();
         assertThat(k.mmap.mmap(0, 0, n, Prot.RW, false)).isEqualTo(ResultCode.OK);
         if (call != Call.POPULATE) {

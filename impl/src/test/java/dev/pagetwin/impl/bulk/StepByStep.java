@@ -32,7 +32,7 @@ final class StepByStep {
     }
 
     long fork(int mm, int child) {
-        return whole(mm, CallKind.FORKING, k.fork.fork(mm, child), () -> k.fork.copyPte(mm, false));
+        return whole(mm, CallKind.FORKING, k.fork.fork(mm, child), () -> k.fork.copyPte(mm, /* dupFails= */ false));
     }
 
     long exit(int mm) {
@@ -57,14 +57,18 @@ final class StepByStep {
                 mm,
                 CallKind.MOVING,
                 firstResult,
-                () -> view.calls().next(mm) == Ids.NO_VPN ? k.mremap.clear(mm) : k.mremap.movePte(mm, false));
+                () -> view.calls().next(mm) == Ids.NO_VPN
+                        ? k.mremap.clear(mm)
+                        : k.mremap.movePte(mm, /* tableFails= */ false));
         return whole(mm, CallKind.ZAPPING, moved, () -> k.zap.zap(mm));
     }
 
     long populate(int mm, int va, int len, int page, int value) {
         for (int i = 0; i < len; i++) {
-            long answer = k.fault.fault(mm, va + i, true, page + i);
-            answer = answer == ResultCode.OK ? k.store.store(mm, va + i, value) : answer;
+            long answer = k.fault.fault(mm, va + i, /* write= */ true, page + i);
+            if (answer == ResultCode.OK) {
+                answer = k.store.store(mm, va + i, value);
+            }
             if (answer != ResultCode.OK) {
                 return answer;
             }
@@ -105,11 +109,12 @@ final class StepByStep {
     }
 
     private boolean reclaimed(int mm, int va, int pfn) {
-        if (k.reclaim.unmap(mm, va, false, false) != ResultCode.OK || view.mapcount(pfn) > 0) {
+        if (k.reclaim.unmap(mm, va, /* dupFails= */ false, /* tagallocFails= */ false) != ResultCode.OK
+                || view.mapcount(pfn) > 0) {
             return false;
         }
         if (view.dirty(pfn)) {
-            if (k.reclaim.writeback(pfn, false) != ResultCode.OK || view.free(pfn)) {
+            if (k.reclaim.writeback(pfn, /* tagallocFails= */ false) != ResultCode.OK || view.free(pfn)) {
                 return false;
             }
             if (view.writeback(pfn)) {
@@ -119,7 +124,7 @@ final class StepByStep {
                 }
             }
         }
-        k.reclaim.drop(pfn, false);
+        k.reclaim.drop(pfn, /* busy= */ false);
         return true;
     }
 
@@ -139,9 +144,11 @@ final class StepByStep {
             int slot = view.pteSlot(mm, at);
             long answer = k.swapIn.lookup(mm, at);
             if (answer == ResultCode.OK && view.calls().page(mm) == Kernel.NONE) {
-                answer = k.swapIn.read(mm, freeFrame(page), false);
+                answer = k.swapIn.read(mm, freeFrame(page), /* bypass= */ false);
             }
-            answer = answer == ResultCode.OK ? k.swapIn.map(mm) : answer;
+            if (answer == ResultCode.OK) {
+                answer = k.swapIn.map(mm);
+            }
             if (answer != ResultCode.OK) {
                 return answer;
             }

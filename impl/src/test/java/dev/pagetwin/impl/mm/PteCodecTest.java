@@ -54,7 +54,7 @@ class PteCodecTest {
                 assertThat(PteCodec.swapOffset(pte)).isEqualTo(slot);
                 assertThat(PteCodec.swapType(pte)).isEqualTo(type);
                 assertThat(PteCodec.swapExclusive(pte)).isEqualTo(exclusive);
-                assertThat(PteCodec.swapShared(pte)).isEqualTo(PteCodec.swap(type, slot, false));
+                assertThat(PteCodec.swapShared(pte)).isEqualTo(PteCodec.swap(type, slot, /* exclusive= */ false));
                 assertThat(PteCodec.malformed(pte)).isEmpty();
             }
         }
@@ -75,15 +75,18 @@ class PteCodecTest {
     @Test
     void aWritablePteIsReadOnlyToTheHardwareUntilItIsDirty() {
         long rdonly = 1L << 7;
-        assertThat(PteCodec.present(3, Prot.RW, false, false) & rdonly).isNotZero();
-        assertThat(PteCodec.present(3, Prot.RW, false, true) & rdonly).isZero();
-        assertThat(PteCodec.present(3, Prot.RO, false, true) & rdonly).isNotZero();
+        assertThat(PteCodec.present(3, Prot.RW, /* tagged= */ false, /* dirty= */ false) & rdonly)
+                .isNotZero();
+        assertThat(PteCodec.present(3, Prot.RW, /* tagged= */ false, /* dirty= */ true) & rdonly)
+                .isZero();
+        assertThat(PteCodec.present(3, Prot.RO, /* tagged= */ false, /* dirty= */ true) & rdonly)
+                .isNotZero();
     }
 
     @Test
     void makingDirtyChangesNothingElse() {
         everyPresent((pte, pfn, prot, tagged, dirty) ->
-                assertThat(PteCodec.mkDirty(pte)).isEqualTo(PteCodec.present(pfn, prot, tagged, true)));
+                assertThat(PteCodec.mkDirty(pte)).isEqualTo(PteCodec.present(pfn, prot, tagged, /* dirty= */ true)));
     }
 
     @Test
@@ -156,14 +159,15 @@ class PteCodecTest {
     @Test
     void nothingElseIsAMigrationEntry() {
         assertThat(PteCodec.isMigration(PteCodec.NONE)).isFalse();
-        assertThat(PteCodec.isMigration(PteCodec.swap(0, 3, true))).isFalse();
+        assertThat(PteCodec.isMigration(PteCodec.swap(0, 3, /* exclusive= */ true)))
+                .isFalse();
         everyPresent((pte, pfn, prot, tagged, dirty) ->
                 assertThat(PteCodec.isMigration(pte)).isFalse());
     }
 
     @Test
     void theReservedMarkerIsMalformed() {
-        long entry = PteCodec.migration(3, PteCodec.MIGRATION_WRITE, true);
+        long entry = PteCodec.migration(3, PteCodec.MIGRATION_WRITE, /* dirty= */ true);
         assertThat(PteCodec.malformed(entry | 1L << 44)).as("young").isNotEmpty();
     }
 
@@ -188,28 +192,31 @@ class PteCodecTest {
 
     @Test
     void onlyAProtNonePresentPteWaits() {
-        long waits = PteCodec.waiting(PteCodec.present(3, Prot.RW, true, true))
-                & ~PteCodec.present(3, Prot.NONE, true, true);
+        long waits = PteCodec.waiting(PteCodec.present(3, Prot.RW, /* tagged= */ true, /* dirty= */ true))
+                & ~PteCodec.present(3, Prot.NONE, /* tagged= */ true, /* dirty= */ true);
         assertThat(Long.bitCount(waits & ~(1L << 10)))
                 .as("one bit says so, beside AF")
                 .isEqualTo(1);
         long bit = waits & ~(1L << 10);
-        assertThat(PteCodec.malformed(PteCodec.present(3, Prot.RO, true, false) | bit))
+        assertThat(PteCodec.malformed(PteCodec.present(3, Prot.RO, /* tagged= */ true, /* dirty= */ false) | bit))
                 .isNotEmpty();
-        assertThat(PteCodec.malformed(PteCodec.zero(true, true) | bit)).isNotEmpty();
-        assertThat(PteCodec.isWaiting(PteCodec.swap(0, 3, true))).isFalse();
+        assertThat(PteCodec.malformed(PteCodec.zero(/* readable= */ true, /* tagged= */ true) | bit))
+                .isNotEmpty();
+        assertThat(PteCodec.isWaiting(PteCodec.swap(0, 3, /* exclusive= */ true)))
+                .isFalse();
     }
 
     @Test
     void bitsThatContradictEachOtherAreMalformed() {
-        long good = PteCodec.present(3, Prot.RO, true, false);
+        long good = PteCodec.present(3, Prot.RO, /* tagged= */ true, /* dirty= */ false);
         assertThat(PteCodec.malformed(good & ~(1L << 10))).as("AF").isEmpty();
         assertThat(PteCodec.malformed(good | 1L << 50)).isNotEmpty();
         assertThat(PteCodec.malformed(good | 1L << 52)).as("CONT").isEmpty();
-        long closed = PteCodec.present(3, Prot.NONE, true, false);
+        long closed = PteCodec.present(3, Prot.NONE, /* tagged= */ true, /* dirty= */ false);
         assertThat(PteCodec.malformed(closed | 1L << 52)).as("CONT, not valid").isNotEmpty();
         assertThat(PteCodec.malformed(good & ~(1L << 7))).isNotEmpty();
-        assertThat(PteCodec.malformed(PteCodec.swap(0, 3, false) | 1L << 1)).isNotEmpty();
+        assertThat(PteCodec.malformed(PteCodec.swap(0, 3, /* exclusive= */ false) | 1L << 1))
+                .isNotEmpty();
     }
 
     @Test

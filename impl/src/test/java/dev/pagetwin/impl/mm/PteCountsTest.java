@@ -13,11 +13,11 @@ class PteCountsTest {
 
     private static final long[] ENTRIES = {
         PteCodec.NONE,
-        PteCodec.present(Ids.pfn(3), Prot.RW, true, true),
-        PteCodec.present(Ids.pfn(4), Prot.NONE, false, false),
-        PteCodec.zero(true, false),
-        PteCodec.swap(0, 5, false),
-        PteCodec.migration(Ids.pfn(6), PteCodec.MIGRATION_READ, false)
+        PteCodec.present(Ids.pfn(3), Prot.RW, /* tagged= */ true, /* dirty= */ true),
+        PteCodec.present(Ids.pfn(4), Prot.NONE, /* tagged= */ false, /* dirty= */ false),
+        PteCodec.zero(/* readable= */ true, /* tagged= */ false),
+        PteCodec.swap(0, 5, /* exclusive= */ false),
+        PteCodec.migration(Ids.pfn(6), PteCodec.MIGRATION_READ, /* dirty= */ false)
     };
 
     @Test

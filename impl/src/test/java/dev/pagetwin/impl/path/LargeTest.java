@@ -24,7 +24,7 @@ class LargeTest {
 
     /** Data i and tag i + 1 at each va i from 1 to 3; va 0 and its page are without tags. */
     private static Kernel owner() {
-        Kernel k = new Kernel(SMALL, new Tuning(false, true), new MteSwapTags());
+        Kernel k = new Kernel(SMALL, new Tuning(/* slotCache= */ false, /* syncDevice= */ true), new MteSwapTags());
         ok(k.mmap.mmap(0, 0, 4, Prot.RW, false));
         ok(k.large.fault(0, 0, 2, 4));
         ok(k.mprotect.mprotect(0, 1, 3, Prot.RW, true));
@@ -45,7 +45,7 @@ class LargeTest {
         Kernel k = owner();
         ok(k.reclaim.addToSwap(6, 0));
         for (int va = 0; va < 4; va++) {
-            ok(k.reclaim.unmap(0, va, false, false));
+            ok(k.reclaim.unmap(0, va, /* dupFails= */ false, /* tagallocFails= */ false));
         }
         k.checkRep();
         return k;
@@ -86,14 +86,14 @@ class LargeTest {
     @Test
     void thePagesAreSwappedInOneByOne() {
         Kernel k = unmapped();
-        ok(k.reclaim.writeback(7, false));
+        ok(k.reclaim.writeback(7, /* tagallocFails= */ false));
         assertThat(kept(k, 0)).isFalse();
         assertThat(kept(k, 3)).isTrue();
-        ok(k.reclaim.drop(5, false));
+        ok(k.reclaim.drop(5, /* busy= */ false));
         k.checkRep();
         for (int va = 0; va < 4; va++) {
             ok(k.swapIn.lookup(0, va));
-            ok(k.swapIn.read(0, va, false));
+            ok(k.swapIn.read(0, va, /* bypass= */ false));
             ok(k.swapIn.map(0));
         }
         k.checkRep();
@@ -105,7 +105,7 @@ class LargeTest {
         Kernel k = unmapped();
         ok(k.reclaim.putback(4));
         ok(k.migrate.isolate(5));
-        ok(k.split.split(6, false, 0, false));
+        ok(k.split.split(6, /* busy= */ false, 0, /* uneven= */ false));
         k.checkRep();
         KernelView view = k.view();
         for (int i = 0; i < 4; i++) {
@@ -134,7 +134,7 @@ class LargeTest {
     @Test
     void aCollapseCopiesDataAndTags() {
         Kernel k = owner();
-        ok(k.collapse.collapse(0, 2, 1, 0, false));
+        ok(k.collapse.collapse(0, 2, 1, 0, /* busy= */ false));
         k.checkRep();
         assertThat(k.load.load(0, 3)).isEqualTo(ResultCode.rejected(Rejection.PTE_LOCKED));
         ok(k.collapse.copy(0));

@@ -30,9 +30,9 @@ class MigrateTest {
 
     /** A kernel in which mm 0 has stored tag 7 and data 3 in frame 0. */
     private static Kernel tagged(MteSwapTags design) {
-        Kernel k = new Kernel(SMALL, new Tuning(false, true), design);
+        Kernel k = new Kernel(SMALL, new Tuning(/* slotCache= */ false, /* syncDevice= */ true), design);
         ok(k.mmap.mmap(0, 0, 1, Prot.RW, true));
-        ok(k.fault.fault(0, 0, true, 0));
+        ok(k.fault.fault(0, 0, /* write= */ true, 0));
         ok(k.stg.stg(0, 0, 2, 7));
         ok(k.store.store(0, 0, 3));
         return k;
@@ -50,7 +50,7 @@ class MigrateTest {
     private static void move(Kernel k) {
         ok(k.migrate.copy(0, 1));
         k.checkRep();
-        ok(k.migrate.move(0, false));
+        ok(k.migrate.move(0, /* busy= */ false));
         k.checkRep();
     }
 
@@ -82,7 +82,7 @@ class MigrateTest {
         assertThat(view.lock(1)).isEqualTo(FolioLock.DESTINATION);
         assertThat(view.migrationTo(0)).isEqualTo(1);
         assertThat(view.moved(0)).isFalse();
-        ok(k.migrate.move(0, false));
+        ok(k.migrate.move(0, /* busy= */ false));
         assertThat(view.moved(0)).isTrue();
     }
 
@@ -90,7 +90,7 @@ class MigrateTest {
     void aFailedMoveIsTriedAgainOrGivenUp() {
         Kernel k = unmapped();
         ok(k.migrate.copy(0, 1));
-        assertThat(k.migrate.move(0, true)).isEqualTo(ResultCode.failed(Errno.EAGAIN));
+        assertThat(k.migrate.move(0, /* busy= */ true)).isEqualTo(ResultCode.failed(Errno.EAGAIN));
         ok(k.migrate.copy(0, 1));
         refused(k.migrate.remap(0, 0), Rejection.NOT_MOVED);
         ok(k.migrate.undo(0));
@@ -106,15 +106,15 @@ class MigrateTest {
     void anExtraReferenceFailsTheMove() {
         Kernel k = tagged(new MteSwapTags());
         ok(k.fork.fork(0, 1));
-        ok(k.fork.copyPte(0, false));
-        ok(k.cow.copy(1, 0, 2, false));
+        ok(k.fork.copyPte(0, /* dupFails= */ false));
+        ok(k.cow.copy(1, 0, 2, /* busy= */ false));
         ok(k.migrate.isolate(0));
         ok(k.migrate.unmap(0, 0));
         ok(k.migrate.unmap(1, 0));
         ok(k.migrate.copy(0, 1));
-        assertThat(k.migrate.move(0, false)).isEqualTo(ResultCode.failed(Errno.EAGAIN));
+        assertThat(k.migrate.move(0, /* busy= */ false)).isEqualTo(ResultCode.failed(Errno.EAGAIN));
         assertThat(k.cow.map(1)).isEqualTo(ResultCode.failed(Errno.EAGAIN));
-        ok(k.migrate.move(0, false));
+        ok(k.migrate.move(0, /* busy= */ false));
         k.checkRep();
     }
 
@@ -122,7 +122,7 @@ class MigrateTest {
     void theSlotMovesWithThePage() {
         Kernel k = tagged(new MteSwapTags());
         ok(k.reclaim.addToSwap(0, 0));
-        ok(k.reclaim.unmap(0, 0, false, false));
+        ok(k.reclaim.unmap(0, 0, /* dupFails= */ false, /* tagallocFails= */ false));
         ok(k.reclaim.putback(0));
         ok(k.migrate.isolate(0));
         move(k);

@@ -36,14 +36,15 @@ class OverriddenPathTest {
 
     @Test
     void unuseWithoutRestoreLosesTags() {
-        Kernel k = new Kernel(SMALL, new Tuning(true, true), new MteSwapTags(), FORGETS_RESTORE);
+        Kernel k = new Kernel(
+                SMALL, new Tuning(/* slotCache= */ true, /* syncDevice= */ true), new MteSwapTags(), FORGETS_RESTORE);
         k.mmap.mmap(0, 0, 1, Prot.RW, true);
-        k.fault.fault(0, 0, true, 0);
+        k.fault.fault(0, 0, /* write= */ true, 0);
         k.stg.stg(0, 0, 0, 7);
         k.reclaim.addToSwap(0, 0);
-        k.reclaim.unmap(0, 0, false, false);
-        k.reclaim.writeback(0, false);
-        k.reclaim.drop(0, false);
+        k.reclaim.unmap(0, 0, /* dupFails= */ false, /* tagallocFails= */ false);
+        k.reclaim.writeback(0, /* tagallocFails= */ false);
+        k.reclaim.drop(0, /* busy= */ false);
         k.swapoff.swapoff(0);
         k.readahead.readahead(0, 1);
         assertThat(k.unuse.unuse(0, 0)).isEqualTo(ResultCode.OK);
@@ -57,9 +58,10 @@ class OverriddenPathTest {
             core.set(its);
             return new Ptrace(its);
         });
-        Kernel k = new Kernel(SMALL, new Tuning(true, true), new MteSwapTags(), paths);
+        Kernel k =
+                new Kernel(SMALL, new Tuning(/* slotCache= */ true, /* syncDevice= */ true), new MteSwapTags(), paths);
         k.mmap.mmap(0, 0, 1, Prot.RW, true);
-        k.fault.fault(0, 0, true, 0);
+        k.fault.fault(0, 0, /* write= */ true, 0);
         k.stg.stg(0, 0, 0, 7);
         assertThat(k.ptrace.peek(0, 0, 0)).isEqualTo(ResultCode.value(7));
         core.get().frames.clearTagFlags(0);
@@ -68,12 +70,13 @@ class OverriddenPathTest {
 
     @Test
     void aForgottenMapCountIsARepError() {
-        Kernel k = new Kernel(SMALL, new Tuning(true, true), new MteSwapTags(), FORGETS_MAP_COUNT);
+        Kernel k = new Kernel(
+                SMALL, new Tuning(/* slotCache= */ true, /* syncDevice= */ true), new MteSwapTags(), FORGETS_MAP_COUNT);
         k.mmap.mmap(0, 0, 1, Prot.RW, true);
-        k.fault.fault(0, 0, true, 0);
+        k.fault.fault(0, 0, /* write= */ true, 0);
         k.store.store(0, 0, 1);
         k.fork.fork(0, 1);
-        k.fork.copyPte(0, false);
+        k.fork.copyPte(0, /* dupFails= */ false);
         k.exit.exit(1);
         k.checkRep();
         k.zap.zap(1);
@@ -150,7 +153,8 @@ class OverriddenPathTest {
     void checkingACorruptStateThrowsNoOtherException(Paths paths) {
         boolean broken = false;
         for (int seed = 0; seed < 600 || (!broken && seed < 6000); seed++) {
-            Kernel k = new Kernel(SMALL, new Tuning(false, true), new MteSaveAtUnmap(), paths);
+            Kernel k = new Kernel(
+                    SMALL, new Tuning(/* slotCache= */ false, /* syncDevice= */ true), new MteSaveAtUnmap(), paths);
             RandomSteps steps = new RandomSteps(SMALL, seed);
             for (int i = 0; i < 1000; i++) {
                 steps.step(k);

@@ -19,12 +19,13 @@ class PinTest {
     private static final Geometry SMALL = new Geometry(2, 2, 3, 2, 2);
 
     private final List<String> reverted = new ArrayList<>();
-    private final Kernel k = new Kernel(SMALL, new Tuning(false, true), new MteSwapTags() {
-        @Override
-        public void remapOne(int mm, int va, long oldPte, int pfn) {
-            reverted.add("mm " + mm + " va " + va + " pfn " + pfn);
-        }
-    });
+    private final Kernel k =
+            new Kernel(SMALL, new Tuning(/* slotCache= */ false, /* syncDevice= */ true), new MteSwapTags() {
+                @Override
+                public void remapOne(int mm, int va, long oldPte, int pfn) {
+                    reverted.add("mm " + mm + " va " + va + " pfn " + pfn);
+                }
+            });
 
     private void ok(long outcome) {
         assertThat(outcome).isEqualTo(ResultCode.OK);
@@ -33,7 +34,7 @@ class PinTest {
 
     private void pinned() {
         ok(k.mmap.mmap(0, 0, 1, Prot.RW, true));
-        ok(k.fault.fault(0, 0, true, 0));
+        ok(k.fault.fault(0, 0, /* write= */ true, 0));
         ok(k.stg.stg(0, 0, 1, 7));
     }
 
@@ -41,9 +42,10 @@ class PinTest {
     void reclaimRollsBackOnAPinnedPage() {
         pinned();
         ok(k.reclaim.addToSwap(0, 0));
-        ok(k.pin.pin(0, 0, true));
+        ok(k.pin.pin(0, 0, /* write= */ true));
         long before = k.view().pte(0, 0);
-        assertThat(k.reclaim.unmap(0, 0, false, false)).isEqualTo(ResultCode.failed(Errno.EBUSY));
+        assertThat(k.reclaim.unmap(0, 0, /* dupFails= */ false, /* tagallocFails= */ false))
+                .isEqualTo(ResultCode.failed(Errno.EBUSY));
         k.checkRep();
         assertThat(k.view().pte(0, 0)).isEqualTo(before);
         assertThat(k.view().users(0)).isZero();
@@ -54,7 +56,7 @@ class PinTest {
     @Test
     void migrationRollsBackOnAPinnedPage() {
         pinned();
-        ok(k.pin.pin(0, 0, false));
+        ok(k.pin.pin(0, 0, /* write= */ false));
         ok(k.migrate.isolate(0));
         assertThat(k.migrate.unmap(0, 0)).isEqualTo(ResultCode.failed(Errno.EBUSY));
         assertThat(reverted).containsExactly("mm 0 va 0 pfn 0");
@@ -66,7 +68,7 @@ class PinTest {
     void anUnmapThatSucceedsRevertsNothing() {
         pinned();
         ok(k.reclaim.addToSwap(0, 0));
-        ok(k.reclaim.unmap(0, 0, false, false));
+        ok(k.reclaim.unmap(0, 0, /* dupFails= */ false, /* tagallocFails= */ false));
         assertThat(reverted).isEmpty();
         assertThat(k.view().pteSwapExclusive(0, 0)).isTrue();
     }
@@ -74,10 +76,10 @@ class PinTest {
     @Test
     void forkCopiesAPinnedPageWithItsTags() {
         pinned();
-        ok(k.pin.pin(0, 0, true));
+        ok(k.pin.pin(0, 0, /* write= */ true));
         ok(k.dma.dma(0, 0, 5));
         ok(k.fork.fork(0, 1));
-        assertThat(k.fork.copyPte(0, false)).isEqualTo(ResultCode.rejected(Rejection.PINNED));
+        assertThat(k.fork.copyPte(0, /* dupFails= */ false)).isEqualTo(ResultCode.rejected(Rejection.PINNED));
         ok(k.forkCopy.forkCopy(0, 1));
         assertThat(k.load.load(1, 0)).isEqualTo(ResultCode.value(5));
         assertThat(k.ldg.ldg(1, 0, 1)).isEqualTo(ResultCode.value(7));
@@ -89,8 +91,8 @@ class PinTest {
     void aPinOutlivesMunmapAndExit() {
         ok(k.fork.fork(0, 1));
         ok(k.mmap.mmap(1, 0, 1, Prot.RW, true));
-        ok(k.fault.fault(1, 0, true, 2));
-        ok(k.pin.pin(1, 0, true));
+        ok(k.fault.fault(1, 0, /* write= */ true, 2));
+        ok(k.pin.pin(1, 0, /* write= */ true));
         ok(k.munmap.munmap(1, 0, 1));
         ok(k.zap.zap(1));
         assertThat(k.view().free(2)).isFalse();
@@ -103,11 +105,11 @@ class PinTest {
     void unsharingLeavesThePteReadOnly() {
         pinned();
         ok(k.fork.fork(0, 1));
-        ok(k.fork.copyPte(0, false));
-        assertThat(k.pin.pin(1, 0, false)).isEqualTo(ResultCode.rejected(Rejection.NOT_EXCLUSIVE));
-        ok(k.unshare.copy(1, 0, 1, false));
+        ok(k.fork.copyPte(0, /* dupFails= */ false));
+        assertThat(k.pin.pin(1, 0, /* write= */ false)).isEqualTo(ResultCode.rejected(Rejection.NOT_EXCLUSIVE));
+        ok(k.unshare.copy(1, 0, 1, /* busy= */ false));
         ok(k.cow.map(1));
-        ok(k.pin.pin(1, 0, false));
+        ok(k.pin.pin(1, 0, /* write= */ false));
         assertThat(k.view().pteProt(1, 0)).isEqualTo(Prot.RO);
         assertThat(k.dma.dma(1, 0, 5)).isEqualTo(ResultCode.rejected(Rejection.NOT_PERMITTED));
         assertThat(k.ldg.ldg(1, 0, 1)).isEqualTo(ResultCode.value(7));

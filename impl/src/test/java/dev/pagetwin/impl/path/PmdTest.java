@@ -23,7 +23,7 @@ class PmdTest {
 
     /** Data i and tag i + 1 at each page i of it. */
     private static Kernel owner() {
-        Kernel k = new Kernel(SMALL, new Tuning(false, true), new MteSwapTags());
+        Kernel k = new Kernel(SMALL, new Tuning(/* slotCache= */ false, /* syncDevice= */ true), new MteSwapTags());
         ok(k.mmap.mmap(0, FIRST, 4, Prot.RW, true));
         ok(k.pmd.fault(0, FIRST, 4));
         for (int i = 0; i < 4; i++) {
@@ -56,9 +56,9 @@ class PmdTest {
     @Test
     void aSplitTakesAReferenceForEachMappingAndKeepsThePages() {
         Kernel k = owner();
-        ok(k.pmd.split(0, FIRST, false));
+        ok(k.pmd.split(0, FIRST, /* freeze= */ false));
         assertThat(k.view().refcount(4)).isEqualTo(4);
-        assertThat(k.pmd.split(0, FIRST, false)).isEqualTo(ResultCode.rejected(Rejection.NOT_PMD_MAPPED));
+        assertThat(k.pmd.split(0, FIRST, /* freeze= */ false)).isEqualTo(ResultCode.rejected(Rejection.NOT_PMD_MAPPED));
         readsBack(k, 0, FIRST);
     }
 
@@ -88,13 +88,13 @@ class PmdTest {
     void mremapMovesAPmdWholeOnlyIfAligned() {
         Kernel k = owner();
         ok(k.mremap.mremap(0, FIRST, 4, 4, 8));
-        ok(k.mremap.movePte(0, false));
+        ok(k.mremap.movePte(0, /* tableFails= */ false));
         assertThat(k.view().pteHuge(0, 8)).isTrue();
         readsBack(k, 0, 8);
         ok(k.mremap.mremap(0, 8, 4, 4, 14));
         assertThat(k.view().pteHuge(0, 8)).isFalse();
         for (int i = 0; i < 4; i++) {
-            ok(k.mremap.movePte(0, false));
+            ok(k.mremap.movePte(0, /* tableFails= */ false));
         }
         readsBack(k, 0, 14);
     }
@@ -103,11 +103,11 @@ class PmdTest {
     void forkSharesAPmdAndAWriteSplitsItWhileShared() {
         Kernel k = owner();
         ok(k.fork.fork(0, 1));
-        ok(k.fork.copyPte(0, false));
+        ok(k.fork.copyPte(0, /* dupFails= */ false));
         readsBack(k, 1, FIRST);
         assertThat(k.view().refcount(4)).isEqualTo(2);
         assertThat(k.pmd.reuse(0, FIRST)).isEqualTo(ResultCode.rejected(Rejection.SHARED));
-        assertThat(k.cow.copy(0, FIRST + 1, 0, false)).isEqualTo(ResultCode.rejected(Rejection.PMD_MAPPED));
+        assertThat(k.cow.copy(0, FIRST + 1, 0, /* busy= */ false)).isEqualTo(ResultCode.rejected(Rejection.PMD_MAPPED));
         ok(k.exit.exit(1));
         ok(k.zap.zap(1));
         ok(k.pmd.reuse(0, FIRST));
@@ -123,7 +123,7 @@ class PmdTest {
         k.checkRep();
         assertThat(k.view().mapcount(4)).isZero();
         ok(k.migrate.copy(4, 8));
-        ok(k.migrate.move(4, false));
+        ok(k.migrate.move(4, /* busy= */ false));
         ok(k.pmd.remap(0, FIRST));
         ok(k.migrate.finish(4));
         assertThat(k.view().pteHuge(0, FIRST)).isTrue();
@@ -135,8 +135,8 @@ class PmdTest {
     void aFrozenPmdIsSplitWithItsFolio() {
         Kernel k = owner();
         ok(k.migrate.isolate(4));
-        ok(k.pmd.split(0, FIRST, true));
-        ok(k.split.split(4, false, 0, false));
+        ok(k.pmd.split(0, FIRST, /* freeze= */ true));
+        ok(k.split.split(4, /* busy= */ false, 0, /* uneven= */ false));
         for (int i = 0; i < 4; i++) {
             ok(k.migrate.remap(0, FIRST + i));
             ok(k.migrate.finish(4 + i));
@@ -149,7 +149,7 @@ class PmdTest {
     void aSnapshotPreservesPmdMappings() {
         Kernel k = owner();
         Snapshot huge = k.snapshot();
-        ok(k.pmd.split(0, FIRST, false));
+        ok(k.pmd.split(0, FIRST, /* freeze= */ false));
         assertThat(k.snapshot()).isNotEqualTo(huge);
         k.restore(huge);
         assertThat(k.view().pteHuge(0, FIRST)).isTrue();

@@ -32,10 +32,10 @@ class ShmemTest {
 
     /** A kernel in which mm 0 has stored tag 7 and data 3 in frame 0, which the file has, too. */
     private static Kernel tagged(ArchHooks design) {
-        Kernel k = new Kernel(SMALL, new Tuning(false, true), design);
+        Kernel k = new Kernel(SMALL, new Tuning(/* slotCache= */ false, /* syncDevice= */ true), design);
         ok(k.shmem.mmap(0, 0, 1, 0, Prot.RW, true));
         ok(k.shmem.add(0, 0));
-        ok(k.shmem.fault(0, 0, true));
+        ok(k.shmem.fault(0, 0, /* write= */ true));
         ok(k.stg.stg(0, 0, 2, 7));
         ok(k.store.store(0, 0, 3));
         return k;
@@ -46,20 +46,20 @@ class ShmemTest {
         Kernel k = tagged(design);
         ok(k.pageout.isolate(0));
         ok(k.pageout.unmap(0, 0));
-        ok(k.pageout.writepage(0, 0, false));
+        ok(k.pageout.writepage(0, 0, /* tagallocFails= */ false));
         k.checkRep();
-        ok(k.reclaim.writeback(0, false));
-        ok(k.reclaim.drop(0, false));
+        ok(k.reclaim.writeback(0, /* tagallocFails= */ false));
+        ok(k.reclaim.drop(0, /* busy= */ false));
         k.checkRep();
         return k;
     }
 
     private static void swapIn(Kernel k) {
         ok(k.shmem.lookup(0, 0));
-        ok(k.swapIn.read(0, 1, false));
+        ok(k.swapIn.read(0, 1, /* bypass= */ false));
         ok(k.shmem.swapIn(0));
         k.checkRep();
-        ok(k.shmem.fault(0, 0, false));
+        ok(k.shmem.fault(0, 0, /* write= */ false));
     }
 
     private static List<String> leakedTags(Kernel k) {
@@ -106,7 +106,7 @@ class ShmemTest {
         ok(k.pageout.isolate(0));
         assertThat(k.view().lock(0)).isEqualTo(FolioLock.PAGEOUT);
         ok(k.pageout.unmap(0, 0));
-        ok(k.pageout.writepage(0, 0, false));
+        ok(k.pageout.writepage(0, 0, /* tagallocFails= */ false));
         assertThat(k.view().lock(0)).isEqualTo(FolioLock.RECLAIM);
         assertThat(k.view().refcount(0)).isEqualTo(2);
     }
@@ -117,10 +117,10 @@ class ShmemTest {
             Kernel k = tagged(design);
             ok(k.pageout.isolate(0));
             ok(k.pageout.unmap(0, 0));
-            assertThat(k.pageout.writepage(0, 0, true)).isEqualTo(ResultCode.failed(Errno.ENOMEM));
+            assertThat(k.pageout.writepage(0, 0, /* tagallocFails= */ true)).isEqualTo(ResultCode.failed(Errno.ENOMEM));
             assertThat(k.view().filePage(0)).isZero();
             assertThat(k.view().slotState(0)).isEqualTo(SlotState.FREE);
-            ok(k.shmem.fault(0, 0, false));
+            ok(k.shmem.fault(0, 0, /* write= */ false));
             assertThat(k.ldg.ldg(0, 0, 2)).isEqualTo(ResultCode.value(7));
         }
     }
@@ -140,7 +140,7 @@ class ShmemTest {
     void aPunchedPageLeavesEveryPageTable() {
         Kernel k = tagged(new MteSwapTags());
         ok(k.fork.fork(0, 1));
-        ok(k.shmem.fault(1, 0, false));
+        ok(k.shmem.fault(1, 0, /* write= */ false));
         ok(k.punch.punch(0));
         k.checkRep();
         assertThat(k.view().free(0)).isTrue();
@@ -153,7 +153,7 @@ class ShmemTest {
         ok(k.fork.fork(0, 1));
         ok(k.munmap.munmap(1, 0, 1));
         ok(k.shmem.mmap(1, 0, 1, 0, Prot.RW, false));
-        ok(k.shmem.fault(1, 0, true));
+        ok(k.shmem.fault(1, 0, /* write= */ true));
         assertThat(k.view().tagState(0)).isEqualTo(TagState.TAGGED);
         assertThat(k.ldg.ldg(1, 0, 2)).isEqualTo(ResultCode.rejected(Rejection.NOT_TAGGED));
         assertThat(k.ldg.ldg(0, 0, 2)).isEqualTo(ResultCode.value(7));
@@ -165,7 +165,7 @@ class ShmemTest {
         ok(k.migrate.isolate(0));
         ok(k.migrate.unmap(0, 0));
         ok(k.migrate.copy(0, 1));
-        ok(k.migrate.move(0, false));
+        ok(k.migrate.move(0, /* busy= */ false));
         k.checkRep();
         assertThat(k.view().filePage(0)).isEqualTo(1);
         ok(k.migrate.remap(0, 0));

@@ -56,7 +56,7 @@ final class ContentInvariants {
             .says("Swap entries, migration entries and shmem preserve the data last stored.")
             .harm("the data that {0} stored at {1} is lost")
             .checkedBy((m, accounting, checks) -> PteWalker.nonPresent(
-                    m, (mm, va, back, stored) -> checks.expect(back.data() == stored.data(), mm, va)));
+                    m, (mm, va, restored, stored) -> checks.expect(restored.data() == stored.data(), mm, va)));
 
     /** Swap, migration, shmem and {@code PROT_NONE} preserve tags, however a design stores them. */
     static final Invariant NO_LOST_TAGS = Invariant.named("NoLostTags")
@@ -64,7 +64,9 @@ final class ContentInvariants {
             .harm("the tags that {0} stored at {1} are lost")
             .checkedBy((m, accounting, checks) -> {
                 PteWalker.nonPresent(
-                        m, (mm, va, back, stored) -> checks.expect(back.tags().equals(stored.tags()), mm, va));
+                        m,
+                        (mm, va, restored, stored) ->
+                                checks.expect(restored.tags().equals(stored.tags()), mm, va));
                 PteWalker.present(m, (mm, va, entry, stored) -> {
                     if (!entry.exposesTags()) {
                         Page page = m.page(entry.page());

@@ -59,9 +59,15 @@ public enum BlockChange {
     private static @Nullable BlockChange of(List<Translation> before, BlockAfterStep left) {
         boolean was = before.stream().anyMatch(Translation::contiguous);
         if (left.contiguous()) {
-            return was ? STAYED_CONT : before.isEmpty() ? INSTALLED_CONT : FOLDED;
+            if (was) {
+                return STAYED_CONT;
+            }
+            return before.isEmpty() ? INSTALLED_CONT : FOLDED;
         }
-        return !was ? null : left.valid().isEmpty() ? CLEARED_WHOLE : UNFOLDED;
+        if (!was) {
+            return null;
+        }
+        return left.valid().isEmpty() ? CLEARED_WHOLE : UNFOLDED;
     }
 
     /** The previous translations of the block's modified PTEs. */

@@ -22,7 +22,10 @@ public enum ContpteRule {
 
     /** The entries in a block, with pages of 2^pageBits bytes, at the level where an entry covers 2^shift bytes. */
     public static int blockSize(int pageBits, int shift) {
-        return pageBits == 12 ? 16 : pageBits == 14 && shift == pageBits ? 128 : 32;
+        if (pageBits == 12) {
+            return 16;
+        }
+        return pageBits == 14 && shift == pageBits ? 128 : 32;
     }
 
     public String title() {

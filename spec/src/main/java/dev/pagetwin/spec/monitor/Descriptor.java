@@ -28,7 +28,19 @@ public record Descriptor(
 
     /** An entry that points to the table in this frame. */
     public static Descriptor ofTable(long frame) {
-        return new Descriptor(frame, true, false, false, false, false, false, false, false, false, false, 0);
+        return new Descriptor(
+                frame,
+                /* table= */ true,
+                /* contiguous= */ false,
+                /* tagged= */ false,
+                /* user= */ false,
+                /* executable= */ false,
+                /* writable= */ false,
+                /* dirty= */ false,
+                /* softwareDirty= */ false,
+                /* young= */ false,
+                /* special= */ false,
+                0);
     }
 
     /** Whether a TLB may hold both for one address. Arm lets memory change between tagged and untagged in place. */
@@ -64,6 +76,17 @@ public record Descriptor(
     /** Without the access flag and {@code PTE_DIRTY}, whose changes need no flush. */
     Descriptor old() {
         return new Descriptor(
-                frame, table, contiguous, tagged, user, executable, writable, dirty, false, false, special, attributes);
+                frame,
+                table,
+                contiguous,
+                tagged,
+                user,
+                executable,
+                writable,
+                dirty,
+                /* softwareDirty= */ false,
+                /* young= */ false,
+                special,
+                attributes);
     }
 }

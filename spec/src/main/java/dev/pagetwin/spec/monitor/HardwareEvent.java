@@ -69,15 +69,15 @@ public sealed interface HardwareEvent {
             implements HardwareEvent {
         /** Whether any PTE has {@code PTE_CONT}. */
         boolean contiguous() {
-            return entries.stream().anyMatch(one -> one != null && one.contiguous());
+            return entries.stream().anyMatch(entry -> entry != null && entry.contiguous());
         }
 
         /** The valid PTEs. */
         List<Translation> valid() {
             List<Translation> valid = new ArrayList<>();
-            for (@Nullable Translation one : entries) {
-                if (one != null) {
-                    valid.add(one);
+            for (@Nullable Translation entry : entries) {
+                if (entry != null) {
+                    valid.add(entry);
                 }
             }
             return valid;

@@ -81,7 +81,7 @@ public sealed interface MmuEvent {
     /** A thread returned to user space. {@code succeeded} has a meaning only after {@link Revoking}. */
     record Returned(int asid, long thread, boolean succeeded) implements MmuEvent {
         public Returned(int asid, long thread) {
-            this(asid, thread, true);
+            this(asid, thread, /* succeeded= */ true);
         }
     }
 
@@ -104,5 +104,5 @@ public sealed interface MmuEvent {
     record Recycled(long frame, long frames) implements MmuEvent {}
 
     /** Tags of a frame were written; {@code all} if by the instructions that initialise or restore whole pages. */
-    record TagsFilled(long frame, boolean all, long thread) implements MmuEvent {}
+    record TagsFilled(long frame, boolean wholePage, long thread) implements MmuEvent {}
 }

@@ -15,7 +15,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Applies the {@link MmuRule}s to a step of the model: one thread, atomic PTE accesses, and flushes with their barriers. */
 final class ModelTlbs {
-    private static final Barrier DSB = new Barrier(true, false, 0);
+    private static final Barrier DSB = new Barrier(/* full= */ true, /* local= */ false, 0);
 
     private ModelTlbs() {}
 
@@ -42,7 +42,13 @@ final class ModelTlbs {
                 long end = flush.last().index() + 1;
                 events.add(DSB);
                 events.add(new Invalidated(
-                        flush.mm().index(), flush.first().index(), end, Invalidated.ANY, true, false, 0));
+                        flush.mm().index(),
+                        flush.first().index(),
+                        end,
+                        Invalidated.ANY,
+                        /* lastLevel= */ true,
+                        /* local= */ false,
+                        0));
                 events.add(DSB);
             }
         }
@@ -51,7 +57,7 @@ final class ModelTlbs {
 
     static Stored stored(PteWritten written, int block) {
         Entry entry = new Entry(written.mm().index(), written.va().index(), 1, block);
-        return new Stored(entry, descriptor(written.was()), descriptor(written.now()), true, 1, 0);
+        return new Stored(entry, descriptor(written.was()), descriptor(written.now()), /* atomic= */ true, 1, 0);
     }
 
     static @Nullable Descriptor descriptor(@Nullable Translation pte) {
@@ -59,16 +65,16 @@ final class ModelTlbs {
                 ? null
                 : new Descriptor(
                         pte.page().index(),
-                        false,
+                        /* table= */ false,
                         pte.contiguous(),
                         pte.tagged(),
-                        true,
-                        false,
+                        /* user= */ true,
+                        /* executable= */ false,
                         pte.writable(),
                         pte.writes(),
                         pte.dirty(),
-                        true,
-                        false,
+                        /* young= */ true,
+                        /* special= */ false,
                         0);
     }
 }

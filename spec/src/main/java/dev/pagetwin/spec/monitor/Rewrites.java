@@ -26,7 +26,7 @@ final class Rewrites {
 
     void apply(MmuEvent event) {
         if (event instanceof Stored store) {
-            sections.computeIfAbsent(store.thread(), any -> new Section()).store(store);
+            sections.computeIfAbsent(store.thread(), unused -> new Section()).store(store);
         } else if (event instanceof MmuEvent.CleanFolio clean) {
             Section section = sections.get(clean.thread());
             Breach lost = section == null ? null : section.cleaned.remove(clean.frame());
@@ -35,9 +35,9 @@ final class Rewrites {
             }
         } else if (event instanceof MmuEvent.Unlocked unlock) {
             sections.remove(unlock.thread());
-        } else if (event instanceof MmuEvent.Returned back) {
-            sections.remove(back.thread());
-            revokingWrites.remove(back.thread());
+        } else if (event instanceof MmuEvent.Returned returned) {
+            sections.remove(returned.thread());
+            revokingWrites.remove(returned.thread());
         } else if (event instanceof MmuEvent.Revoking call && !call.reads()) {
             revokingWrites.add(call.thread());
         }
@@ -71,9 +71,10 @@ final class Rewrites {
 
         private @Nullable Stored predecessor(long frame) {
             Stored block = removed.get(frame & -largest);
-            return removed.containsKey(frame)
-                    ? removed.get(frame)
-                    : block != null && block.entry().pages() == largest ? block : null;
+            if (removed.containsKey(frame)) {
+                return removed.get(frame);
+            }
+            return block != null && block.entry().pages() == largest ? block : null;
         }
 
         private void compare(Stored old, Descriptor was, Stored store, Descriptor now) {

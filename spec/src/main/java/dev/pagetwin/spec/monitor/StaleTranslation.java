@@ -84,26 +84,28 @@ final class StaleTranslation {
     }
 
     /** Whether a TLB could then hold two translations of one address. A table conflicts only in its own place. */
-    boolean conflictsWith(Entry entry, Descriptor made) {
+    boolean conflictsWith(Entry entry, Descriptor installed) {
         Entry own = store.entry();
         if (own.asid() != entry.asid()) {
             return false;
         }
         if (own.page() == entry.page() && own.pages() == entry.pages()) {
-            return !held.mapsLike(made);
+            return !held.mapsLike(installed);
         }
         long old = own.reach(held);
-        long now = entry.reach(made);
-        return old != now && (own.page() ^ entry.page()) < Math.max(old, now) && !(old > now ? held : made).table();
+        long now = entry.reach(installed);
+        return old != now
+                && (own.page() ^ entry.page()) < Math.max(old, now)
+                && !(old > now ? held : installed).table();
     }
 
     /** Whether its thread has cleared a contiguous block, and now gives the same frames other permissions. */
-    boolean isSetAgainBy(long thread, Descriptor made) {
+    boolean isSetAgainBy(long thread, Descriptor installed) {
         return held.contiguous()
                 && store.now() == null
                 && store.thread() == thread
-                && held.mapsLike(made)
-                && !held.permitsLike(made);
+                && held.mapsLike(installed)
+                && !held.permitsLike(installed);
     }
 
     /** Only for a cleared PTE: a walk skips an empty upper entry without its lock. */
@@ -122,15 +124,15 @@ final class StaleTranslation {
     }
 
     /** The condition of {@link Exemption#DEFERRED_FLUSH}. */
-    boolean mayOutlast(Stored fill, Descriptor made) {
-        boolean losesWrites = contentsKept && held.dirty() && !differsOnlyInSize(fill.entry(), made);
+    boolean mayOutlast(Stored fill, Descriptor installed) {
+        boolean losesWrites = contentsKept && held.dirty() && !differsOnlyInSize(fill.entry(), installed);
         return store.thread() != fill.thread() && store.now() == null && !losesWrites;
     }
 
     /** Whether both map the same memory, in pieces of another size. */
-    boolean differsOnlyInSize(Entry entry, Descriptor made) {
-        return held.table() != made.table()
-                || !held.table() && held.frame() - store.entry().page() == made.frame() - entry.page();
+    boolean differsOnlyInSize(Entry entry, Descriptor installed) {
+        return held.table() != installed.table()
+                || !held.table() && held.frame() - store.entry().page() == installed.frame() - entry.page();
     }
 
     /** Whether it leads to one of these frames, which the page table has given up. */

@@ -16,24 +16,26 @@ final class StaleTranslations {
     /** A scan of so many is cheaper than an index. */
     private static final int FEW = 16;
 
-    private final List<StaleTranslation> all = new ArrayList<>();
-    private final Index byBlock = new Index(one -> block(one.store.entry()));
-    private final Index byFrame = new Index(one -> one.held.frame() / FEW);
+    private final List<StaleTranslation> translations = new ArrayList<>();
+    private final Index byBlock = new Index(stale -> block(stale.store.entry()));
+    private final Index byFrame = new Index(stale -> stale.held.frame() / FEW);
 
     /** The events that would change nothing if they came again. */
     private final Set<MmuEvent> applied = new HashSet<>();
 
-    void add(StaleTranslation one) {
-        all.add(one);
+    void add(StaleTranslation stale) {
+        translations.add(stale);
         applied.clear();
     }
 
     void invalidate(Invalidated tlbi) {
         boolean own = tlbi.asid() == Invalidated.ANY
-                || tlbi.asid() == all.get(0).store.entry().asid();
+                || tlbi.asid() == translations.get(0).store.entry().asid();
         // The flush of another address space matters only to the report of those that have seen no other.
-        for (int i = all.size() - 1; i >= 0 && (own || !all.get(i).sawTlbi()); i--) {
-            all.get(i).invalidate(tlbi);
+        for (int i = translations.size() - 1;
+                i >= 0 && (own || !translations.get(i).sawTlbi());
+                i--) {
+            translations.get(i).invalidate(tlbi);
         }
         if (own) {
             applied.clear();
@@ -41,33 +43,40 @@ final class StaleTranslations {
     }
 
     void idle(MmuEvent.Idle idle) {
-        for (int i = all.size() - 1; i >= 0 && all.get(i).idle == null; i--) {
-            all.get(i).idle = idle;
+        for (int i = translations.size() - 1; i >= 0 && translations.get(i).idle == null; i--) {
+            translations.get(i).idle = idle;
             applied.clear();
         }
     }
 
     /** Removes those that an event ends, and returns whether none is left. */
     boolean drain(MmuEvent event, Predicate<StaleTranslation> ends) {
-        if ((all.size() <= FEW || applied.add(event)) && all.removeIf(one -> one.restored || ends.test(one))) {
+        if ((translations.size() <= FEW || applied.add(event))
+                && translations.removeIf(stale -> stale.restored || ends.test(stale))) {
             byBlock.clear();
             byFrame.clear();
         }
-        return all.isEmpty();
+        return translations.isEmpty();
     }
 
     List<StaleTranslation> matching(Predicate<StaleTranslation> wanted) {
-        return all.stream().filter(one -> !one.restored && wanted.test(one)).toList();
+        return translations.stream()
+                .filter(stale -> !stale.restored && wanted.test(stale))
+                .toList();
     }
 
     /** At least those that may share a TLB entry with this place. */
     List<StaleTranslation> near(Entry entry) {
-        return all.size() <= FEW || entry.pages() > 1 ? all : byBlock.find(all, block(entry), block(entry));
+        return translations.size() <= FEW || entry.pages() > 1
+                ? translations
+                : byBlock.find(translations, block(entry), block(entry));
     }
 
     /** At least those that lead to one of these frames. */
     List<StaleTranslation> reaching(long frame, long frames) {
-        return all.size() <= FEW ? all : byFrame.find(all, frame / FEW, (frame + frames - 1) / FEW);
+        return translations.size() <= FEW
+                ? translations
+                : byFrame.find(translations, frame / FEW, (frame + frames - 1) / FEW);
     }
 
     private static long block(Entry entry) {
@@ -85,14 +94,14 @@ final class StaleTranslations {
             this.key = key;
         }
 
-        List<StaleTranslation> find(List<StaleTranslation> all, long first, long last) {
-            while (size < all.size()) {
-                StaleTranslation one = all.get(size++);
-                if (one.store.entry().pages() > 1) {
-                    upper.add(one);
+        List<StaleTranslation> find(List<StaleTranslation> translations, long first, long last) {
+            while (size < translations.size()) {
+                StaleTranslation stale = translations.get(size++);
+                if (stale.store.entry().pages() > 1) {
+                    upper.add(stale);
                 } else {
-                    ptes.computeIfAbsent(key.applyAsLong(one), any -> new ArrayList<>())
-                            .add(one);
+                    ptes.computeIfAbsent(key.applyAsLong(stale), unused -> new ArrayList<>())
+                            .add(stale);
                 }
             }
             List<StaleTranslation> found = new ArrayList<>(upper);

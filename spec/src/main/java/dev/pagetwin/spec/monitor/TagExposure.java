@@ -49,23 +49,23 @@ final class TagExposure {
             touch(tags.thread(), tags.frame());
             newData.remove(tags.frame());
             Stored early = exposed.remove(tags.frame());
-            if (early != null && tags.all() && early.thread() == tags.thread() && !isZeroPage(early.now())) {
+            if (early != null && tags.wholePage() && early.thread() == tags.thread() && !isZeroPage(early.now())) {
                 checks.add(new Breach(MmuRule.TAGS_BEFORE_MAPPING, early, null, null, tags));
             }
         } else if (event instanceof MmuEvent.Ordered || event instanceof MmuEvent.Barrier dsb && !dsb.local()) {
             unordered = new HashSet<>();
-        } else if (event instanceof Returned back) {
-            for (Long frame : touched.getOrDefault(back.thread(), Set.of())) {
-                newData.computeIfPresent(frame, (any, fill) -> fill.thread() == back.thread() ? null : fill);
-                newTags.computeIfPresent(frame, (any, tags) -> tags.thread() == back.thread() ? null : tags);
-                exposed.computeIfPresent(frame, (any, store) -> store.thread() == back.thread() ? null : store);
+        } else if (event instanceof Returned returned) {
+            for (Long frame : touched.getOrDefault(returned.thread(), Set.of())) {
+                newData.computeIfPresent(frame, (unused, fill) -> fill.thread() == returned.thread() ? null : fill);
+                newTags.computeIfPresent(frame, (unused, tags) -> tags.thread() == returned.thread() ? null : tags);
+                exposed.computeIfPresent(frame, (unused, store) -> store.thread() == returned.thread() ? null : store);
             }
-            touched.remove(back.thread());
+            touched.remove(returned.thread());
         }
     }
 
     private void touch(long thread, long frame) {
-        touched.computeIfAbsent(thread, any -> new HashSet<>()).add(frame);
+        touched.computeIfAbsent(thread, unused -> new HashSet<>()).add(frame);
     }
 
     private boolean isZeroPage(@Nullable Descriptor pte) {

@@ -27,7 +27,7 @@ final class Tlb {
     private final int bbmLevel;
 
     /** By ASID. None is empty. */
-    private final Map<Integer, StaleTranslations> stale = new LinkedHashMap<>();
+    private final Map<Integer, StaleTranslations> staleByAsid = new LinkedHashMap<>();
 
     /** The threads that have made a translation stale since they left user space. */
     private final Set<Long> owing = new HashSet<>();
@@ -52,24 +52,24 @@ final class Tlb {
         if (event instanceof Stored store) {
             store(store);
         } else if (event instanceof Invalidated tlbi) {
-            stale.values().forEach(space -> space.invalidate(tlbi));
+            staleByAsid.values().forEach(space -> space.invalidate(tlbi));
             confirm(tlbi.asid(), breach -> tlbi.names(breach.store().entry()));
         } else if (event instanceof Barrier dsb) {
-            drain(dsb, one -> one.await(dsb));
+            drain(dsb, stale -> stale.await(dsb));
         } else if (event instanceof Filled fill) {
             reuse(fill, fill.frame(), 1);
         } else if (event instanceof MmuEvent.Recycled pages) {
             reuse(pages, pages.frame(), pages.frames());
         } else if (event instanceof MmuEvent.Revoking call) {
-            List<StaleTranslation> owed = staleIn(call.asid(), one -> one.isRevokedBy(call));
+            List<StaleTranslation> owed = staleIn(call.asid(), stale -> stale.isRevokedBy(call));
             awaited.put(call.thread(), new Awaited(call, new HashSet<>(owed)));
         } else if (event instanceof MmuEvent.Placeholder change) {
             replace(change);
-        } else if (event instanceof Returned back) {
-            endCall(back);
-            leaveKernel(back);
+        } else if (event instanceof Returned returned) {
+            endCall(returned);
+            leaveKernel(returned);
         } else if (event instanceof MmuEvent.Idle idle) {
-            stale.values().forEach(space -> space.idle(idle));
+            staleByAsid.values().forEach(space -> space.idle(idle));
         } else if (event instanceof MmuEvent.Ended ended) {
             end(ended.asid());
         }
@@ -80,15 +80,18 @@ final class Tlb {
         Descriptor now = store.now();
         checkDirtyState(store, was, now);
         if (was != null && !standsFor(was, now)) {
-            stale.computeIfAbsent(store.entry().asid(), any -> new StaleTranslations())
+            staleByAsid
+                    .computeIfAbsent(store.entry().asid(), unused -> new StaleTranslations())
                     .add(new StaleTranslation(store, was));
             owing.add(store.thread());
         }
         if (now != null) {
             List<StaleTranslation> near = near(store.entry());
-            for (StaleTranslation one : near) {
-                if (!one.restored && one.store != store && one.store.entry().equals(store.entry())) {
-                    refill(one, store, now);
+            for (StaleTranslation stale : near) {
+                if (!stale.restored
+                        && stale.store != store
+                        && stale.store.entry().equals(store.entry())) {
+                    refill(stale, store, now);
                 }
             }
             if (was == null && now.contiguous()) {
@@ -116,34 +119,34 @@ final class Tlb {
     }
 
     private List<StaleTranslation> near(MmuEvent.Entry entry) {
-        StaleTranslations space = stale.get(entry.asid());
+        StaleTranslations space = staleByAsid.get(entry.asid());
         return space == null ? List.of() : space.near(entry);
     }
 
     private void replace(MmuEvent.Placeholder change) {
         Awaited by = awaited.get(change.thread());
-        for (StaleTranslation one : near(change.entry())) {
-            if (one.store.now() == null && one.store.entry().equals(change.entry())) {
-                if (one.store.thread() == change.thread()) {
-                    one.contentsKept = change.set();
+        for (StaleTranslation stale : near(change.entry())) {
+            if (stale.store.now() == null && stale.store.entry().equals(change.entry())) {
+                if (stale.store.thread() == change.thread()) {
+                    stale.contentsKept = change.set();
                     // A correct call flushes before it removes the entry, so the rule counts as reached here.
-                    if (by == null && awaited.values().stream().anyMatch(other -> one.isRevokedBy(other.call))) {
+                    if (by == null && awaited.values().stream().anyMatch(other -> stale.isRevokedBy(other.call))) {
                         checks.expect(MmuRule.OWED_FLUSH_IS_AWAITED, null);
                     }
-                } else if (by != null && !change.set() && one.contentsKept && one.defies(by.call)) {
-                    by.owed.add(one);
+                } else if (by != null && !change.set() && stale.contentsKept && stale.defies(by.call)) {
+                    by.owed.add(stale);
                 }
             }
         }
     }
 
-    private void refill(StaleTranslation one, Stored store, Descriptor now) {
-        if (!one.isSetAgainBy(store.thread(), now)) {
-            one.restored = one.setAgain == null && standsFor(one.held, now);
+    private void refill(StaleTranslation stale, Stored store, Descriptor now) {
+        if (!stale.isSetAgainBy(store.thread(), now)) {
+            stale.restored = stale.setAgain == null && standsFor(stale.held, now);
         } else if (checks.exempts(Exemption.LATE_BLOCK_FLUSH)) {
-            one.setAgain = store;
+            stale.setAgain = store;
         } else {
-            checks.add(one.breach(MmuRule.BLOCK_FLUSHED_BEFORE_SET, store));
+            checks.add(stale.breach(MmuRule.BLOCK_FLUSHED_BEFORE_SET, store));
         }
     }
 
@@ -155,13 +158,13 @@ final class Tlb {
                         || held.allowsNoMoreThan(now) && checks.exempts(Exemption.SPURIOUS_FAULT));
     }
 
-    private @Nullable Breach conflict(List<StaleTranslation> near, Stored store, Descriptor made) {
-        for (StaleTranslation one : near) {
-            if (!one.restored
-                    && one.conflictsWith(store.entry(), made)
-                    && !(bbmLevel >= BBM_WITHOUT_ABORTS && one.differsOnlyInSize(store.entry(), made))
-                    && !(one.mayOutlast(store, made) && checks.exempts(Exemption.DEFERRED_FLUSH))) {
-                return one.breach(MmuRule.BREAK_BEFORE_MAKE, store);
+    private @Nullable Breach conflict(List<StaleTranslation> near, Stored store, Descriptor installed) {
+        for (StaleTranslation stale : near) {
+            if (!stale.restored
+                    && stale.conflictsWith(store.entry(), installed)
+                    && !(bbmLevel >= BBM_WITHOUT_ABORTS && stale.differsOnlyInSize(store.entry(), installed))
+                    && !(stale.mayOutlast(store, installed) && checks.exempts(Exemption.DEFERRED_FLUSH))) {
+                return stale.breach(MmuRule.BREAK_BEFORE_MAKE, store);
             }
         }
         return null;
@@ -169,54 +172,55 @@ final class Tlb {
 
     private void reuse(MmuEvent event, long frame, long frames) {
         checks.expect(MmuRule.NO_REUSE_BEFORE_FLUSH, null);
-        for (StaleTranslations space : stale.values()) {
-            for (StaleTranslation one : space.reaching(frame, frames)) {
-                if (!one.restored && one.aloneReaches(frame, frames)) {
-                    suspect(one.breach(MmuRule.NO_REUSE_BEFORE_FLUSH, event));
+        for (StaleTranslations space : staleByAsid.values()) {
+            for (StaleTranslation stale : space.reaching(frame, frames)) {
+                if (!stale.restored && stale.aloneReaches(frame, frames)) {
+                    suspect(stale.breach(MmuRule.NO_REUSE_BEFORE_FLUSH, event));
                 }
             }
         }
     }
 
     private List<StaleTranslation> staleIn(int asid, Predicate<StaleTranslation> wanted) {
-        StaleTranslations space = stale.get(asid);
+        StaleTranslations space = staleByAsid.get(asid);
         return space == null ? List.of() : space.matching(wanted);
     }
 
-    private void endCall(Returned back) {
-        Awaited by = awaited.remove(back.thread());
-        if (by != null && !by.owed.isEmpty() && back.succeeded()) {
-            List<StaleTranslation> left = staleIn(back.asid(), by.owed::contains);
+    private void endCall(Returned returned) {
+        Awaited by = awaited.remove(returned.thread());
+        if (by != null && !by.owed.isEmpty() && returned.succeeded()) {
+            List<StaleTranslation> left = staleIn(returned.asid(), by.owed::contains);
             MmuRule rule = MmuRule.OWED_FLUSH_IS_AWAITED;
-            checks.expect(rule, left.isEmpty() ? null : left.get(0).breach(rule, back));
+            checks.expect(rule, left.isEmpty() ? null : left.get(0).breach(rule, returned));
         }
     }
 
-    private void leaveKernel(Returned back) {
-        confirm(back.asid(), any -> true);
-        userThreads.add(back.thread());
-        if (owing.remove(back.thread())) {
+    private void leaveKernel(Returned returned) {
+        confirm(returned.asid(), unused -> true);
+        userThreads.add(returned.thread());
+        if (owing.remove(returned.thread())) {
             checks.expect(MmuRule.NO_STALE_TRANSLATION, null);
         }
-        drain(back, one -> {
+        drain(returned, stale -> {
             // A kernel thread never returns. Its flush is overdue if it has slept, and the process runs again.
-            MmuEvent due = one.store.thread() == back.thread()
-                    ? back
-                    : one.store.entry().asid() == back.asid() && !userThreads.contains(one.store.thread())
-                            ? one.idle
-                            : null;
-            return due != null && checks.add(one.overdue(due));
+            MmuEvent due = null;
+            if (stale.store.thread() == returned.thread()) {
+                due = returned;
+            } else if (stale.store.entry().asid() == returned.asid() && !userThreads.contains(stale.store.thread())) {
+                due = stale.idle;
+            }
+            return due != null && checks.add(stale.overdue(due));
         });
     }
 
     private void drain(MmuEvent event, Predicate<StaleTranslation> ends) {
-        if (!stale.isEmpty()) {
-            stale.values().removeIf(space -> space.drain(event, ends));
+        if (!staleByAsid.isEmpty()) {
+            staleByAsid.values().removeIf(space -> space.drain(event, ends));
         }
     }
 
     private void suspect(Breach breach) {
-        ifAlive.computeIfAbsent(breach.store().entry().asid(), any -> new ArrayList<>())
+        ifAlive.computeIfAbsent(breach.store().entry().asid(), unused -> new ArrayList<>())
                 .add(breach);
     }
 
@@ -228,7 +232,7 @@ final class Tlb {
     }
 
     private void end(int asid) {
-        confirm(asid, any -> !checks.exempts(Exemption.DEAD_ASID));
+        confirm(asid, unused -> !checks.exempts(Exemption.DEAD_ASID));
         ifAlive.remove(asid);
     }
 

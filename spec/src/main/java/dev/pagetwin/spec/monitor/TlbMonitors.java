@@ -15,7 +15,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /** TLBs never hold a wrong translation, and every contpte block is well formed. */
 final class TlbMonitors {
     static final Monitor BREAK_BEFORE_MAKE = ofNewPtes(
-            MmuRule.BREAK_BEFORE_MAKE, any -> true, "an access to {0} may reach the old or the new page, or abort");
+            MmuRule.BREAK_BEFORE_MAKE, unused -> true, "an access to {0} may reach the old or the new page, or abort");
     static final Monitor BLOCK_FLUSHED_BEFORE_SET = ofNewPtes(
             MmuRule.BLOCK_FLUSHED_BEFORE_SET,
             Translation::contiguous,
@@ -51,8 +51,8 @@ final class TlbMonitors {
                         if (checked.add(entry)) {
                             checks.expect(
                                     breaches.stream()
-                                            .noneMatch(
-                                                    one -> one.store().entry().equals(entry)),
+                                            .noneMatch(breach ->
+                                                    breach.store().entry().equals(entry)),
                                     written.va());
                         }
                     }
@@ -84,10 +84,13 @@ final class TlbMonitors {
                 if (event instanceof PteWritten written) {
                     Translation now = written.now();
                     if (now != null && applies.test(now)) {
-                        breaches = breaches == null ? ModelTlbs.breaches(rule, events, block) : breaches;
+                        if (breaches == null) {
+                            breaches = ModelTlbs.breaches(rule, events, block);
+                        }
                         MmuEvent store = ModelTlbs.stored(written, block);
                         checks.expect(
-                                breaches.stream().noneMatch(one -> Objects.equals(store, one.other())), written.va());
+                                breaches.stream().noneMatch(breach -> Objects.equals(store, breach.other())),
+                                written.va());
                     }
                 }
             }

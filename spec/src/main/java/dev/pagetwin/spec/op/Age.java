@@ -38,11 +38,14 @@ public final class Age {
     /** Unless this PTE is old, makes the access flag of the folio's old PTEs unknown. */
     static Machine beside(Machine m, MmId mm, Va va) {
         Pte.Present entry = m.mm(mm).presentAt(va);
-        boolean any = entry.age() != OLD && m.mm(mm).ptes().any(pte -> pte instanceof Pte.Present p && p.age() == OLD);
+        boolean mixedAges =
+                entry.age() != OLD && m.mm(mm).ptes().any(pte -> pte instanceof Pte.Present p && p.age() == OLD);
         Machine out = m;
-        for (Va other : any ? entries(m, mm, entry.page()) : List.<Va>of()) {
+        for (Va other : mixedAges ? entries(m, mm, entry.page()) : List.<Va>of()) {
             Pte.Present old = m.mm(mm).presentAt(other);
-            out = old.age() == OLD ? out.withPte(mm, other, old.withAge(UNKNOWN)) : out;
+            if (old.age() == OLD) {
+                out = out.withPte(mm, other, old.withAge(UNKNOWN));
+            }
         }
         return out;
     }
@@ -50,15 +53,15 @@ public final class Age {
     /** Marks the PTE or PMD mapping young. */
     static Machine accessed(Machine m, MmId mm, Va va) {
         Machine out = m;
-        for (Va one : m.mm(mm).pagesAt(va)) {
-            out = out.withPte(mm, one, m.mm(mm).presentAt(one).withAge(YOUNG));
+        for (Va address : m.mm(mm).pagesAt(va)) {
+            out = out.withPte(mm, address, m.mm(mm).presentAt(address).withAge(YOUNG));
         }
         return beside(out, mm, va);
     }
 
     /** Marks the PTE or PMD mapping young and dirty. */
     static Machine written(Machine m, MmId mm, Va va) {
-        return accessed(PteBatch.withDirty(m, mm, m.mm(mm).pagesAt(va), true), mm, va);
+        return accessed(PteBatch.withDirty(m, mm, m.mm(mm).pagesAt(va), /* dirty= */ true), mm, va);
     }
 
     /** Marks all of the folio's PTEs in the address space old. */
@@ -75,7 +78,7 @@ public final class Age {
     public record Touch(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            return Guards.accesses(m, mm, va, false);
+            return Guards.accesses(m, mm, va, /* write= */ false);
         }
 
         @Override
@@ -92,15 +95,19 @@ public final class Age {
     public record Reference(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = Guards.canUnmapPte(m, mm, va);
-            if (no != null) {
-                return no;
+            Rejection rejection = Guards.canUnmapPte(m, mm, va);
+            if (rejection != null) {
+                return rejection;
             }
             for (Va other : entries(m, mm, m.mm(mm).presentAt(va).page())) {
-                no = no == null ? Guards.canUnmapPte(m, mm, other) : no;
-                no = no == null ? Guards.notLocked(m, mm, other, 1) : no;
+                if (rejection == null) {
+                    rejection = Guards.canUnmapPte(m, mm, other);
+                }
+                if (rejection == null) {
+                    rejection = Guards.notLocked(m, mm, other, 1);
+                }
             }
-            return no;
+            return rejection;
         }
 
         @Override
@@ -123,18 +130,20 @@ public final class Age {
     public record Cold(MmId mm, Va va, boolean races) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = Guards.canBeginPrivateFault(m, mm, va);
-            no = no == null ? Guards.notLocked(m, mm, va, 1) : no;
-            if (no != null) {
-                return no;
+            Rejection rejection = Guards.canBeginPrivateFault(m, mm, va);
+            if (rejection == null) {
+                rejection = Guards.notLocked(m, mm, va, 1);
+            }
+            if (rejection != null) {
+                return rejection;
             }
             if (m.mm(mm).leafOf(va) != null) {
                 return PMD_MAPPED;
             }
-            if (PteBatch.whole(m, mm, va, false).isEmpty()) {
+            if (PteBatch.whole(m, mm, va, /* write= */ false).isEmpty()) {
                 return NOT_LARGE;
             }
-            return races ? Guards.accesses(m, mm, va, true) : null;
+            return races ? Guards.accesses(m, mm, va, /* write= */ true) : null;
         }
 
         @Override

@@ -34,14 +34,14 @@ public final class Batch {
     public record Fork(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = new dev.pagetwin.spec.op.Fork.CopyPte(mm, Alloc.OK).guard(m);
-            return no == null && run(m).size() < 2 ? NOT_LARGE : no;
+            Rejection rejection = new dev.pagetwin.spec.op.Fork.CopyPte(mm, Alloc.OK).guard(m);
+            return rejection == null && run(m).size() < 2 ? NOT_LARGE : rejection;
         }
 
         private List<Va> run(Machine m) {
             Va next = m.call(mm, Forking.class).next();
             Predicate<Pfn> shared = page -> !Mapping.staysExclusive(m, page);
-            return PteBatch.matching(m, mm, next, Guards.last(m.bounds()), false, shared);
+            return PteBatch.matching(m, mm, next, Guards.last(m.bounds()), /* write= */ false, shared);
         }
 
         @Override
@@ -54,7 +54,8 @@ public final class Batch {
                         .machine();
             }
             MmId child = m.call(mm, Forking.class).child();
-            return Outcome.ok(PteBatch.anyDirty(m, mm, run) ? PteBatch.withDirty(out, child, run, true) : out);
+            return Outcome.ok(
+                    PteBatch.anyDirty(m, mm, run) ? PteBatch.withDirty(out, child, run, /* dirty= */ true) : out);
         }
     }
 
@@ -63,14 +64,14 @@ public final class Batch {
     public record Zap(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = new dev.pagetwin.spec.op.Zap(mm).guard(m);
-            return no == null && run(m).size() < 2 ? NOT_LARGE : no;
+            Rejection rejection = new dev.pagetwin.spec.op.Zap(mm).guard(m);
+            return rejection == null && run(m).size() < 2 ? NOT_LARGE : rejection;
         }
 
         private List<Va> run(Machine m) {
             Zapping call = m.call(mm, Zapping.class);
             Va first = m.mm(mm).firstPopulated(call.first(), call.last());
-            return PteBatch.matching(m, mm, first, call.last(), false, page -> true);
+            return PteBatch.matching(m, mm, first, call.last(), /* write= */ false, page -> true);
         }
 
         @Override
@@ -84,13 +85,13 @@ public final class Batch {
     public record Move(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = new Mremap.MovePte(mm, Alloc.OK).guard(m);
-            return no == null && run(m).size() < 2 ? NOT_LARGE : no;
+            Rejection rejection = new Mremap.MovePte(mm, Alloc.OK).guard(m);
+            return rejection == null && run(m).size() < 2 ? NOT_LARGE : rejection;
         }
 
         private List<Va> run(Machine m) {
             Moving call = m.call(mm, Moving.class);
-            return PteBatch.matching(m, mm, call.next(), call.lastMoved(), true, page -> true);
+            return PteBatch.matching(m, mm, call.next(), call.lastMoved(), /* write= */ true, page -> true);
         }
 
         @Override
@@ -107,15 +108,15 @@ public final class Batch {
     public record Protect(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = new Mprotect.ChangePte(mm).guard(m);
-            return no == null && run(m).size() < 2 ? NOT_LARGE : no;
+            Rejection rejection = new Mprotect.ChangePte(mm).guard(m);
+            return rejection == null && run(m).size() < 2 ? NOT_LARGE : rejection;
         }
 
         private List<Va> run(Machine m) {
             Protecting call = m.call(mm, Protecting.class);
             Pte.Present target = Mprotect.target(m, mm, call.next());
             Predicate<Pfn> ready = page -> target == null || !TagStorageUse.initTags(m, target.withPage(page));
-            return PteBatch.matching(m, mm, call.next(), call.last(), true, ready);
+            return PteBatch.matching(m, mm, call.next(), call.last(), /* write= */ true, ready);
         }
 
         @Override
@@ -133,18 +134,23 @@ public final class Batch {
     public record Free(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = Guards.canBeginPrivateFault(m, mm, va);
-            no = no == null ? Guards.notLocked(m, mm, va, 1) : no;
-            return no == null && PteBatch.whole(m, mm, va, false).isEmpty() ? NOT_LARGE : no;
+            Rejection rejection = Guards.canBeginPrivateFault(m, mm, va);
+            if (rejection == null) {
+                rejection = Guards.notLocked(m, mm, va, 1);
+            }
+            if (rejection != null) {
+                return rejection;
+            }
+            return PteBatch.whole(m, mm, va, /* write= */ false).isEmpty() ? NOT_LARGE : null;
         }
 
         @Override
         public Outcome step(Machine m) {
-            List<Va> run = PteBatch.whole(m, mm, va, false);
+            List<Va> run = PteBatch.whole(m, mm, va, /* write= */ false);
             Pfn page = m.mm(mm).presentAt(va).page();
             Machine out = passes(m, page) ? marked(m, run, page) : m;
-            for (Va one : run) {
-                out = out.withGhost(mm, one, Content::lazilyFreed);
+            for (Va address : run) {
+                out = out.withGhost(mm, address, Content::lazilyFreed);
             }
             return Outcome.ok(out);
         }
@@ -159,7 +165,8 @@ public final class Batch {
         private Machine marked(Machine m, List<Va> run, Pfn page) {
             Machine out = Release.uncache(m, page);
             Folio folio = out.folio(page).withDirty(false).withLazyFree(true);
-            return Age.aged(PteBatch.withDirty(out.withFolio(m.head(page), folio), mm, run, false), mm, page);
+            return Age.aged(
+                    PteBatch.withDirty(out.withFolio(m.head(page), folio), mm, run, /* dirty= */ false), mm, page);
         }
     }
 
@@ -175,13 +182,16 @@ public final class Batch {
     public record Discard(MmId mm, Va va, boolean busy) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = LazyFree.discards(m, mm, va);
-            return no == null && PteBatch.whole(m, mm, va, true).isEmpty() ? NOT_LARGE : no;
+            Rejection rejection = LazyFree.discards(m, mm, va);
+            if (rejection != null) {
+                return rejection;
+            }
+            return PteBatch.whole(m, mm, va, /* write= */ true).isEmpty() ? NOT_LARGE : null;
         }
 
         @Override
         public Outcome step(Machine m) {
-            List<Va> run = PteBatch.whole(m, mm, va, true);
+            List<Va> run = PteBatch.whole(m, mm, va, /* write= */ true);
             Pfn page = m.mm(mm).presentAt(va).page();
             boolean dirty = m.folio(page).dirty() || PteBatch.anyDirty(m, mm, run);
             if (busy || dirty || m.references(page) > Folios.mappings(m, page)) {
@@ -189,14 +199,16 @@ public final class Batch {
                 return Outcome.failed(Errno.EBUSY, m.withFolio(m.head(page), kept));
             }
             Machine out = PmdMappings.split(m, mm, va);
-            for (Va one : run) {
-                Pfn unmapped = m.mm(mm).presentAt(one).page();
-                ZapReason reason = m.mm(mm).vmas().has(one) ? ZapReason.DONTNEED : ZapReason.MUNMAP;
+            for (Va address : run) {
+                Pfn unmapped = m.mm(mm).presentAt(address).page();
+                ZapReason reason = m.mm(mm).vmas().has(address) ? ZapReason.DONTNEED : ZapReason.MUNMAP;
                 out = out.withMm(
                         mm,
-                        dev.pagetwin.spec.op.Zap.forget(out, out.mm(mm), one, reason)
-                                .withoutPte(one));
-                out = out.mappings(unmapped) > 0 ? out : out.withExclusive(unmapped, false);
+                        dev.pagetwin.spec.op.Zap.forget(out, out.mm(mm), address, reason)
+                                .withoutPte(address));
+                if (out.mappings(unmapped) == 0) {
+                    out = out.withExclusive(unmapped, false);
+                }
             }
             return Outcome.ok(Release.put(out, page));
         }

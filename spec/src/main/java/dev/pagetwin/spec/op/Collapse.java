@@ -34,9 +34,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public record Collapse(MmId mm, Va va, int order, @Nullable Pfn page, boolean busy) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {
-        Rejection no = Large.range(m, mm, va, order);
-        if (no != null) {
-            return no;
+        Rejection rejection = Large.range(m, mm, va, order);
+        if (rejection != null) {
+            return rejection;
         }
         if (!m.mm(mm).vmas().at(va).prot().readable()) {
             return NOT_PERMITTED;
@@ -60,7 +60,7 @@ public record Collapse(MmId mm, Va va, int order, @Nullable Pfn page, boolean bu
         if (sources.stream().anyMatch(source -> m.folio(source).locked())) {
             return FOLIO_LOCKED;
         }
-        return Folios.allocates(m, page, order, false);
+        return Folios.allocates(m, page, order, /* tagged= */ false);
     }
 
     @Override
@@ -73,8 +73,8 @@ public record Collapse(MmId mm, Va va, int order, @Nullable Pfn page, boolean bu
             return Outcome.failed(Errno.EBUSY, m);
         }
         Machine out = m.withFolio(page, Folio.of(order));
-        return Outcome.ok(
-                locked(out, sources, FolioLock.COLLAPSE).withCall(mm, new Collapsing(va, order, page, false)));
+        return Outcome.ok(locked(out, sources, FolioLock.COLLAPSE)
+                .withCall(mm, new Collapsing(va, order, page, /* copied= */ false)));
     }
 
     /** The present pages of the range. */
@@ -122,9 +122,9 @@ public record Collapse(MmId mm, Va va, int order, @Nullable Pfn page, boolean bu
     public record Copy(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = Collapse.guard(m, mm);
-            if (no != null) {
-                return no;
+            Rejection rejection = Collapse.guard(m, mm);
+            if (rejection != null) {
+                return rejection;
             }
             return m.call(mm, Collapsing.class).copied() ? COPIED : null;
         }
@@ -135,7 +135,7 @@ public record Collapse(MmId mm, Va va, int order, @Nullable Pfn page, boolean bu
             Page zeroed = m.bounds().profile().scrub()
                     ? m.blank().withTags(m.zeroContent().tags())
                     : m.blank();
-            Machine out = m.withCall(mm, new Collapsing(call.va(), call.order(), call.to(), true));
+            Machine out = m.withCall(mm, new Collapsing(call.va(), call.order(), call.to(), /* copied= */ true));
             for (int i = 0; i < 1 << call.order(); i++) {
                 Pte.Present entry = m.mm(mm).present(call.va().plus(i));
                 Page copy = entry == null ? zeroed : Folios.copy(m.page(entry.page()));
@@ -150,9 +150,9 @@ public record Collapse(MmId mm, Va va, int order, @Nullable Pfn page, boolean bu
     public record Install(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = Collapse.guard(m, mm);
-            if (no != null) {
-                return no;
+            Rejection rejection = Collapse.guard(m, mm);
+            if (rejection != null) {
+                return rejection;
             }
             return m.call(mm, Collapsing.class).copied() ? null : NOT_COPIED;
         }
@@ -169,10 +169,13 @@ public record Collapse(MmId mm, Va va, int order, @Nullable Pfn page, boolean bu
                 if (entry != null && entry.dirty()) {
                     out = out.withFolio(entry.page(), out.folio(entry.page()).withDirty(true));
                 }
-                out = Mapping.setNew(out, mm, va, new Pte.Present(call.to().plus(i), vma.prot(), vma.mte(), true));
+                out = Mapping.setNew(
+                        out, mm, va, new Pte.Present(call.to().plus(i), vma.prot(), vma.mte(), /* dirty= */ true));
             }
             for (Pfn source : sources) {
-                out = out.free(source) ? out : Release.unmapped(out, source);
+                if (!out.free(source)) {
+                    out = Release.unmapped(out, source);
+                }
             }
             return Outcome.ok(out);
         }

@@ -25,9 +25,9 @@ public final class Cow {
 
     /** Preconditions of a write fault on a present PTE. */
     static @Nullable Rejection guard(Machine m, MmId mm, Va va) {
-        Rejection no = Guards.canBeginFault(m, mm, va);
-        if (no != null) {
-            return no;
+        Rejection rejection = Guards.canBeginFault(m, mm, va);
+        if (rejection != null) {
+            return rejection;
         }
         if (!m.mm(mm).vmas().at(va).prot().writable()) {
             return NOT_PERMITTED;
@@ -83,9 +83,9 @@ public final class Cow {
     public record Reuse(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = Cow.guard(m, mm, va);
-            if (no != null) {
-                return no;
+            Rejection rejection = Cow.guard(m, mm, va);
+            if (rejection != null) {
+                return rejection;
             }
             Pfn page = m.mm(mm).presentAt(va).page();
             return m.page(page).exclusive() || sole(m, page) ? null : SHARED;
@@ -111,9 +111,9 @@ public final class Cow {
     public record Copy(MmId mm, Va va, @Nullable Pfn page, boolean busy) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = Cow.guard(m, mm, va);
-            if (no != null) {
-                return no;
+            Rejection rejection = Cow.guard(m, mm, va);
+            if (rejection != null) {
+                return rejection;
             }
             Pfn from = m.mm(mm).presentAt(va).page();
             Vma vma = m.mm(mm).vmas().at(va);
@@ -122,7 +122,7 @@ public final class Cow {
 
         @Override
         public Outcome step(Machine m) {
-            return copied(m, mm, va, page, false);
+            return copied(m, mm, va, page, /* unshare= */ false);
         }
     }
 

@@ -41,7 +41,9 @@ public record Dma(MmId mm, Va va, int data) implements Op {
             for (Va at : m.mm(id).ptes().keys()) {
                 var entry = m.mm(id).present(at);
                 boolean sees = entry != null && entry.page().equals(page);
-                out = sees ? out.withGhost(id, at, stored -> stored.withData(data)) : out;
+                if (sees) {
+                    out = out.withGhost(id, at, stored -> stored.withData(data));
+                }
             }
         }
         return Outcome.ok(out);

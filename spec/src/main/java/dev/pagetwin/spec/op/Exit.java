@@ -20,9 +20,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public record Exit(MmId mm) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {
-        Rejection no = Guards.canBeginCall(m, mm);
-        if (no != null) {
-            return no;
+        Rejection rejection = Guards.canBeginCall(m, mm);
+        if (rejection != null) {
+            return rejection;
         }
         return m.mms().count(space -> !space.exiting()) == 1 ? LAST_MM : null;
     }

@@ -27,9 +27,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public record Fault(MmId mm, Va va, boolean write, @Nullable Pfn page) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {
-        Rejection no = Guards.canBeginPrivateFault(m, mm, va);
-        if (no != null) {
-            return no;
+        Rejection rejection = Guards.canBeginPrivateFault(m, mm, va);
+        if (rejection != null) {
+            return rejection;
         }
         Prot prot = m.mm(mm).vmas().at(va).prot();
         if (write ? !prot.writable() : !prot.readable()) {

@@ -37,13 +37,13 @@ final class Folios {
 
     /** How many swap entries refer to a slot of a folio in the swap cache ({@code folio_swapped}). */
     static int users(Machine m, Pfn page) {
-        return sum(m, page, one -> m.users(slot(m, one)));
+        return sum(m, page, subpage -> m.users(slot(m, subpage)));
     }
 
     private static int sum(Machine m, Pfn page, ToIntFunction<Pfn> number) {
         int sum = 0;
-        for (Pfn one : m.pagesOf(page)) {
-            sum += number.applyAsInt(one);
+        for (Pfn subpage : m.pagesOf(page)) {
+            sum += number.applyAsInt(subpage);
         }
         return sum;
     }
@@ -160,9 +160,9 @@ final class Folios {
     private static Machine withExpectedInSlots(Machine without, Machine m, Pfn page) {
         Machine out = without;
         List<Pfn> pages = m.pagesOf(page);
-        for (Pfn one : pages) {
-            SlotId slot = slot(m, one);
-            Page expected = m.slot(slot).expected().withData(m.page(one).data());
+        for (Pfn subpage : pages) {
+            SlotId slot = slot(m, subpage);
+            Page expected = m.slot(slot).expected().withData(m.page(subpage).data());
             out = out.withSlot(slot, m.slot(slot).withExpected(expected));
         }
         return Release.putSwapFolio(out, slot(m, pages.get(0)), pages.size());
@@ -181,6 +181,7 @@ final class Folios {
 
     /** Whether writeback saves tags of the folio. */
     static boolean anyToSave(Machine m, Pfn page) {
-        return m.pagesOf(page).stream().anyMatch(one -> savesAt(m, SaveAt.WRITEBACK, one)) && users(m, page) > 0;
+        return m.pagesOf(page).stream().anyMatch(subpage -> savesAt(m, SaveAt.WRITEBACK, subpage))
+                && users(m, page) > 0;
     }
 }

@@ -33,9 +33,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public record Fork(MmId mm, MmId child) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {
-        Rejection no = Guards.canBeginCall(m, mm);
-        if (no != null) {
-            return no;
+        Rejection rejection = Guards.canBeginCall(m, mm);
+        if (rejection != null) {
+            return rejection;
         }
         return m.alive(child) ? MM_EXISTS : null;
     }
@@ -49,7 +49,9 @@ public record Fork(MmId mm, MmId child) implements Op {
             return vma == null ? null : vma.inChild();
         }));
         for (Va va : parent.ghost().keys()) {
-            childMm = childMm.vmas().has(va) ? childMm.withGhost(childMm.ghost().with(va, m.zeroContent())) : childMm;
+            if (childMm.vmas().has(va)) {
+                childMm = childMm.withGhost(childMm.ghost().with(va, m.zeroContent()));
+            }
         }
         return Outcome.ok(proceed(m.withMm(child, childMm), mm, child, 0));
     }
@@ -138,9 +140,9 @@ public record Fork(MmId mm, MmId child) implements Op {
                 out = withGhost(copied(out, call.child(), page), mm, call.child(), page);
             }
             Leaf leaf = m.mm(mm).leaves().get(va);
-            out = leaf == null
-                    ? out
-                    : out.withMm(call.child(), out.mm(call.child()).withLeaf(va, leaf));
+            if (leaf != null) {
+                out = out.withMm(call.child(), out.mm(call.child()).withLeaf(va, leaf));
+            }
             return Outcome.ok(proceed(out, mm, call.child(), va.index() + pages.size()));
         }
 

@@ -59,7 +59,7 @@ public record ForkCopy(MmId mm, @Nullable Pfn page) implements Op {
         Page copy = source.tagged() ? source : source.withoutTags(TagState.UNTAGGED);
         Vma vma = m.mm(call.child()).vmas().at(va);
         Machine out = TagStorageUse.allocated(m, page, Folio.NEW, vma.mte()).withPage(page, copy);
-        out = Mapping.setNew(out, call.child(), va, new Pte.Present(page, vma.prot(), vma.mte(), true));
+        out = Mapping.setNew(out, call.child(), va, new Pte.Present(page, vma.prot(), vma.mte(), /* dirty= */ true));
         return Outcome.ok(Fork.proceed(Fork.withGhost(out, mm, call.child(), va), mm, call));
     }
 }

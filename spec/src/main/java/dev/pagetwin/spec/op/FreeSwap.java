@@ -17,9 +17,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public record FreeSwap(Pfn page) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {
-        Rejection no = Guards.cachedAndIdle(m, page);
-        if (no != null) {
-            return no;
+        Rejection rejection = Guards.cachedAndIdle(m, page);
+        if (rejection != null) {
+            return rejection;
         }
         return Release.canFreeSwap(m, page) ? null : SLOT_HAS_USERS;
     }

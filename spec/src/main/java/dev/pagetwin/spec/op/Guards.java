@@ -28,9 +28,9 @@ final class Guards {
 
     /** A system call on a range begins, and every page of the range has a VMA. */
     static @Nullable Rejection canBeginRangeCall(Machine m, MmId mm, Va va, int len) {
-        Rejection no = canBeginCall(m, mm);
-        if (no != null) {
-            return no;
+        Rejection rejection = canBeginCall(m, mm);
+        if (rejection != null) {
+            return rejection;
         }
         if (!m.bounds().inRange(va, len)) {
             return Rejection.OUT_OF_RANGE;
@@ -46,9 +46,9 @@ final class Guards {
 
     /** A system call that makes a VMA begins, and no page of the range has one. */
     static @Nullable Rejection canBeginMmap(Machine m, MmId mm, Va va, int len) {
-        Rejection no = canBeginCall(m, mm);
-        if (no != null) {
-            return no;
+        Rejection rejection = canBeginCall(m, mm);
+        if (rejection != null) {
+            return rejection;
         }
         if (!m.bounds().inRange(va, len)) {
             return Rejection.OUT_OF_RANGE;
@@ -68,9 +68,9 @@ final class Guards {
 
     /** A fault or advice begins on a page of a private VMA. */
     static @Nullable Rejection canBeginPrivateFault(Machine m, MmId mm, Va va) {
-        Rejection no = canBeginFault(m, mm, va);
-        if (no != null) {
-            return no;
+        Rejection rejection = canBeginFault(m, mm, va);
+        if (rejection != null) {
+            return rejection;
         }
         return m.mm(mm).vmas().at(va).shared() ? Rejection.FILE_BACKED : null;
     }
@@ -90,10 +90,13 @@ final class Guards {
         boolean on = slot == null
                 ? m.devices().any(state -> state == SwapDeviceState.ON)
                 : m.deviceStateOf(slot) == SwapDeviceState.ON;
-        Rejection no = on ? Folios.allocates(m, slot, order) : Rejection.SWAP_NOT_ON;
-        return no == null && slot != null && Folios.higherPriorityHasRoom(m, slot, order)
+        Rejection rejection = on ? Folios.allocates(m, slot, order) : Rejection.SWAP_NOT_ON;
+        if (rejection != null) {
+            return rejection;
+        }
+        return slot != null && Folios.higherPriorityHasRoom(m, slot, order)
                 ? Rejection.HIGHER_PRIORITY_DEVICE_HAS_ROOM
-                : no;
+                : null;
     }
 
     /** The page is in the swap cache, unlocked and not under writeback. */
@@ -137,8 +140,8 @@ final class Guards {
 
     /** A present PTE, not a PMD mapping, can be unmapped; the caller holds the folio lock. */
     static @Nullable Rejection canUnmapPte(Machine m, MmId mm, Va va) {
-        Rejection no = canUnmapPteOrPmd(m, mm, va);
-        return no == null && m.mm(mm).leafOf(va) != null ? Rejection.PMD_MAPPED : no;
+        Rejection rejection = canUnmapPteOrPmd(m, mm, va);
+        return rejection == null && m.mm(mm).leafOf(va) != null ? Rejection.PMD_MAPPED : rejection;
     }
 
     /** Like {@link #canUnmapPte}, but also accepts a PMD mapping. */

@@ -26,9 +26,9 @@ public final class Ksm {
 
     /** ksmd finds a present order-0 page at the address. */
     private static @Nullable Rejection finds(Machine m, MmId mm, Va va) {
-        Rejection no = Guards.canBeginPrivateFault(m, mm, va);
-        if (no != null) {
-            return no;
+        Rejection rejection = Guards.canBeginPrivateFault(m, mm, va);
+        if (rejection != null) {
+            return rejection;
         }
         Pte.Present entry = m.mm(mm).present(va);
         if (entry == null) {
@@ -38,8 +38,8 @@ public final class Ksm {
     }
 
     /** Releases the page that the PTE mapped before the merge. */
-    private static Machine replaced(Machine m, MmId mm, Va va, Machine with) {
-        return Release.unmapped(with, m.mm(mm).presentAt(va).page());
+    private static Machine replaced(Machine m, MmId mm, Va va, Machine remapped) {
+        return Release.unmapped(remapped, m.mm(mm).presentAt(va).page());
     }
 
     /**
@@ -53,9 +53,9 @@ public final class Ksm {
     public record Protect(MmId mm, Va va, boolean busy) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = finds(m, mm, va);
-            if (no != null) {
-                return no;
+            Rejection rejection = finds(m, mm, va);
+            if (rejection != null) {
+                return rejection;
             }
             Pfn page = m.mm(mm).presentAt(va).page();
             return m.folio(page).locked() ? FOLIO_LOCKED : null;
@@ -86,9 +86,9 @@ public final class Ksm {
     public record Merge(MmId mm, Va va, Pfn page) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = finds(m, mm, va);
-            if (no != null) {
-                return no;
+            Rejection rejection = finds(m, mm, va);
+            if (rejection != null) {
+                return rejection;
             }
             if (m.free(page)) {
                 return PAGE_FREE;
@@ -112,8 +112,8 @@ public final class Ksm {
             return equal(m.page(own), m.page(page)) ? null : DIFFERENT;
         }
 
-        private static boolean equal(Page one, Page other) {
-            return one.data() == other.data() && !one.tagged() && !other.tagged();
+        private static boolean equal(Page first, Page other) {
+            return first.data() == other.data() && !first.tagged() && !other.tagged();
         }
 
         @Override
@@ -121,7 +121,7 @@ public final class Ksm {
             Pte.Present old = m.mm(mm).presentAt(va);
             Folio own = m.folio(old.page());
             Vma vma = m.mm(mm).vmas().at(va);
-            Pte.Present merged = new Pte.Present(page, vma.prot().min(Prot.RO), vma.mte(), false);
+            Pte.Present merged = new Pte.Present(page, vma.prot().min(Prot.RO), vma.mte(), /* dirty= */ false);
             Machine out = m.withFolio(old.page(), own.withDirty(own.dirty() || old.dirty()));
             return Outcome.ok(replaced(m, mm, va, Mapping.set(out, mm, va, merged)));
         }
@@ -135,9 +135,9 @@ public final class Ksm {
     public record MergeZero(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = finds(m, mm, va);
-            if (no != null) {
-                return no;
+            Rejection rejection = finds(m, mm, va);
+            if (rejection != null) {
+                return rejection;
             }
             Pfn own = m.mm(mm).presentAt(va).page();
             if (m.folio(own).locked()) {

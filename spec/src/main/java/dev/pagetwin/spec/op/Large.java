@@ -29,9 +29,9 @@ public final class Large {
 
     /** Requires a naturally aligned range within one private VMA. */
     static @Nullable Rejection range(Machine m, MmId mm, Va va, int order) {
-        Rejection no = Guards.canBeginRangeCall(m, mm, va, 1 << order);
-        if (no != null) {
-            return no;
+        Rejection rejection = Guards.canBeginRangeCall(m, mm, va, 1 << order);
+        if (rejection != null) {
+            return rejection;
         }
         if (!Bounds.aligned(va.index(), order, m.bounds().vas())) {
             return NOT_ALIGNED;
@@ -59,9 +59,9 @@ public final class Large {
     public record Fault(MmId mm, Va va, int order, @Nullable Pfn page) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = range(m, mm, va, order);
-            if (no != null) {
-                return no;
+            Rejection rejection = range(m, mm, va, order);
+            if (rejection != null) {
+                return rejection;
             }
             if (!m.mm(mm).vmas().at(va).prot().writable()) {
                 return NOT_PERMITTED;
@@ -90,7 +90,7 @@ public final class Large {
         boolean mte = m.mm(mm).vmas().at(va).mte();
         Machine out = m;
         for (int i = 0; i < m.folio(head).pages(); i++) {
-            Pte.Present entry = new Pte.Present(head.plus(i), Prot.RW, mte, true);
+            Pte.Present entry = new Pte.Present(head.plus(i), Prot.RW, mte, /* dirty= */ true);
             out = dev.pagetwin.spec.op.Fault.zeroed(out, head.plus(i), mte)
                     .withPte(mm, va.plus(i), TagStorageUse.withStorageCheck(out, entry));
         }
@@ -108,9 +108,9 @@ public final class Large {
     public record WritebackFails(Pfn page, int at) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = new Reclaim.Writeback(page, Alloc.FAILS).guard(m);
-            if (no != null) {
-                return no;
+            Rejection rejection = new Reclaim.Writeback(page, Alloc.FAILS).guard(m);
+            if (rejection != null) {
+                return rejection;
             }
             boolean saves =
                     at < m.folio(page).pages() && m.page(m.head(page).plus(at)).tagged();

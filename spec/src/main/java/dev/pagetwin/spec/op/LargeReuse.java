@@ -20,9 +20,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public record LargeReuse(MmId mm, Va va) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {
-        Rejection no = Cow.guard(m, mm, va);
-        if (no != null) {
-            return no;
+        Rejection rejection = Cow.guard(m, mm, va);
+        if (rejection != null) {
+            return rejection;
         }
         Pfn page = m.mm(mm).presentAt(va).page();
         if (!m.folio(page).large()) {

@@ -35,23 +35,23 @@ public final class LargeSwapIn {
     public record Read(MmId mm, Pfn page, int order, boolean bypass) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = SwapIn.reads(m, mm);
-            if (no != null) {
-                return no;
+            Rejection rejection = SwapIn.reads(m, mm);
+            if (rejection != null) {
+                return rejection;
             }
             SwappingIn call = m.call(mm, SwappingIn.class);
-            no = range(m, call);
+            rejection = range(m, call);
             SlotId first = call.slot().plus(-distance(call));
-            for (int i = 0; no == null && i < 1 << order; i++) {
-                no = SwapIn.unreadable(m, first.plus(i));
+            for (int i = 0; rejection == null && i < 1 << order; i++) {
+                rejection = SwapIn.unreadable(m, first.plus(i));
             }
-            for (int i = 0; no == null && bypass && i < 1 << order; i++) {
-                no = SwapIn.bypassesSwapCache(m, first.plus(i)) ? null : NO_BYPASS;
+            for (int i = 0; rejection == null && bypass && i < 1 << order; i++) {
+                rejection = SwapIn.bypassesSwapCache(m, first.plus(i)) ? null : NO_BYPASS;
             }
-            return no == null
+            return rejection == null
                     ? Folios.allocates(
                             m, page, order, m.mm(mm).vmas().at(call.va()).mte())
-                    : no;
+                    : rejection;
         }
 
         /** How many slots of the range come before the fault's. */
@@ -97,9 +97,9 @@ public final class LargeSwapIn {
     public record Map(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = SwapIn.maps(m, mm);
-            if (no != null) {
-                return no;
+            Rejection rejection = SwapIn.maps(m, mm);
+            if (rejection != null) {
+                return rejection;
             }
             SwappingIn call = m.call(mm, SwappingIn.class);
             if (!m.folio(call.held()).large()) {
@@ -107,7 +107,7 @@ public final class LargeSwapIn {
             }
             Vma vma = m.mm(mm).vmas().at(call.va());
             boolean waits = m.pagesOf(call.held()).stream()
-                    .anyMatch(one -> Mapping.waitsForTags(m, Mapping.swappedIn(vma, one)) != null);
+                    .anyMatch(subpage -> Mapping.waitsForTags(m, Mapping.swappedIn(vma, subpage)) != null);
             return waits ? TAGS_LOCKED : null;
         }
 
@@ -121,8 +121,8 @@ public final class LargeSwapIn {
             Folio folio = m.folio(page);
             if (call.bypass()) {
                 Machine out = Release.put(m.withCall(mm, null), page);
-                for (Pfn one : m.pagesOf(page)) {
-                    out = Release.swapFree(out, call.slot().plus(one.index() - page.index()));
+                for (Pfn subpage : m.pagesOf(page)) {
+                    out = Release.swapFree(out, call.slot().plus(subpage.index() - page.index()));
                 }
                 return Outcome.failed(Errno.EAGAIN, out);
             }
@@ -142,8 +142,8 @@ public final class LargeSwapIn {
             boolean held = call.bypass() || Objects.equals(call.slot(), m.slotOf(call.held()));
             return held
                     && entry != null
-                    && m.pagesOf(call.held()).stream().allMatch(one -> {
-                        int distance = one.index() - call.held().index();
+                    && m.pagesOf(call.held()).stream().allMatch(subpage -> {
+                        int distance = subpage.index() - call.held().index();
                         int va = call.va().index() + distance;
                         Pte.Swap expected = new Pte.Swap(call.slot().plus(distance), entry.exclusive());
                         return va >= 0
@@ -155,12 +155,12 @@ public final class LargeSwapIn {
 
         private Machine whole(Machine m, SwappingIn call) {
             Machine out = m.withCall(mm, null);
-            for (Pfn one : m.pagesOf(call.held())) {
-                int distance = one.index() - call.held().index();
+            for (Pfn subpage : m.pagesOf(call.held())) {
+                int distance = subpage.index() - call.held().index();
                 Va va = call.va().plus(distance);
                 Pte.Swap entry = m.mm(mm).swap(va);
                 boolean exclusive = call.bypass() || entry != null && entry.exclusive();
-                out = Mapping.restoreAndMap(out, mm, va, one, call.slot().plus(distance), exclusive);
+                out = Mapping.restoreAndMap(out, mm, va, subpage, call.slot().plus(distance), exclusive);
             }
             return out;
         }

@@ -25,9 +25,9 @@ public final class LazyFree {
 
     /** Preconditions for discarding a PTE of a lazyfree folio. */
     static @Nullable Rejection discards(Machine m, MmId mm, Va va) {
-        Rejection no = Guards.canUnmapPteOrPmd(m, mm, va);
-        if (no != null) {
-            return no;
+        Rejection rejection = Guards.canUnmapPteOrPmd(m, mm, va);
+        if (rejection != null) {
+            return rejection;
         }
         Folio folio = m.folio(m.mm(mm).presentAt(va).page());
         if (folio.locked()) {
@@ -48,12 +48,12 @@ public final class LazyFree {
     public record Mark(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = Guards.canBeginPrivateFault(m, mm, va);
-            if (no == null) {
-                no = Guards.notLocked(m, mm, va, 1);
+            Rejection rejection = Guards.canBeginPrivateFault(m, mm, va);
+            if (rejection == null) {
+                rejection = Guards.notLocked(m, mm, va, 1);
             }
-            if (no != null) {
-                return no;
+            if (rejection != null) {
+                return rejection;
             }
             return m.mm(mm).leafOf(va) == null ? null : PMD_MAPPED;
         }
@@ -95,8 +95,8 @@ public final class LazyFree {
     public record Discard(MmId mm, Va va, boolean busy) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = discards(m, mm, va);
-            return no == null && m.folio(m.mm(mm).presentAt(va).page()).large() ? LARGE : no;
+            Rejection rejection = discards(m, mm, va);
+            return rejection == null && m.folio(m.mm(mm).presentAt(va).page()).large() ? LARGE : rejection;
         }
 
         @Override

@@ -21,8 +21,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public record Ldg(MmId mm, Va va, int granule) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {
-        Rejection no = Guards.accesses(m, mm, va, false);
-        return no == null ? tagged(m, mm, va) : no;
+        Rejection rejection = Guards.accesses(m, mm, va, /* write= */ false);
+        return rejection == null ? tagged(m, mm, va) : rejection;
     }
 
     @Override

@@ -22,8 +22,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public record Madvise(MmId mm, Va va, int len, Advice advice) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {
-        Rejection no = Guards.canBeginRangeCall(m, mm, va, len);
-        return no == null ? Guards.notLocked(m, mm, va, len) : no;
+        Rejection rejection = Guards.canBeginRangeCall(m, mm, va, len);
+        return rejection == null ? Guards.notLocked(m, mm, va, len) : rejection;
     }
 
     @Override

@@ -22,11 +22,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public record MadviseFork(MmId mm, Va va, int len, ForkAdvice advice) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {
-        Rejection no = Guards.canBeginRangeCall(m, mm, va, len);
-        for (int i = 0; i < len && no == null && advice == ForkAdvice.WIPEONFORK; i++) {
-            no = m.mm(mm).vmas().at(va.plus(i)).shared() ? FILE_BACKED : null;
+        Rejection rejection = Guards.canBeginRangeCall(m, mm, va, len);
+        for (int i = 0; i < len && rejection == null && advice == ForkAdvice.WIPEONFORK; i++) {
+            rejection = m.mm(mm).vmas().at(va.plus(i)).shared() ? FILE_BACKED : null;
         }
-        return no;
+        return rejection;
     }
 
     @Override

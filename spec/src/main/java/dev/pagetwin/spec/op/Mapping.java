@@ -57,7 +57,7 @@ final class Mapping {
 
     /** The read-only PTE that swapoff and swap-in install; {@link WritableSwapIn} can make it writable. */
     static Pte.Present swappedIn(Vma vma, Pfn page) {
-        return new Pte.Present(page, vma.prot().min(Prot.RO), vma.mte(), false);
+        return new Pte.Present(page, vma.prot().min(Prot.RO), vma.mte(), /* dirty= */ false);
     }
 
     /** The PTE that replaces a migration entry; a private one is writable only if it was before. */
@@ -78,9 +78,11 @@ final class Mapping {
      * @param exclusive whether the swap entry was exclusive or the swap cache was bypassed
      */
     static Machine restoreAndMap(Machine m, MmId mm, Va va, Pfn page, SlotId slot, boolean exclusive) {
-        Machine back = restoreFolio(m, page, slot);
-        back = exclusive ? back.withExclusive(page, true) : back;
-        return Release.swapFree(set(back, mm, va, swappedIn(m.mm(mm).vmas().at(va), page)), slot);
+        Machine restored = restoreFolio(m, page, slot);
+        if (exclusive) {
+            restored = restored.withExclusive(page, true);
+        }
+        return Release.swapFree(set(restored, mm, va, swappedIn(m.mm(mm).vmas().at(va), page)), slot);
     }
 
     /** Restores each page of a swap cache folio from its own slot; after a bypass, one page from the given slot. */
@@ -89,8 +91,8 @@ final class Mapping {
             return restore(m, page, slot);
         }
         Machine out = m;
-        for (Pfn one : m.pagesOf(page)) {
-            out = restore(out, one, Folios.slot(m, one));
+        for (Pfn subpage : m.pagesOf(page)) {
+            out = restore(out, subpage, Folios.slot(m, subpage));
         }
         return out;
     }
@@ -98,8 +100,8 @@ final class Mapping {
     /** {@code arch_swap_restore}: gives an untagged page the slot's saved tags. */
     static Machine restore(Machine m, Pfn page, SlotId id) {
         Page expected = m.slot(id).expected();
-        boolean back = expected.tagged() && !m.page(page).tagged();
-        return back ? m.withPage(page, m.page(page).withTags(expected.tags())) : m;
+        boolean restoresTags = expected.tagged() && !m.page(page).tagged();
+        return restoresTags ? m.withPage(page, m.page(page).withTags(expected.tags())) : m;
     }
 
     /** Preconditions for removing a migration entry, at PTE or PMD level. */

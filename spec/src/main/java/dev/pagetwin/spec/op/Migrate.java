@@ -65,8 +65,8 @@ public final class Migrate {
     public record Unmap(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = Guards.canUnmapPte(m, mm, va);
-            return no == null ? isolated(m, m.mm(mm).presentAt(va).page()) : no;
+            Rejection rejection = Guards.canUnmapPte(m, mm, va);
+            return rejection == null ? isolated(m, m.mm(mm).presentAt(va).page()) : rejection;
         }
 
         @Override
@@ -90,9 +90,9 @@ public final class Migrate {
     public record Copy(Pfn page, @Nullable Pfn to) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = isolated(m, page);
-            if (no != null) {
-                return no;
+            Rejection rejection = isolated(m, page);
+            if (rejection != null) {
+                return rejection;
             }
             if (m.folio(page).moved()) {
                 return MOVED;
@@ -114,8 +114,8 @@ public final class Migrate {
             Machine out = m.folio(page).copyUncommitted()
                     ? m
                     : new MigrateAlloc(page, to).step(m).machine();
-            return Outcome.ok(
-                    Folios.copied(out, page, to).withFolio(page, m.folio(page).withTo(new Destination(to, false))));
+            return Outcome.ok(Folios.copied(out, page, to)
+                    .withFolio(page, m.folio(page).withTo(new Destination(to, /* moved= */ false))));
         }
     }
 
@@ -130,8 +130,8 @@ public final class Migrate {
     public record Move(Pfn page, boolean busy) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = uncommitted(m, page);
-            return no == null && m.folio(page).awaitsCopy() ? NOT_COPIED : no;
+            Rejection rejection = uncommitted(m, page);
+            return rejection == null && m.folio(page).awaitsCopy() ? NOT_COPIED : rejection;
         }
 
         @Override
@@ -142,7 +142,7 @@ public final class Migrate {
             }
             Pfn to = folio.destination();
             Folio moved = m.folio(to).inPlaceOf(folio);
-            Folio left = folio.withDirty(false).withSlot(null).withTo(new Destination(to, true));
+            Folio left = folio.withDirty(false).withSlot(null).withTo(new Destination(to, /* moved= */ true));
             return Outcome.ok(m.withFolio(to, moved)
                     .withFolio(page, left)
                     .withFile(m.file().replaced(page, to)));
@@ -185,10 +185,10 @@ public final class Migrate {
         @Override
         public Outcome step(Machine m) {
             Pte.Migration entry = (Pte.Migration) m.mm(mm).ptes().at(va);
-            Pte.Present back = Mapping.remapped(m, mm, va, entry);
-            boolean exclusive = entry.exclusive() && !m.file().holds(back.page());
-            Machine out = exclusive ? m.withExclusive(back.page(), true) : m;
-            return Outcome.ok(Mapping.set(out, mm, va, back));
+            Pte.Present remapped = Mapping.remapped(m, mm, va, entry);
+            boolean exclusive = entry.exclusive() && !m.file().holds(remapped.page());
+            Machine out = exclusive ? m.withExclusive(remapped.page(), true) : m;
+            return Outcome.ok(Mapping.set(out, mm, va, remapped));
         }
     }
 
@@ -200,9 +200,9 @@ public final class Migrate {
     public record Finish(Pfn page) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = isolated(m, page);
-            if (no != null) {
-                return no;
+            Rejection rejection = isolated(m, page);
+            if (rejection != null) {
+                return rejection;
             }
             if (m.folio(page).copyUncommitted()) {
                 return NOT_MOVED;
@@ -224,9 +224,9 @@ public final class Migrate {
 
     /** The page is isolated and has a destination, which has not taken its place. */
     private static @Nullable Rejection uncommitted(Machine m, Pfn page) {
-        Rejection no = isolated(m, page);
-        if (no != null) {
-            return no;
+        Rejection rejection = isolated(m, page);
+        if (rejection != null) {
+            return rejection;
         }
         if (m.folio(page).moved()) {
             return MOVED;

@@ -23,9 +23,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public record MigrateAlloc(Pfn page, Pfn to) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {
-        Rejection no = Migrate.isolated(m, page);
-        if (no != null) {
-            return no;
+        Rejection rejection = Migrate.isolated(m, page);
+        if (rejection != null) {
+            return rejection;
         }
         if (m.folio(page).to() != null) {
             return COPIED;

@@ -50,7 +50,7 @@ public record Mprotect(MmId mm, Va va, int len, Prot prot, boolean mte) implemen
         for (int i = from; i <= last.index(); i++) {
             Pte pte = m.mm(mm).ptes().get(Va.of(i));
             if (pte != null && !(pte instanceof Pte.Swap)) {
-                return m.withCall(mm, new Protecting(Va.of(i), last, false));
+                return m.withCall(mm, new Protecting(Va.of(i), last, /* clearing= */ false));
             }
         }
         return m.withCall(mm, null);
@@ -105,7 +105,7 @@ public record Mprotect(MmId mm, Va va, int len, Prot prot, boolean mte) implemen
             Protecting call = m.call(mm, Protecting.class);
             Pfn page = m.mm(mm).presentAt(call.next()).page();
             return Outcome.ok(m.withPage(page, m.page(page).withoutTags(TagState.LOCKED))
-                    .withCall(mm, new Protecting(call.next(), call.last(), true)));
+                    .withCall(mm, new Protecting(call.next(), call.last(), /* clearing= */ true)));
         }
     }
 

@@ -37,9 +37,9 @@ public record Mremap(
         MmId mm, Va va, int len, int size, @Nullable Va to) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {
-        Rejection no = Guards.canBeginRangeCall(m, mm, va, len);
-        if (no != null) {
-            return no;
+        Rejection rejection = Guards.canBeginRangeCall(m, mm, va, len);
+        if (rejection != null) {
+            return rejection;
         }
         if (!m.bounds().inRange(to == null ? va : to, size)) {
             return OUT_OF_RANGE;
@@ -93,9 +93,9 @@ public record Mremap(
         for (Va page : m.bounds().vaIds()) {
             if (call.clears(page)) {
                 space = space.withVmas(space.vmas().without(page));
-                space = space.ptes().has(page)
-                        ? space
-                        : space.withGhost(space.ghost().without(page));
+                if (!space.ptes().has(page)) {
+                    space = space.withGhost(space.ghost().without(page));
+                }
             }
         }
         return startIfClear(m.withMm(mm, space), mm, call);
@@ -109,7 +109,9 @@ public record Mremap(
         for (Va page = va; page.index() <= call.lastMoved().index(); page = page.plus(1)) {
             boolean fits =
                     Bounds.aligned(call.to().index() - va.index(), m.bounds().order(), Integer.MAX_VALUE);
-            out = fits ? out : PmdMappings.split(out, mm, page);
+            if (!fits) {
+                out = PmdMappings.split(out, mm, page);
+            }
         }
         return out;
     }
@@ -129,7 +131,9 @@ public record Mremap(
         for (int i = 0; i < count; i++) {
             Va page = first.plus(i);
             space = space.withVmas(space.vmas().with(page, vma.plus(from + i)));
-            space = vma.shared() ? space : space.withGhost(space.ghost().with(page, m.zeroContent()));
+            if (!vma.shared()) {
+                space = space.withGhost(space.ghost().with(page, m.zeroContent()));
+            }
         }
         return m.withMm(mm, space);
     }
@@ -208,8 +212,8 @@ public record Mremap(
         public Outcome step(Machine m) {
             Moving call = m.call(mm, Moving.class);
             if (table == Alloc.FAILS) {
-                Moving back = call.reversed();
-                return Outcome.failed(Errno.ENOMEM, proceed(m, mm, back, back.from()));
+                Moving rollback = call.reversed();
+                return Outcome.failed(Errno.ENOMEM, proceed(m, mm, rollback, rollback.from()));
             }
             Va from = Guards.guaranteed(call.next());
             Mm space = m.mm(mm);

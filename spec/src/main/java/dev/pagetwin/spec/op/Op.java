@@ -149,8 +149,8 @@ public sealed interface Op
 
     /** The guards, then the step. */
     default Outcome apply(Machine m) {
-        Rejection no = guard(m);
-        return no == null ? step(m) : new Outcome(new Result.Rejected(no), m);
+        Rejection rejection = guard(m);
+        return rejection == null ? step(m) : new Outcome(new Result.Rejected(rejection), m);
     }
 
     /** Whether an allocation inside the step succeeds. */

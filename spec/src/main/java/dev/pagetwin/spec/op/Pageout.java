@@ -67,9 +67,11 @@ public final class Pageout {
     public record Unmap(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = Guards.canUnmapPte(m, mm, va);
-            no = no == null ? isolated(m, m.mm(mm).presentAt(va).page()) : no;
-            return no == null ? Guards.notLocked(m, mm, va, 1) : no;
+            Rejection rejection = Guards.canUnmapPte(m, mm, va);
+            if (rejection == null) {
+                rejection = isolated(m, m.mm(mm).presentAt(va).page());
+            }
+            return rejection == null ? Guards.notLocked(m, mm, va, 1) : rejection;
         }
 
         @Override
@@ -92,16 +94,16 @@ public final class Pageout {
     public record Writepage(Pfn page, @Nullable SlotId slot, Alloc tagalloc) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = isolated(m, page);
-            if (no != null) {
-                return no;
+            Rejection rejection = isolated(m, page);
+            if (rejection != null) {
+                return rejection;
             }
             if (m.mappings(page) > 0) {
                 return STILL_MAPPED;
             }
-            no = Guards.canAllocSlot(m, slot);
-            if (no != null) {
-                return no;
+            rejection = Guards.canAllocSlot(m, slot);
+            if (rejection != null) {
+                return rejection;
             }
             boolean saves = slot != null && Folios.savesAt(m, SaveAt.UNMAP, page);
             return tagalloc == Alloc.FAILS && !saves ? CANNOT_FAIL : null;

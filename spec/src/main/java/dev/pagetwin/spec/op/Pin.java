@@ -26,8 +26,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public record Pin(MmId mm, Va va, boolean write) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {
-        Rejection no = pins(m, mm, va, write);
-        return no == null && m.blockAround(m.mm(mm).presentAt(va).page()) != null ? TAG_STORAGE : no;
+        Rejection rejection = pins(m, mm, va, write);
+        return rejection == null && m.blockAround(m.mm(mm).presentAt(va).page()) != null ? TAG_STORAGE : rejection;
     }
 
     /** Preconditions of both short-term and long-term pins. */
@@ -39,9 +39,9 @@ public record Pin(MmId mm, Va va, boolean write) implements Op {
         if (space.call() instanceof Forking || space.exiting() || m.beingForked(mm)) {
             return MMAP_LOCKED;
         }
-        Rejection no = Guards.accesses(m, mm, va, write);
-        if (no != null) {
-            return no;
+        Rejection rejection = Guards.accesses(m, mm, va, write);
+        if (rejection != null) {
+            return rejection;
         }
         Pte.Present entry = space.present(va);
         if (entry == null || !m.page(entry.page()).exclusive()) {
@@ -54,6 +54,7 @@ public record Pin(MmId mm, Va va, boolean write) implements Op {
     public Outcome step(Machine m) {
         Mm space = m.mm(mm);
         Pfn page = space.presentAt(va).page();
-        return Outcome.ok(m.withMm(mm, space.withPins(space.pins().with(va, new PinnedPage(page, write, true)))));
+        return Outcome.ok(m.withMm(
+                mm, space.withPins(space.pins().with(va, new PinnedPage(page, write, /* placed= */ true)))));
     }
 }

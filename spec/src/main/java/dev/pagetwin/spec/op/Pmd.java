@@ -63,9 +63,9 @@ public final class Pmd {
     public record Split(MmId mm, Va va, boolean freeze) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = PmdMappings.begins(m, mm, va);
-            if (no != null || !freeze) {
-                return no;
+            Rejection rejection = PmdMappings.begins(m, mm, va);
+            if (rejection != null || !freeze) {
+                return rejection;
             }
             Pte.Present entry = m.mm(mm).present(va);
             return entry == null ? NOT_PRESENT : Guards.isolated(m, entry.page(), FolioLock.MIGRATION);
@@ -89,7 +89,7 @@ public final class Pmd {
     public record Unmap(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            return new Split(mm, va, true).guard(m);
+            return new Split(mm, va, /* freeze= */ true).guard(m);
         }
 
         @Override
@@ -111,12 +111,12 @@ public final class Pmd {
     public record Remap(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = PmdMappings.begins(m, mm, va);
-            if (no != null) {
-                return no;
+            Rejection rejection = PmdMappings.begins(m, mm, va);
+            if (rejection != null) {
+                return rejection;
             }
-            for (Va one : m.mm(mm).pagesAt(va)) {
-                Rejection page = Mapping.readyToRemap(m, mm, one);
+            for (Va address : m.mm(mm).pagesAt(va)) {
+                Rejection page = Mapping.readyToRemap(m, mm, address);
                 if (page != null) {
                     return page;
                 }
@@ -127,8 +127,8 @@ public final class Pmd {
         @Override
         public Outcome step(Machine m) {
             Machine out = m;
-            for (Va one : m.mm(mm).pagesAt(va)) {
-                out = new Migrate.Remap(mm, one).step(out).machine();
+            for (Va address : m.mm(mm).pagesAt(va)) {
+                out = new Migrate.Remap(mm, address).step(out).machine();
             }
             return Outcome.ok(out);
         }
@@ -145,9 +145,9 @@ public final class Pmd {
     public record Reuse(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = Guards.canBeginFault(m, mm, va);
-            if (no != null) {
-                return no;
+            Rejection rejection = Guards.canBeginFault(m, mm, va);
+            if (rejection != null) {
+                return rejection;
             }
             Mm space = m.mm(mm);
             if (!space.vmas().at(va).prot().writable()) {
@@ -176,9 +176,9 @@ public final class Pmd {
         public Outcome step(Machine m) {
             Pfn page = m.mm(mm).presentAt(va).page();
             Machine out = m.page(page).exclusive() ? m : Release.uncache(m, page);
-            for (Va one : m.mm(mm).pagesAt(va)) {
-                Pte.Present entry = m.mm(mm).presentAt(one);
-                out = out.withExclusive(entry.page(), true).withPte(mm, one, entry.withProt(Prot.RW));
+            for (Va address : m.mm(mm).pagesAt(va)) {
+                Pte.Present entry = m.mm(mm).presentAt(address);
+                out = out.withExclusive(entry.page(), true).withPte(mm, address, entry.withProt(Prot.RW));
             }
             return Outcome.ok(Age.written(out, mm, va));
         }

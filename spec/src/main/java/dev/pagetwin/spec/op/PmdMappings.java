@@ -39,7 +39,9 @@ final class PmdMappings {
         for (Va end : new Va[] {first, last}) {
             boolean across = m.mm(mm).pagesAt(end).stream()
                     .anyMatch(va -> va.index() < first.index() || va.index() > last.index());
-            out = across ? split(out, mm, end) : out;
+            if (across) {
+                out = split(out, mm, end);
+            }
         }
         return out;
     }
@@ -55,7 +57,9 @@ final class PmdMappings {
                     .map(m.mm(mm).vmas()::at)
                     .distinct()
                     .count();
-            out = vmaCount > 1 ? split(out, mm, end) : out;
+            if (vmaCount > 1) {
+                out = split(out, mm, end);
+            }
         }
         return out;
     }
@@ -69,10 +73,10 @@ final class PmdMappings {
     /** Installs a migration entry for each page of a PMD mapping. */
     static Machine migrating(Machine m, MmId mm, Va va) {
         Machine out = m;
-        for (Va one : m.mm(mm).pagesAt(va)) {
-            Pte.Present entry = m.mm(mm).presentAt(one);
+        for (Va address : m.mm(mm).pagesAt(va)) {
+            Pte.Present entry = m.mm(mm).presentAt(address);
             out = Mapping.replace(
-                    out, mm, one, entry.migrating(m.page(entry.page()).exclusive()));
+                    out, mm, address, entry.migrating(m.page(entry.page()).exclusive()));
         }
         return out;
     }

@@ -60,7 +60,9 @@ final class PteBatch {
         boolean young = run.stream().anyMatch(va -> m.mm(mm).presentAt(va).age() == YOUNG);
         Machine out = withDirty(m, mm, run, anyDirty(m, mm, run));
         for (Va va : run) {
-            out = young ? Age.accessed(out, mm, va) : out;
+            if (young) {
+                out = Age.accessed(out, mm, va);
+            }
         }
         return out;
     }
@@ -78,10 +80,10 @@ final class PteBatch {
     }
 
     /** Applies a single-PTE step to each PTE of the batch. */
-    static Outcome each(Machine m, MmId mm, List<Va> run, Op one) {
+    static Outcome each(Machine m, MmId mm, List<Va> run, Op singleStep) {
         Machine out = gathered(m, mm, run);
         for (int i = 0; i < run.size(); i++) {
-            out = one.step(out).machine();
+            out = singleStep.step(out).machine();
         }
         return Outcome.ok(out);
     }

@@ -24,9 +24,9 @@ public final class Ptrace {
     private Ptrace() {}
 
     private static @Nullable Rejection finds(Machine m, MmId mm, Va va) {
-        Rejection no = Guards.canBeginFault(m, mm, va);
-        if (no != null) {
-            return no;
+        Rejection rejection = Guards.canBeginFault(m, mm, va);
+        if (rejection != null) {
+            return rejection;
         }
         return m.mm(mm).mapped(va) == null ? NOT_PRESENT : null;
     }
@@ -45,10 +45,12 @@ public final class Ptrace {
     public record Peek(MmId mm, Va va, int granule) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = finds(m, mm, va);
-            no = no == null ? tagged(m, mm, va) : no;
-            if (no != null) {
-                return no;
+            Rejection rejection = finds(m, mm, va);
+            if (rejection == null) {
+                rejection = tagged(m, mm, va);
+            }
+            if (rejection != null) {
+                return rejection;
             }
             Pte.Present entry = m.mm(mm).present(va);
             return entry == null || m.hasStorage(entry.page()) ? null : NO_STORAGE;
@@ -71,9 +73,9 @@ public final class Ptrace {
     public record Poke(MmId mm, Va va, int granule, int tag) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = finds(m, mm, va);
-            if (no != null) {
-                return no;
+            Rejection rejection = finds(m, mm, va);
+            if (rejection != null) {
+                return rejection;
             }
             Pte.Mapped entry = m.mm(mm).mapped(va);
             boolean writable = entry != null && entry.prot().writable();

@@ -46,7 +46,9 @@ public record Punch(Offset off) implements Op {
             for (MmId mm : m.mms().keys()) {
                 for (Va va : m.mm(mm).ptes().keys()) {
                     boolean maps = Objects.equals(page, m.mm(mm).page(va));
-                    out = maps ? out.withMm(mm, out.mm(mm).withoutPte(va)) : out;
+                    if (maps) {
+                        out = out.withMm(mm, out.mm(mm).withoutPte(va));
+                    }
                 }
             }
             out = Release.put(out, page);

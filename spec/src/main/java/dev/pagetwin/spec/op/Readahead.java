@@ -12,12 +12,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public record Readahead(SlotId slot, Pfn page) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {
-        Rejection no = SwapIn.unreadable(m, slot);
-        return no == null ? Guards.allocates(m, page, false) : no;
+        Rejection rejection = SwapIn.unreadable(m, slot);
+        return rejection == null ? Guards.allocates(m, page, /* tagged= */ false) : rejection;
     }
 
     @Override
     public Outcome step(Machine m) {
-        return Outcome.ok(SwapIn.read(m, slot, page, 0, false, false));
+        return Outcome.ok(SwapIn.read(m, slot, page, 0, /* tagged= */ false, /* bypass= */ false));
     }
 }

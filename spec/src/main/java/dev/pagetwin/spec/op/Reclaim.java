@@ -90,17 +90,17 @@ public final class Reclaim {
     public record Unmap(MmId mm, Va va, Alloc dup, Alloc tagalloc) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = Guards.canUnmapPte(m, mm, va);
-            if (no != null) {
-                return no;
+            Rejection rejection = Guards.canUnmapPte(m, mm, va);
+            if (rejection != null) {
+                return rejection;
             }
             Pte.Present entry = m.mm(mm).presentAt(va);
             if (m.folio(entry.page()).lock() != FolioLock.RECLAIM) {
                 return NOT_ISOLATED;
             }
-            no = Guards.notLocked(m, mm, va, 1);
-            if (no != null) {
-                return no;
+            rejection = Guards.notLocked(m, mm, va, 1);
+            if (rejection != null) {
+                return rejection;
             }
             boolean shown = entry.tagged() || !m.bounds().profile().scrub();
             boolean saves = Folios.savesAt(m, SaveAt.UNMAP, entry.page()) && shown && dup == Alloc.OK;
@@ -132,9 +132,9 @@ public final class Reclaim {
     public record Writeback(Pfn page, Alloc tagalloc) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = isolated(m, page);
-            if (no != null) {
-                return no;
+            Rejection rejection = isolated(m, page);
+            if (rejection != null) {
+                return rejection;
             }
             if (Folios.mappings(m, page) > 0) {
                 return STILL_MAPPED;
@@ -156,8 +156,8 @@ public final class Reclaim {
             boolean later = m.bounds().profile().device() == Device.ASYNC;
             Folio written = m.folio(page).withDirty(false).withWriteback(later);
             Machine out = m.withFolio(page, later ? written.withLock(FolioLock.NONE) : written);
-            for (Pfn one : m.pagesOf(page)) {
-                out = Folios.saved(out, SaveAt.WRITEBACK, one, Folios.slot(m, one));
+            for (Pfn subpage : m.pagesOf(page)) {
+                out = Folios.saved(out, SaveAt.WRITEBACK, subpage, Folios.slot(m, subpage));
             }
             return Outcome.ok(out);
         }
@@ -190,9 +190,9 @@ public final class Reclaim {
     public record Drop(Pfn page, boolean busy) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = isolated(m, page);
-            if (no != null) {
-                return no;
+            Rejection rejection = isolated(m, page);
+            if (rejection != null) {
+                return rejection;
             }
             if (Folios.mappings(m, page) > 0) {
                 return STILL_MAPPED;

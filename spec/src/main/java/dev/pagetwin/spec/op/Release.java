@@ -37,7 +37,7 @@ final class Release {
         boolean together = pages > 1 && IntStream.range(0, pages).allMatch(i -> m.users(first.plus(i)) == 0);
         Machine out = m;
         for (int i = 0; i < pages; i++) {
-            out = together ? swapFree(out, first.plus(i), true) : swapFree(out, first.plus(i));
+            out = together ? swapFree(out, first.plus(i), /* direct= */ true) : swapFree(out, first.plus(i));
         }
         return out;
     }

@@ -44,8 +44,8 @@ public final class Shmem {
     public record Mmap(MmId mm, Va va, int len, Offset off, Prot prot, boolean mte) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = Guards.canBeginMmap(m, mm, va, len);
-            return no == null && !m.bounds().inFile(off, len) ? OUT_OF_RANGE : no;
+            Rejection rejection = Guards.canBeginMmap(m, mm, va, len);
+            return rejection == null && !m.bounds().inFile(off, len) ? OUT_OF_RANGE : rejection;
         }
 
         @Override
@@ -68,7 +68,7 @@ public final class Shmem {
     public record Add(Offset off, @Nullable Pfn page) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            return m.file().entries().has(off) ? POPULATED : Guards.allocates(m, page, false);
+            return m.file().entries().has(off) ? POPULATED : Guards.allocates(m, page, /* tagged= */ false);
         }
 
         @Override
@@ -94,9 +94,9 @@ public final class Shmem {
     public record Fault(MmId mm, Va va, boolean write) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = ShmemFaults.canBeginFault(m, mm, va);
-            if (no != null) {
-                return no;
+            Rejection rejection = ShmemFaults.canBeginFault(m, mm, va);
+            if (rejection != null) {
+                return rejection;
             }
             if (write && !m.mm(mm).vmas().at(va).prot().writable()) {
                 return NOT_PERMITTED;
@@ -131,9 +131,9 @@ public final class Shmem {
     public record Lookup(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = ShmemFaults.canBeginFault(m, mm, va);
-            if (no != null) {
-                return no;
+            Rejection rejection = ShmemFaults.canBeginFault(m, mm, va);
+            if (rejection != null) {
+                return rejection;
             }
             return m.file().swapped(ShmemFaults.offset(m, mm, va)) == null ? NOT_SWAPPED : null;
         }

@@ -20,9 +20,9 @@ final class ShmemFaults {
 
     /** Preconditions of a fault in a readable shmem VMA. */
     static @Nullable Rejection canBeginFault(Machine m, MmId mm, Va va) {
-        Rejection no = Guards.canBeginFault(m, mm, va);
-        if (no != null) {
-            return no;
+        Rejection rejection = Guards.canBeginFault(m, mm, va);
+        if (rejection != null) {
+            return rejection;
         }
         Vma vma = m.mm(mm).vmas().at(va);
         if (!vma.shared()) {

@@ -17,9 +17,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public record SoftOffline(Pfn page) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {
-        Rejection no = Guards.isolated(m, page, FolioLock.MIGRATION);
-        if (no != null) {
-            return no;
+        Rejection rejection = Guards.isolated(m, page, FolioLock.MIGRATION);
+        if (rejection != null) {
+            return rejection;
         }
         if (!m.folio(page).moved()) {
             return NOT_MOVED;

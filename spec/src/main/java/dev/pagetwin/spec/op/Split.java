@@ -28,14 +28,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public record Split(Pfn page, boolean busy, int into, boolean uneven) implements Op {
     /** Into single pages. */
     public Split(Pfn page, boolean busy) {
-        this(page, busy, 0, false);
+        this(page, busy, 0, /* uneven= */ false);
     }
 
     @Override
     public @Nullable Rejection guard(Machine m) {
-        Rejection no = Guards.isolated(m, page, FolioLock.MIGRATION);
-        if (no != null) {
-            return no;
+        Rejection rejection = Guards.isolated(m, page, FolioLock.MIGRATION);
+        if (rejection != null) {
+            return rejection;
         }
         Folio folio = m.folio(page);
         if (folio.to() != null) {
@@ -60,19 +60,20 @@ public record Split(Pfn page, boolean busy, int into, boolean uneven) implements
             return Outcome.failed(Errno.EAGAIN, m);
         }
         Machine out = m;
-        for (Pfn one : m.pagesOf(page)) {
-            int order = order(one);
-            if (Bounds.aligned(one.index(), order, m.bounds().pages())) {
-                Folio piece = new Folio(order, folio.lock(), null, folio.dirty(), false, m.slotOf(one));
-                out = out.withFolio(one, piece.withLazyFree(folio.lazyFree()));
+        for (Pfn subpage : m.pagesOf(page)) {
+            int order = order(subpage);
+            if (Bounds.aligned(subpage.index(), order, m.bounds().pages())) {
+                Folio piece =
+                        new Folio(order, folio.lock(), null, folio.dirty(), /* writeback= */ false, m.slotOf(subpage));
+                out = out.withFolio(subpage, piece.withLazyFree(folio.lazyFree()));
             }
         }
         return Outcome.ok(out);
     }
 
     /** The order of the page's new folio; in an uneven split it depends on the distance from the target. */
-    private int order(Pfn one) {
-        int apart = Integer.SIZE - 1 - Integer.numberOfLeadingZeros(one.index() ^ page.index());
+    private int order(Pfn subpage) {
+        int apart = Integer.SIZE - 1 - Integer.numberOfLeadingZeros(subpage.index() ^ page.index());
         return uneven && apart > Math.max(into, 1) ? apart : into;
     }
 }

@@ -22,8 +22,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public record Stg(MmId mm, Va va, int granule, int tag) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {
-        Rejection no = Guards.accesses(m, mm, va, true);
-        return no == null ? Ldg.tagged(m, mm, va) : no;
+        Rejection rejection = Guards.accesses(m, mm, va, /* write= */ true);
+        return rejection == null ? Ldg.tagged(m, mm, va) : rejection;
     }
 
     @Override

@@ -38,9 +38,9 @@ public final class Storage {
     public record Map(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = StorageFaults.waits(m, mm, va);
-            if (no != null) {
-                return no;
+            Rejection rejection = StorageFaults.waits(m, mm, va);
+            if (rejection != null) {
+                return rejection;
             }
             Pte.Present target =
                     Mprotect.changed(m, m.mm(mm).presentAt(va), m.mm(mm).vmas().at(va));
@@ -64,9 +64,9 @@ public final class Storage {
     public record Reserve(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = Guards.canBeginFault(m, mm, va);
-            if (no != null) {
-                return no;
+            Rejection rejection = Guards.canBeginFault(m, mm, va);
+            if (rejection != null) {
+                return rejection;
             }
             Pte.Present entry = m.mm(mm).present(va);
             if (entry == null) {
@@ -108,9 +108,9 @@ public final class Storage {
     public record Claim(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = StorageFaults.claims(m, mm);
-            if (no != null) {
-                return no;
+            Rejection rejection = StorageFaults.claims(m, mm);
+            if (rejection != null) {
+                return rejection;
             }
             return m.empty(m.call(mm, Reserving.class).next()) ? null : BLOCK_IN_USE;
         }
@@ -150,9 +150,9 @@ public final class Storage {
     public record Fail(MmId mm, Why why) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = StorageFaults.claims(m, mm);
-            if (no != null) {
-                return no;
+            Rejection rejection = StorageFaults.claims(m, mm);
+            if (rejection != null) {
+                return rejection;
             }
             boolean moves = m.empty(m.call(mm, Reserving.class).next());
             return why == Why.BUSY && moves ? CANNOT_FAIL : null;
@@ -181,9 +181,9 @@ public final class Storage {
     public record Evacuate(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = StorageFaults.waits(m, mm, va);
-            if (no != null) {
-                return no;
+            Rejection rejection = StorageFaults.waits(m, mm, va);
+            if (rejection != null) {
+                return rejection;
             }
             Pfn page = m.mm(mm).presentAt(va).page();
             return m.pagesOf(page).stream().allMatch(m::taggable) ? TAGGABLE : null;

@@ -20,9 +20,9 @@ final class StorageFaults {
 
     /** Requires a fault on a fault-on-access PTE. */
     static @Nullable Rejection waits(Machine m, MmId mm, Va va) {
-        Rejection no = Guards.canBeginFault(m, mm, va);
-        if (no != null) {
-            return no;
+        Rejection rejection = Guards.canBeginFault(m, mm, va);
+        if (rejection != null) {
+            return rejection;
         }
         Pte.Present entry = m.mm(mm).present(va);
         if (entry == null || !entry.waits()) {

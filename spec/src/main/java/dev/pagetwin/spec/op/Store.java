@@ -20,7 +20,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public record Store(MmId mm, Va va, int data) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {
-        return Guards.accesses(m, mm, va, true);
+        return Guards.accesses(m, mm, va, /* write= */ true);
     }
 
     @Override

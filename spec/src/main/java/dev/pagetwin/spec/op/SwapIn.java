@@ -49,15 +49,15 @@ public final class SwapIn {
 
     /** The fault has begun, and has no page yet. */
     static @Nullable Rejection reads(Machine m, MmId mm) {
-        Rejection no = guard(m, mm);
-        return no == null && m.call(mm, SwappingIn.class).page() != null ? CACHED : no;
+        Rejection rejection = guard(m, mm);
+        return rejection == null && m.call(mm, SwappingIn.class).page() != null ? CACHED : rejection;
     }
 
     /** Preconditions for mapping the page that the fault holds. */
     static @Nullable Rejection maps(Machine m, MmId mm) {
-        Rejection no = guard(m, mm);
-        if (no != null) {
-            return no;
+        Rejection rejection = guard(m, mm);
+        if (rejection != null) {
+            return rejection;
         }
         SwappingIn call = m.call(mm, SwappingIn.class);
         if (m.mm(mm).vmas().at(call.va()).shared()) {
@@ -81,10 +81,10 @@ public final class SwapIn {
         for (int i = 0; i < folio.pages(); i++) {
             Slot slot = m.slot(first.plus(i));
             out = out.withPage(page.plus(i), m.blank().withData(slot.expected().data()));
-            out = bypass
-                    ? out
-                    : out.withSlot(
-                            first.plus(i), slot.withExpected(slot.expected().withData(0)));
+            if (!bypass) {
+                out = out.withSlot(
+                        first.plus(i), slot.withExpected(slot.expected().withData(0)));
+            }
         }
         return out;
     }
@@ -97,9 +97,9 @@ public final class SwapIn {
     public record Lookup(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = Guards.canBeginFault(m, mm, va);
-            if (no != null) {
-                return no;
+            Rejection rejection = Guards.canBeginFault(m, mm, va);
+            if (rejection != null) {
+                return rejection;
             }
             if (!m.mm(mm).vmas().at(va).prot().readable()) {
                 return NOT_PERMITTED;
@@ -111,7 +111,7 @@ public final class SwapIn {
         public Outcome step(Machine m) {
             Pte.Swap entry = Guards.guaranteed(m.mm(mm).swap(va));
             SlotId slot = entry.slot();
-            return Outcome.ok(m.withCall(mm, new SwappingIn(va, slot, m.cachedAt(slot), false)));
+            return Outcome.ok(m.withCall(mm, new SwappingIn(va, slot, m.cachedAt(slot), /* bypass= */ false)));
         }
     }
 
@@ -126,9 +126,9 @@ public final class SwapIn {
     public record Read(MmId mm, @Nullable Pfn page, boolean bypass) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = reads(m, mm);
-            if (no != null) {
-                return no;
+            Rejection rejection = reads(m, mm);
+            if (rejection != null) {
+                return rejection;
             }
             SwappingIn call = m.call(mm, SwappingIn.class);
             Rejection unreadable = unreadable(m, call.slot());
@@ -164,9 +164,9 @@ public final class SwapIn {
     public record Map(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = maps(m, mm);
-            if (no != null) {
-                return no;
+            Rejection rejection = maps(m, mm);
+            if (rejection != null) {
+                return rejection;
             }
             SwappingIn call = m.call(mm, SwappingIn.class);
             Pfn page = call.held();
@@ -197,9 +197,9 @@ public final class SwapIn {
     public record Retry(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = reads(m, mm);
-            if (no != null) {
-                return no;
+            Rejection rejection = reads(m, mm);
+            if (rejection != null) {
+                return rejection;
             }
             SwappingIn call = m.call(mm, SwappingIn.class);
             return unreadable(m, call.slot()) == null ? SLOT_READABLE : null;

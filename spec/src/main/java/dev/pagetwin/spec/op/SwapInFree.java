@@ -31,9 +31,9 @@ public final class SwapInFree {
     public record Slot(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = SwapIn.maps(m, mm);
-            if (no != null) {
-                return no;
+            Rejection rejection = SwapIn.maps(m, mm);
+            if (rejection != null) {
+                return rejection;
             }
             SwappingIn call = m.call(mm, SwappingIn.class);
             if (!Objects.equals(call.slot(), m.slotOf(call.held()))) {
@@ -43,7 +43,7 @@ public final class SwapInFree {
             if (folio.large() || folio.writeback()) {
                 return folio.large() ? LARGE : UNDER_WRITEBACK;
             }
-            Pte.Swap expected = new Pte.Swap(call.slot(), true);
+            Pte.Swap expected = new Pte.Swap(call.slot(), /* exclusive= */ true);
             return Objects.equals(expected, m.mm(mm).swap(call.va())) ? null : NOT_EXCLUSIVE;
         }
 

@@ -19,13 +19,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public record TagInit(MmId mm) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {
-        Rejection no = new Mprotect.ClearTags(mm).guard(m);
-        return no == null && m.call(mm, Protecting.class).sawUntagged() ? PTE_LOCKED : no;
+        Rejection rejection = new Mprotect.ClearTags(mm).guard(m);
+        return rejection == null && m.call(mm, Protecting.class).sawUntagged() ? PTE_LOCKED : rejection;
     }
 
     @Override
     public Outcome step(Machine m) {
         Protecting call = m.call(mm, Protecting.class);
-        return Outcome.ok(m.withCall(mm, new Protecting(call.next(), call.last(), false, true)));
+        return Outcome.ok(m.withCall(
+                mm, new Protecting(call.next(), call.last(), /* clearing= */ false, /* sawUntagged= */ true)));
     }
 }

@@ -48,7 +48,8 @@ final class TagStorageUse {
     static boolean wanted(Machine m, Pfn page) {
         return m.managed()
                 && m.pagesOf(page).stream()
-                        .anyMatch(one -> m.page(one).tagged() || m.page(one).reserved() || inTaggedVma(m, one));
+                        .anyMatch(subpage ->
+                                m.page(subpage).tagged() || m.page(subpage).reserved() || inTaggedVma(m, subpage));
     }
 
     private static boolean inTaggedVma(Machine m, Pfn page) {

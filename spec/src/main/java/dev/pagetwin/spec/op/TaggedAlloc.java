@@ -55,22 +55,23 @@ public final class TaggedAlloc {
     }
 
     private static @Nullable Rejection mustWait(Machine m, MmId mm, Va va, int order, Pfn page) {
-        Rejection no = new dev.pagetwin.spec.op.Large.Fault(mm, va, order, null).guard(m);
-        if (no != null) {
-            return no;
+        Rejection rejection = new dev.pagetwin.spec.op.Large.Fault(mm, va, order, null).guard(m);
+        if (rejection != null) {
+            return rejection;
         }
-        no = m.mm(mm).vmas().at(va).mte() ? Folios.allocates(m, page, order, true) : NOT_TAGGED;
-        if (no != null) {
-            return no;
+        rejection = m.mm(mm).vmas().at(va).mte() ? Folios.allocates(m, page, order, /* tagged= */ true) : NOT_TAGGED;
+        if (rejection != null) {
+            return rejection;
         }
-        if (TagStorageUse.allocated(m, page, Folio.of(order), true).hasStorage(page)) {
+        if (TagStorageUse.allocated(m, page, Folio.of(order), /* tagged= */ true)
+                .hasStorage(page)) {
             return HAS_STORAGE;
         }
         return m.claim() == null ? null : STORAGE_LOCKED;
     }
 
     private static Outcome reserve(Machine m, MmId mm, Va va, int order, Pfn page) {
-        Reserving call = new Reserving(va, page, m.block(page), 0, true);
+        Reserving call = new Reserving(va, page, m.block(page), 0, /* allocating= */ true);
         return Outcome.ok(m.withFolio(page, Folio.of(order)).withCall(mm, call));
     }
 }

@@ -20,9 +20,9 @@ public final class Unshare {
     private Unshare() {}
 
     private static @Nullable Rejection guard(Machine m, MmId mm, Va va) {
-        Rejection no = Guards.canBeginPrivateFault(m, mm, va);
-        if (no != null) {
-            return no;
+        Rejection rejection = Guards.canBeginPrivateFault(m, mm, va);
+        if (rejection != null) {
+            return rejection;
         }
         Pte.Present entry = m.mm(mm).present(va);
         if (entry == null) {
@@ -45,9 +45,9 @@ public final class Unshare {
     public record Reuse(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = Unshare.guard(m, mm, va);
-            if (no != null) {
-                return no;
+            Rejection rejection = Unshare.guard(m, mm, va);
+            if (rejection != null) {
+                return rejection;
             }
             return Cow.sole(m, m.mm(mm).presentAt(va).page()) ? null : SHARED;
         }
@@ -69,9 +69,9 @@ public final class Unshare {
     public record Copy(MmId mm, Va va, @Nullable Pfn page, boolean busy) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = Unshare.guard(m, mm, va);
-            if (no != null) {
-                return no;
+            Rejection rejection = Unshare.guard(m, mm, va);
+            if (rejection != null) {
+                return rejection;
             }
             return Cow.copyGuard(
                     m,
@@ -83,7 +83,7 @@ public final class Unshare {
 
         @Override
         public Outcome step(Machine m) {
-            return Cow.copied(m, mm, va, page, true);
+            return Cow.copied(m, mm, va, page, /* unshare= */ true);
         }
     }
 }

@@ -38,9 +38,9 @@ public record Unuse(MmId mm, Va va) implements Op {
             return NO_SWAPOFF_RUNNING;
         }
         Pfn page = m.cachedAt(entry.slot());
-        Rejection no = Guards.canLockCachedPage(m, page);
-        return page == null || no != null
-                ? no
+        Rejection rejection = Guards.canLockCachedPage(m, page);
+        return page == null || rejection != null
+                ? rejection
                 : Mapping.waitsForTags(m, Mapping.swappedIn(m.mm(mm).vmas().at(va), page));
     }
 

@@ -22,16 +22,16 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public record Willneed(MmId mm, Va va, Pfn page) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {
-        Rejection no = Guards.canBeginFault(m, mm, va);
-        if (no != null) {
-            return no;
+        Rejection rejection = Guards.canBeginFault(m, mm, va);
+        if (rejection != null) {
+            return rejection;
         }
         SlotId slot = slot(m);
         if (slot == null) {
             return NOT_SWAPPED;
         }
-        no = SwapIn.unreadable(m, slot);
-        return no == null ? Guards.allocates(m, page, false) : no;
+        rejection = SwapIn.unreadable(m, slot);
+        return rejection == null ? Guards.allocates(m, page, /* tagged= */ false) : rejection;
     }
 
     private @Nullable SlotId slot(Machine m) {

@@ -43,8 +43,8 @@ public record Zap(MmId mm) implements Op {
     /** Zaps one PTE, or a whole PMD mapping ({@code zap_huge_pmd}). */
     static Machine whole(Machine m, MmId mm, Va va, ZapReason reason) {
         Machine out = PmdMappings.split(m, mm, va);
-        for (Va one : m.mm(mm).pagesAt(va)) {
-            out = entry(out, mm, one, reason);
+        for (Va address : m.mm(mm).pagesAt(va)) {
+            out = entry(out, mm, address, reason);
         }
         return out;
     }

@@ -31,9 +31,9 @@ public final class ZeroPage {
     public record Fault(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = Guards.canBeginPrivateFault(m, mm, va);
-            if (no != null) {
-                return no;
+            Rejection rejection = Guards.canBeginPrivateFault(m, mm, va);
+            if (rejection != null) {
+                return rejection;
             }
             if (!m.mm(mm).vmas().at(va).prot().readable()) {
                 return NOT_PERMITTED;
@@ -59,9 +59,9 @@ public final class ZeroPage {
     public record Cow(MmId mm, Va va, @Nullable Pfn page) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = Guards.canBeginFault(m, mm, va);
-            if (no != null) {
-                return no;
+            Rejection rejection = Guards.canBeginFault(m, mm, va);
+            if (rejection != null) {
+                return rejection;
             }
             if (!m.mm(mm).vmas().at(va).prot().writable()) {
                 return NOT_PERMITTED;
@@ -74,7 +74,7 @@ public final class ZeroPage {
         public Outcome step(Machine m) {
             return page == null
                     ? Outcome.failed(Errno.ENOMEM, m)
-                    : Outcome.ok(dev.pagetwin.spec.op.Fault.mapZeroed(m, mm, va, page, true));
+                    : Outcome.ok(dev.pagetwin.spec.op.Fault.mapZeroed(m, mm, va, page, /* write= */ true));
         }
     }
 
@@ -90,10 +90,10 @@ public final class ZeroPage {
     public record Remap(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = new Migrate.Remap(mm, va).guard(m);
+            Rejection rejection = new Migrate.Remap(mm, va).guard(m);
             Pte.Migration entry = m.alive(mm) ? m.mm(mm).migration(va) : null;
-            if (no != null || entry == null) {
-                return no;
+            if (rejection != null || entry == null) {
+                return rejection;
             }
             Folio folio = m.folio(entry.page());
             if (folio.large() || folio.moved()) {
@@ -103,8 +103,8 @@ public final class ZeroPage {
                 return FILE_BACKED;
             }
             Page page = m.page(entry.page());
-            no = Guards.notLocked(m, mm, va, 1);
-            return no == null && (page.data() != 0 || page.tagged()) ? DIFFERENT : no;
+            rejection = Guards.notLocked(m, mm, va, 1);
+            return rejection == null && (page.data() != 0 || page.tagged()) ? DIFFERENT : rejection;
         }
 
         @Override

@@ -116,9 +116,9 @@ final class FeatureTable {
         rules.add(new Rule(key, items, conditions));
     }
 
-    private static void requireKnown(Set<String> known, String name, String what) {
+    private static void requireKnown(Set<String> known, String name, String kind) {
         if (!known.contains(name)) {
-            throw new IllegalArgumentException("unknown " + what + " " + name);
+            throw new IllegalArgumentException("unknown " + kind + " " + name);
         }
     }
 

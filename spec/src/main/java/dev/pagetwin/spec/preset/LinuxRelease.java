@@ -91,9 +91,9 @@ public enum LinuxRelease {
     }
 
     private Preset held(Preset preset) {
-        Profile any = preset.bounds().profile();
-        boolean waits = any.slotCache() && !never.contains("flush-slot");
-        Profile own = new Profile(any.save(), waits, any.device(), any.scrub(), any.claim());
+        Profile generic = preset.bounds().profile();
+        boolean waits = generic.slotCache() && !never.contains("flush-slot");
+        Profile own = new Profile(generic.save(), waits, generic.device(), generic.scrub(), generic.claim());
         Set<String> frozen = new HashSet<>(preset.frozen());
         frozen.addAll(never);
         return new Preset(

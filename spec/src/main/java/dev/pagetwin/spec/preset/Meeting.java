@@ -57,7 +57,7 @@ public final class Meeting {
         return true;
     }
 
-    private static Predicate<UserPage> sign(String feature, List<String> all) {
+    private static Predicate<UserPage> sign(String feature, List<String> features) {
         return switch (feature) {
             case "swap", "async-swap", "adi" -> page -> page.slot() != null;
             case "tag-storage" -> UserPage::usesTagStorage;
@@ -73,7 +73,7 @@ public final class Meeting {
             case "split" -> UserPage::isIsolatedForSplit;
             case "thp" -> page -> page.space().leafOf(page.va()) != null;
             case "collapse" -> UserPage::isCollapsed;
-            case "zero-page" -> WITHOUT_FOLIO.containsAll(all) ? UserPage::mapsZeroPage : UserPage::usesZeroPage;
+            case "zero-page" -> WITHOUT_FOLIO.containsAll(features) ? UserPage::mapsZeroPage : UserPage::usesZeroPage;
             case "madv-free" -> UserPage::isFreedLazily;
             case "ksm" -> UserPage::isMerged;
             case "pin" -> UserPage::isPinned;

@@ -22,12 +22,12 @@ final class PresetTable {
 
     /** The values of the {@code swap} column. "Direct" means that there is no swap slot cache. */
     private static final Map<String, Profile> PROFILES = Map.of(
-            "async", new Profile(SaveAt.WRITEBACK, true, Device.ASYNC),
-            "sync", new Profile(SaveAt.WRITEBACK, true, Device.SYNC),
-            "sync-direct", new Profile(SaveAt.WRITEBACK, false, Device.SYNC),
-            "unmap", new Profile(SaveAt.UNMAP, true, Device.SYNC),
-            "unmap-direct", new Profile(SaveAt.UNMAP, false, Device.ASYNC),
-            "sparc", new Profile(SaveAt.UNMAP, false, Device.SYNC, true));
+            "async", new Profile(SaveAt.WRITEBACK, /* slotCache= */ true, Device.ASYNC),
+            "sync", new Profile(SaveAt.WRITEBACK, /* slotCache= */ true, Device.SYNC),
+            "sync-direct", new Profile(SaveAt.WRITEBACK, /* slotCache= */ false, Device.SYNC),
+            "unmap", new Profile(SaveAt.UNMAP, /* slotCache= */ true, Device.SYNC),
+            "unmap-direct", new Profile(SaveAt.UNMAP, /* slotCache= */ false, Device.ASYNC),
+            "sparc", new Profile(SaveAt.UNMAP, /* slotCache= */ false, Device.SYNC, /* scrub= */ true));
 
     /** Data pages per page of tag storage, scaled down from {@link Region#RATIO}. */
     static final int RATIO = 4;
@@ -125,11 +125,11 @@ final class PresetTable {
 
     /** Expands groups and lists of values to the format of {@link Preset#frozen}. */
     private Set<String> disabled(String list, Bounds bounds) {
-        Set<String> all = new HashSet<>();
+        Set<String> expanded = new HashSet<>();
         for (String item : list.split(", ")) {
             String group = groups.get(item);
-            all.addAll(group == null ? TableText.disabled(item, bounds) : disabled(group, bounds));
+            expanded.addAll(group == null ? TableText.disabled(item, bounds) : disabled(group, bounds));
         }
-        return Set.copyOf(all);
+        return Set.copyOf(expanded);
     }
 }

@@ -49,8 +49,10 @@ public final class Presets {
     /** The preset with this name and optional release suffix ({@code @linux-6.12}), or null. */
     public static @Nullable Preset named(String name) {
         String plain = name.replaceFirst("@.*", "");
-        Preset any = withoutRelease(TABLE.resolve(plain));
-        return any == null || plain.equals(name) ? any : LinuxRelease.held(any, name.substring(plain.length() + 1));
+        Preset generic = withoutRelease(TABLE.resolve(plain));
+        return generic == null || plain.equals(name)
+                ? generic
+                : LinuxRelease.held(generic, name.substring(plain.length() + 1));
     }
 
     private static @Nullable Preset withoutRelease(String name) {

@@ -57,7 +57,7 @@ final class TableText {
             return List.of(item);
         }
         OpKind.Arg arg = kind.args().stream()
-                .filter(each -> each.name().equals(words[1]))
+                .filter(candidate -> candidate.name().equals(words[1]))
                 .findFirst()
                 .orElseThrow(() -> new IllegalArgumentException("unknown argument " + words[1]));
         List<String> values = List.of(words[2].split("\\|"));

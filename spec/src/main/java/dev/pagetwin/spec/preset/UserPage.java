@@ -158,7 +158,7 @@ record UserPage(Machine m, MmId mm, Va va) {
 
     /** The page is a KSM page, or KSM tries it next and must notice its pin. */
     boolean isMerged() {
-        return folioIs(Folio::ksm) || isPinned() && new Ksm.Protect(mm, va, false).guard(m) == null;
+        return folioIs(Folio::ksm) || isPinned() && new Ksm.Protect(mm, va, /* busy= */ false).guard(m) == null;
     }
 
     /** khugepaged has locked the page, or has collapsed it: with this feature, anonymous faults map small folios. */

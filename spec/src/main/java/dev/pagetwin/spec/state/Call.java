@@ -62,7 +62,7 @@ public sealed interface Call
     record Protecting(Va next, Va last, boolean clearing, boolean sawUntagged) implements Call {
         /** A call that is not suspended between the test of {@code PG_mte_tagged} and the lock. */
         public Protecting(Va next, Va last, boolean clearing) {
-            this(next, last, clearing, false);
+            this(next, last, clearing, /* sawUntagged= */ false);
         }
 
         @Override
@@ -91,7 +91,7 @@ public sealed interface Call
             Va from, int len, Va to, int size, @Nullable Va next, boolean back) implements Call {
         /** A call that has not moved anything yet. */
         public Moving(Va from, int len, Va to, int size) {
-            this(from, len, to, size, null, false);
+            this(from, len, to, size, null, /* back= */ false);
         }
 
         public Moving at(Va value) {
@@ -100,7 +100,7 @@ public sealed interface Call
 
         /** The rollback of this move. */
         public Moving reversed() {
-            return new Moving(to, size, from, len, null, true);
+            return new Moving(to, size, from, len, null, /* back= */ true);
         }
 
         /** Whether this page must be unmapped before the move starts. */
@@ -158,7 +158,7 @@ public sealed interface Call
     record Reserving(Va va, Pfn page, Pfn next, int tries, boolean allocating) implements Call {
         /** A reservation for a mapped folio. */
         public Reserving(Va va, Pfn page, Pfn next, int tries) {
-            this(va, page, next, tries, false);
+            this(va, page, next, tries, /* allocating= */ false);
         }
 
         /** This reservation at another block or attempt. */

@@ -8,7 +8,7 @@ package dev.pagetwin.spec.state;
 public record Content(int data, Tags tags, boolean discardable) {
     /** Content that must be preserved. */
     public Content(int data, Tags tags) {
-        this(data, tags, false);
+        this(data, tags, /* discardable= */ false);
     }
 
     /** The expected content of a page that was never written: zero data and zero tags. */
@@ -26,7 +26,7 @@ public record Content(int data, Tags tags, boolean discardable) {
 
     /** This content after {@code MADV_FREE}. */
     public Content lazilyFreed() {
-        return new Content(data, tags, true);
+        return new Content(data, tags, /* discardable= */ true);
     }
 
     public boolean isZero() {

@@ -10,11 +10,11 @@ package dev.pagetwin.spec.state;
 public record Destination(Pfn page, boolean moved, boolean empty) {
     /** A destination that holds a copy. */
     public Destination(Pfn page, boolean moved) {
-        this(page, moved, false);
+        this(page, moved, /* empty= */ false);
     }
 
     /** A destination that awaits the copy. */
     public static Destination allocated(Pfn page) {
-        return new Destination(page, false, true);
+        return new Destination(page, /* moved= */ false, /* empty= */ true);
     }
 }

@@ -33,15 +33,18 @@ public record Folio(
             boolean dirty,
             boolean writeback,
             @Nullable SlotId slot) {
-        this(order, lock, to, dirty, writeback, slot, false, false);
+        this(order, lock, to, dirty, writeback, slot, /* lazyFree= */ false, /* ksm= */ false);
     }
 
     /** A new order-0 folio. */
-    public static final Folio NEW = new Folio(0, FolioLock.NONE, null, false, false, null);
+    public static final Folio NEW =
+            new Folio(0, FolioLock.NONE, null, /* dirty= */ false, /* writeback= */ false, null);
 
     /** A new folio of this order. */
     public static Folio of(int order) {
-        return order == 0 ? NEW : new Folio(order, FolioLock.NONE, null, false, false, null);
+        return order == 0
+                ? NEW
+                : new Folio(order, FolioLock.NONE, null, /* dirty= */ false, /* writeback= */ false, null);
     }
 
     /** How many pages. */
@@ -123,7 +126,7 @@ public record Folio(
 
     /** This folio as a KSM page. */
     public Folio merged() {
-        return new Folio(order, lock, to, dirty, writeback, slot, lazyFree, true);
+        return new Folio(order, lock, to, dirty, writeback, slot, lazyFree, /* ksm= */ true);
     }
 
     /** This destination with the source's flags and swap slot ({@code folio_migrate_flags}). */

@@ -14,12 +14,12 @@ import dev.pagetwin.spec.id.TagState;
 public record Page(int data, Tags tags, TagState tagState, boolean exclusive, boolean reserved) {
     /** A page for which no tag storage is reserved. */
     public Page(int data, Tags tags, TagState tagState, boolean exclusive) {
-        this(data, tags, tagState, exclusive, false);
+        this(data, tags, tagState, exclusive, /* reserved= */ false);
     }
 
     /** A page without {@code PageAnonExclusive}. */
     public Page(int data, Tags tags, TagState tagState) {
-        this(data, tags, tagState, false);
+        this(data, tags, tagState, /* exclusive= */ false);
     }
 
     /** Nothing stored, no tags. */

@@ -11,6 +11,6 @@ package dev.pagetwin.spec.state;
 public record PinnedPage(Pfn page, boolean write, boolean placed) {
     /** The pin, when the program has unmapped or moved the page. */
     public PinnedPage displaced() {
-        return new PinnedPage(page, write, false);
+        return new PinnedPage(page, write, /* placed= */ false);
     }
 }

@@ -30,7 +30,7 @@ public sealed interface Pte
             implements Pte, Mapped {
         /** A PTE that does not wait for tag storage. */
         public Present(Pfn page, Prot prot, boolean tagged, boolean dirty, AccessFlag age) {
-            this(page, prot, tagged, dirty, age, false);
+            this(page, prot, tagged, dirty, age, /* waits= */ false);
         }
 
         /** A new, young PTE. */
@@ -56,12 +56,12 @@ public sealed interface Pte
 
         /** This PTE with dirty and young bits normalised, for comparison within a folio. */
         public Present unmarked() {
-            return new Present(page, prot, tagged, false, AccessFlag.YOUNG, waits);
+            return new Present(page, prot, tagged, /* dirty= */ false, AccessFlag.YOUNG, waits);
         }
 
         /** This PTE made {@code PROT_NONE} until its page has tag storage. */
         public Present waiting() {
-            return new Present(page, Prot.NONE, tagged, dirty, age, true);
+            return new Present(page, Prot.NONE, tagged, dirty, age, /* waits= */ true);
         }
 
         /** The migration entry that replaces this PTE. */
@@ -100,7 +100,7 @@ public sealed interface Pte
     record Swap(SlotId slot, boolean exclusive) implements Pte {
         /** A copy without the exclusive bit, as after fork. */
         public Swap shared() {
-            return new Swap(slot, false);
+            return new Swap(slot, /* exclusive= */ false);
         }
     }
 

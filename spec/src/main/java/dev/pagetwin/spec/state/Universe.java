@@ -8,26 +8,26 @@ import java.util.stream.IntStream;
 
 /** The interned ids of one type. */
 final class Universe<K extends Id> {
-    private final K[] all;
+    private final K[] ids;
 
     /** Copies, because iterating over a sublist is slower. */
     private final AtomicReferenceArray<List<K>> firsts;
 
     @SuppressWarnings("unchecked") // an array of a type variable cannot be made; this one never leaves the class
     Universe(int count, IntFunction<K> id) {
-        all = (K[]) IntStream.range(0, count).mapToObj(id).toArray(Id[]::new);
+        ids = (K[]) IntStream.range(0, count).mapToObj(id).toArray(Id[]::new);
         firsts = new AtomicReferenceArray<>(count + 1);
     }
 
     K of(int index) {
-        return all[index];
+        return ids[index];
     }
 
     /** The first {@code count} ids, in order: the same list each time. */
     List<K> first(int count) {
         List<K> known = firsts.get(count);
         if (known == null) {
-            known = List.copyOf(Arrays.asList(all).subList(0, count));
+            known = List.copyOf(Arrays.asList(ids).subList(0, count));
             firsts.set(count, known);
         }
         return known;

@@ -19,7 +19,7 @@ public record Vma(
         Prot prot, boolean mte, @Nullable Offset offset, boolean locked, boolean dontCopy, boolean wipeOnFork) {
     /** Not locked, and copied by fork. */
     public Vma(Prot prot, boolean mte, @Nullable Offset offset) {
-        this(prot, mte, offset, false, false, false);
+        this(prot, mte, offset, /* locked= */ false, /* dontCopy= */ false, /* wipeOnFork= */ false);
     }
 
     /** Of private anonymous memory. */

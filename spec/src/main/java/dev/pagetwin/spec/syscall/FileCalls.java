@@ -32,7 +32,8 @@ final class FileCalls {
     /** Reads through a dma-buf that pins the page ({@code memfd_pin_folios}). The kernel may refuse to make one. */
     static final Rule UDMABUF = Rule.observing(
             (memory, call) -> memory.setup().has(Arg.SEALED),
-            (memory, call, seen) -> read(memory, call, new Observation(seen.result(), seen.pages(), true)));
+            (memory, call, seen) ->
+                    read(memory, call, new Observation(seen.result(), seen.pages(), /* mayFail= */ true)));
 
     static final Rule WRITE = Rule.observing(
                     Rule::notHugetlb,
@@ -56,7 +57,9 @@ final class FileCalls {
         }
         return drop(memory, offset + 1, len - 1, mapper)
                 .writeFile(
-                        offset, 1, content -> content.with(Field.DATA, granule, Content.GRANULES - granule, any -> 0));
+                        offset,
+                        1,
+                        content -> content.with(Field.DATA, granule, Content.GRANULES - granule, unused -> 0));
     }
 
     private static Memory drop(Memory memory, int offset, int len, UnaryOperator<Page> mapper) {

@@ -13,7 +13,7 @@ final class Madvise {
     static final Rule FREE = advice(
                     vma -> vma.anonymous() && !vma.has(Flag.LOCKED),
                     page -> page.with(Flag.PINNED, false)
-                            .map(value -> new Value(value.anon(), true, value.writeProtected())))
+                            .map(value -> new Value(value.anon(), /* lazyFree= */ true, value.writeProtected())))
             .requiring(Rule::notHugetlb);
 
     static final Rule DONTFORK = advice(vma -> true, page -> page.with(Flag.DONTFORK, true));

@@ -55,9 +55,14 @@ final class Mappings {
     }
 
     static Vma vma(Call call) {
-        Backing backing = call.is(Arg.MAP, "shared")
-                ? Backing.SHARED
-                : call.is(Arg.MAP, "private") ? Backing.PRIVATE : Backing.ANON;
+        Backing backing;
+        if (call.is(Arg.MAP, "shared")) {
+            backing = Backing.SHARED;
+        } else if (call.is(Arg.MAP, "private")) {
+            backing = Backing.PRIVATE;
+        } else {
+            backing = Backing.ANON;
+        }
         boolean droppable = call.is(Arg.MAP, "droppable");
         return protect(new Vma(backing, call.get(Arg.OFF), 0), call)
                 .with(Flag.DROPPABLE, droppable)

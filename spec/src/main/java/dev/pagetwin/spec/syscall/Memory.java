@@ -150,7 +150,8 @@ public final class Memory {
         return Sets.flatMap(
                 page.values(),
                 value -> Sets.map(
-                        contents(page.vma(), value), content -> new Value(content, false, value.writeProtected())));
+                        contents(page.vma(), value),
+                        content -> new Value(content, /* lazyFree= */ false, value.writeProtected())));
     }
 
     boolean sameVmas(Memory other) {
@@ -165,9 +166,9 @@ public final class Memory {
         Memory joined =
                 new Memory(setup, processes, replaced(file, 0, pages(), i -> Sets.union(file(i), other.file(i))));
         for (int mm = 0; mm < PROCESSES; mm++) {
-            Range all = new Range(mm, 0, process(mm).size());
+            Range whole = new Range(mm, 0, process(mm).size());
             joined = joined.set(
-                    all, i -> page(all.page(i)).or(other.page(all.page(i)).values()));
+                    whole, i -> page(whole.page(i)).or(other.page(whole.page(i)).values()));
         }
         return joined;
     }

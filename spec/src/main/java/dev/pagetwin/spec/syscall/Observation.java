@@ -27,6 +27,6 @@ public record Observation(long result, List<Access> pages, boolean mayFail) {
     public record Access(Fault fault, Content content) {}
 
     public Observation(long result, List<Access> pages) {
-        this(result, pages, false);
+        this(result, pages, /* mayFail= */ false);
     }
 }

@@ -64,10 +64,10 @@ public record Oracle(List<Memory> states) {
         for (int index : order) {
             Call call = step.calls().get(index);
             if (!call.has(Arg.KILL)) {
-                Observation one = new Observation(
+                Observation observation = new Observation(
                         seen.get(index).result(), seen.get(index).pages(), mayFail(memory, step, call));
                 try {
-                    memory = call.rule().judge().apply(memory, call, one);
+                    memory = call.rule().judge().apply(memory, call, observation);
                 } catch (Violation violation) {
                     throw violation.inCall(index);
                 }

@@ -24,11 +24,12 @@ public record Program(Call setup, List<Call> calls) {
      * @throws IllegalArgumentException with what was found and what was expected
      */
     public static Program parse(String text) {
-        List<Call> all = Stream.of(text.strip().split("[;\n]")).map(Call::parse).toList();
-        if (all.get(0).type() != CallType.SETUP) {
-            throw new IllegalArgumentException("found " + all.get(0).type().text() + ", expected setup");
+        List<Call> parsed =
+                Stream.of(text.strip().split("[;\n]")).map(Call::parse).toList();
+        if (parsed.get(0).type() != CallType.SETUP) {
+            throw new IllegalArgumentException("found " + parsed.get(0).type().text() + ", expected setup");
         }
-        return new Program(all.get(0), all.subList(1, all.size()));
+        return new Program(parsed.get(0), parsed.subList(1, parsed.size()));
     }
 
     /** The inverse of {@link #steps()}. */

@@ -16,25 +16,25 @@ final class Sets {
         if (first.isEmpty() || first.equals(second)) {
             return second;
         }
-        Set<T> all = new LinkedHashSet<>(first);
-        all.addAll(second);
-        return all;
+        Set<T> result = new LinkedHashSet<>(first);
+        result.addAll(second);
+        return result;
     }
 
-    static <T extends Object, R extends Object> Set<R> flatMap(Set<T> set, Function<T, Set<R>> each) {
-        Set<R> all = Set.of();
-        for (T one : set) {
-            all = union(all, each.apply(one));
+    static <T extends Object, R extends Object> Set<R> flatMap(Set<T> set, Function<T, Set<R>> mapper) {
+        Set<R> result = Set.of();
+        for (T element : set) {
+            result = union(result, mapper.apply(element));
         }
-        return all;
+        return result;
     }
 
-    static <T extends Object, R extends Object> Set<R> map(Set<T> set, Function<T, R> each) {
-        return Sets.<T, R>flatMap(set, one -> Set.of(each.apply(one)));
+    static <T extends Object, R extends Object> Set<R> map(Set<T> set, Function<T, R> mapper) {
+        return Sets.<T, R>flatMap(set, element -> Set.of(mapper.apply(element)));
     }
 
     static <T extends Object> Set<T> filter(Set<T> set, Predicate<T> test) {
-        return Sets.<T, T>flatMap(set, one -> test.test(one) ? Set.of(one) : Set.of());
+        return Sets.<T, T>flatMap(set, element -> test.test(element) ? Set.of(element) : Set.of());
     }
 
     static <T extends Object> boolean any(Set<T> set, Predicate<T> test) {

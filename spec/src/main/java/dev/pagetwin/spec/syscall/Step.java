@@ -102,10 +102,10 @@ public record Step(List<Call> calls) {
                         > 1;
     }
 
-    private static boolean samePage(Call one, Call other) {
-        return one.type().takes(Arg.VA) == other.type().takes(Arg.VA)
-                && one.va() == other.va()
-                && one.get(Arg.OFF) == other.get(Arg.OFF);
+    private static boolean samePage(Call first, Call other) {
+        return first.type().takes(Arg.VA) == other.type().takes(Arg.VA)
+                && first.va() == other.va()
+                && first.get(Arg.OFF) == other.get(Arg.OFF);
     }
 
     private static boolean atomicPerPage(Call call) {

@@ -34,7 +34,9 @@ final class TagRanges {
             copied &= accessible(memory, call.with(Arg.VA, at.va()), writes);
             if (copied && call.has(Arg.CUT) && i == call.len() - 1) {
                 // KVM clears the tags that it has failed to fetch.
-                memory = writes ? memory.join(tagged(memory, at, Call.of(CallType.STG), 0)) : memory;
+                if (writes) {
+                    memory = memory.join(tagged(memory, at, Call.of(CallType.STG), 0));
+                }
                 copied = false;
             }
             Fault expected = copied ? Fault.NONE : Fault.ERROR;

@@ -105,7 +105,10 @@ public final class ThreadAbi {
             return "none";
         }
         String mode = now.word(now.is(Arg.CHECKS, "both") ? Arg.PREFERRED : Arg.CHECKS);
-        return !mode.equals("asymm") ? mode : writes ? "async" : "sync";
+        if (!mode.equals("asymm")) {
+            return mode;
+        }
+        return writes ? "async" : "sync";
     }
 
     /** The document asks the kernel for its best effort. Here that means the plain copies of read() and write(). */
@@ -165,21 +168,21 @@ public final class ThreadAbi {
 
     /** Without {@code PROT_MTE} Linux returns EIO, while the document of 6.12 says EOPNOTSUPP. */
     private static Memory judgeRefusal(Memory memory, Call call, Observation seen) throws Violation {
-        String of = call.word(Arg.OF);
-        if (of.endsWith("untagged") && Errno.text(seen.result()).equals("EOPNOTSUPP")) {
+        String target = call.word(Arg.OF);
+        if (target.endsWith("untagged") && Errno.text(seen.result()).equals("EOPNOTSUPP")) {
             return memory;
         }
         // A kernel that announces the mode in HWCAP3 must accept it, and then the result is 1.
-        if (of.equals("store-only") && seen.result() == 1) {
+        if (target.equals("store-only") && seen.result() == 1) {
             return memory;
         }
-        String error = switch (of) {
+        String error = switch (target) {
             case "peek-hole", "poke-hole", "peek-untagged", "poke-untagged" -> "EIO";
             case "peek-buffer", "poke-buffer", "kernel-buffer", "iovec", "read-only-iovec" -> "EFAULT";
             case "undumpable" -> "EPERM";
             default -> "EINVAL";
         };
-        return Rule.returns(of.endsWith("short") ? SHORT_BUFFER : Errno.result(error), memory, seen);
+        return Rule.returns(target.endsWith("short") ? SHORT_BUFFER : Errno.result(error), memory, seen);
     }
 
     static long bits(Effect... effects) {

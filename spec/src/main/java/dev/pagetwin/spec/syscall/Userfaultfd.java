@@ -8,7 +8,7 @@ import java.util.function.BiPredicate;
 /** userfaultfd. The calls that fill or move pages may stop anywhere, and return the number of pages done. */
 final class Userfaultfd {
     private static final Content SOURCE =
-            Content.ZERO.with(Content.Field.DATA, 0, Content.GRANULES, any -> Content.COPIED);
+            Content.ZERO.with(Content.Field.DATA, 0, Content.GRANULES, unused -> Content.COPIED);
     private static final BiPredicate<Memory, Call> REGISTERED = Rule.every(Vma::registered);
 
     /** Replaces the modes. A page that loses the mode for write protection may keep its PTE bit. */

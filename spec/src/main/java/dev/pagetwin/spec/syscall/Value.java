@@ -11,7 +11,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 record Value(@Nullable Content anon, boolean lazyFree, boolean writeProtected) {
     private static final Value ZERO = written(Content.ZERO);
-    private static final Value FILE = new Value(null, false, false);
+    private static final Value FILE = new Value(null, /* lazyFree= */ false, /* writeProtected= */ false);
 
     /** The value behind an empty PTE. */
     static Value fresh(Vma vma) {
@@ -19,7 +19,7 @@ record Value(@Nullable Content anon, boolean lazyFree, boolean writeProtected) {
     }
 
     static Value written(Content content) {
-        return new Value(content, false, false);
+        return new Value(content, /* lazyFree= */ false, /* writeProtected= */ false);
     }
 
     Value protect(boolean on) {

@@ -25,7 +25,7 @@ final class WriteProtection {
                     REGISTERED,
                     Rule.ALWAYS,
                     WriteProtection::reportsWrites,
-                    Rule.eachPage(page -> protect(page, true, true)))
+                    Rule.eachPage(page -> protect(page, true, /* skipsEmpty= */ true)))
             .requiring((memory, call) -> async(memory));
 
     /** The number of pages with pagemap's uffd-wp bit. It can tell that pages of zeros had PTEs, and so are protected. */
@@ -76,8 +76,8 @@ final class WriteProtection {
     }
 
     private static Memory count(Memory memory, Call call, Observation seen) throws Violation {
-        long least = call.len() - pagesThatMayBe(false, memory, call.range());
-        long most = pagesThatMayBe(true, memory, call.range());
+        long least = call.len() - pagesThatMayBe(/* writeProtected= */ false, memory, call.range());
+        long most = pagesThatMayBe(/* writeProtected= */ true, memory, call.range());
         long found = seen.result();
         if (seen.mayFail() || least < found && found < most) {
             return memory;

@@ -53,20 +53,20 @@ public record Region(int memStart, int memPages, int tagStart, int tagPages, int
      * @throws IllegalArgumentException if a region does not fit, two overlap, or their ratios differ
      */
     public static void requireApart(List<Region> regions, int pages) {
-        for (Region one : regions) {
-            int end = Math.max(one.memStart + one.memPages, one.tagStart + one.tagPages);
+        for (Region region : regions) {
+            int end = Math.max(region.memStart + region.memPages, region.tagStart + region.tagPages);
             require(end <= pages, "ends at page %d, expected none above %d", end, pages);
             for (Region other : regions) {
-                boolean apart = one == other
-                        || (outside(one, other.tagStart, other.tagPages)
-                                && (one.memStart + one.memPages <= other.memStart
-                                        || other.memStart + other.memPages <= one.memStart));
+                boolean apart = region == other
+                        || (outside(region, other.tagStart, other.tagPages)
+                                && (region.memStart + region.memPages <= other.memStart
+                                        || other.memStart + other.memPages <= region.memStart));
                 require(apart, "overlaps the one from page %d on, expected none that does", other.memStart);
                 require(
-                        one.ratio == other.ratio,
+                        region.ratio == other.ratio,
                         "has the tags of %d pages in one, expected %d as everywhere",
                         other.ratio,
-                        one.ratio);
+                        region.ratio);
             }
         }
     }

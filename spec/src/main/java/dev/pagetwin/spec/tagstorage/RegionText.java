@@ -33,8 +33,8 @@ public final class RegionText {
      */
     public static @Nullable List<Region> parse(String text, int ratio, int pages) {
         List<Region> regions = new ArrayList<>();
-        for (String one : text.split(",", -1)) {
-            Matcher found = REGION.matcher(one);
+        for (String part : text.split(",", -1)) {
+            Matcher found = REGION.matcher(part);
             if (!found.matches()) {
                 return null;
             }

@@ -97,10 +97,10 @@ class WitnessTest {
     private static final Scenario CACHED = OWNER.addToSwap(P0, S0).putback(P0);
     private static final Scenario AHEAD = SWAPPED.then(new Readahead(S0, P1));
     private static final Scenario CLAIMED =
-            SWAPPED.then(new SwapIn.Lookup(A, V0)).then(new SwapIn.Read(A, P1, true));
+            SWAPPED.then(new SwapIn.Lookup(A, V0)).then(new SwapIn.Read(A, P1, /* bypass= */ true));
     private static final Scenario SHARED = OWNER.fork(A, B);
     private static final Scenario COPIED =
-            SHARED.then(new Cow.Copy(A, V0, P1, false)).then(new Cow.Map(A));
+            SHARED.then(new Cow.Copy(A, V0, P1, /* busy= */ false)).then(new Cow.Map(A));
     /** A page without anything stored, so that what is lost with it is nothing. */
     private static final Scenario BLANK = BOOT.untagged(A, V0, P0);
 
@@ -115,7 +115,7 @@ class WitnessTest {
             OWNER.then(new Migrate.Isolate(P0)).then(new Migrate.Unmap(A, V0));
 
     private static final Scenario MIGRATION_COPY = MIGRATING.then(new Migrate.Copy(P0, P1));
-    private static final Scenario MIGRATED = MIGRATION_COPY.then(new Migrate.Move(P0, false));
+    private static final Scenario MIGRATED = MIGRATION_COPY.then(new Migrate.Move(P0, /* busy= */ false));
 
     private static final Scenario HUGE = Scenario.from(Machine.boot(Scenario.BOUNDS.withOrder(1)))
             .then(new Mmap(A, V0, 2, Prot.RW, false))
@@ -126,7 +126,8 @@ class WitnessTest {
     private static final Scenario FILE_HOLE = Scenario.from(Machine.boot(Scenario.BOUNDS.withOffsets(1)))
             .then(new Shmem.Mmap(A, V0, 1, O0, Prot.RW, true));
 
-    private static final Scenario FILE = FILE_HOLE.then(new Shmem.Add(O0, P0)).then(new Shmem.Fault(A, V0, true));
+    private static final Scenario FILE =
+            FILE_HOLE.then(new Shmem.Add(O0, P0)).then(new Shmem.Fault(A, V0, /* write= */ true));
     private static final Scenario FILE_SWAPPED = out(FILE);
     private static final Scenario FILE_STORED = out(FILE.store(A, V0, 5).stg(A, V0, 6));
 
@@ -342,7 +343,7 @@ class WitnessTest {
                         "WritablePageHasOneOwner",
                         "fork forgot to protect a migration entry",
                         MIGRATING.fork(A, B).tagged(A, V1, P2),
-                        m -> m.withPte(A, V0, new Pte.Migration(P0, Pte.Migration.Kind.WRITE, true)),
+                        m -> m.withPte(A, V0, new Pte.Migration(P0, Pte.Migration.Kind.WRITE, /* dirty= */ true)),
                         "ExclusivePageHasOneOwner"),
                 state(
                         "WritablePageHasOneOwner",
@@ -380,7 +381,7 @@ class WitnessTest {
                         "ShmemSlotHasOneUser",
                         "a page table names the slot, too",
                         FILE_SWAPPED.then(new Munmap(A, V0, 1)),
-                        m -> m.withPte(A, V0, new Pte.Swap(S0, false))),
+                        m -> m.withPte(A, V0, new Pte.Swap(S0, /* exclusive= */ false))),
                 state(
                         "NoLostData",
                         "the device forgot what is the file's",
@@ -430,7 +431,12 @@ class WitnessTest {
                                 m.mm(A)
                                         .withVmas(m.mm(A)
                                                 .vmas()
-                                                .with(V1, m.mm(A).vmas().at(V1).protectedAs(Prot.RW, true))))));
+                                                .with(
+                                                        V1,
+                                                        m.mm(A)
+                                                                .vmas()
+                                                                .at(V1)
+                                                                .protectedAs(Prot.RW, /* newMte= */ true))))));
     }
 
     private static Machine withSlotContent(Machine m, Page expected) {
@@ -531,12 +537,13 @@ class WitnessTest {
                         "ExclusivePageHasOneOwner",
                         "fork left the mark in the swap entry",
                         SWAPPED.fork(A, B).tagged(A, V1, P1),
-                        m -> m.withPte(A, V0, new Pte.Swap(S0, true))),
+                        m -> m.withPte(A, V0, new Pte.Swap(S0, /* exclusive= */ true))),
                 state(
                         "ExclusivePageHasOneOwner",
                         "fork left the mark in the migration entry",
                         MIGRATING.fork(A, B).tagged(A, V1, P1),
-                        m -> m.withPte(A, V0, new Pte.Migration(P0, Pte.Migration.Kind.READ_EXCLUSIVE, true))),
+                        m -> m.withPte(
+                                A, V0, new Pte.Migration(P0, Pte.Migration.Kind.READ_EXCLUSIVE, /* dirty= */ true))),
                 state(
                         "ExclusivePageHasOneOwner",
                         "the page that one of two swap entries brought back",
@@ -549,18 +556,25 @@ class WitnessTest {
                 state(
                         "PinnedPageIsExclusive",
                         "the mark is gone",
-                        OWNER.protect(A, V0, Prot.RO, false).then(new Pin(A, V0, false)),
+                        OWNER.protect(A, V0, Prot.RO, false).then(new Pin(A, V0, /* write= */ false)),
                         m -> m.withExclusive(P0, false)),
                 state(
                         "PinnedPageStays",
                         "the entry is gone",
-                        BLANK.then(new Pin(A, V0, true)),
+                        BLANK.then(new Pin(A, V0, /* write= */ true)),
                         m -> m.withMm(A, m.mm(A).withoutPte(V0))),
                 state(
                         "PinnedPageStays",
                         "the device has another page",
-                        BLANK.tagged(A, V1, P1).then(new Pin(A, V0, true)),
-                        m -> m.withMm(A, m.mm(A).withPins(m.mm(A).pins().with(V0, new PinnedPage(P1, true, true))))));
+                        BLANK.tagged(A, V1, P1).then(new Pin(A, V0, /* write= */ true)),
+                        m -> m.withMm(
+                                A,
+                                m.mm(A)
+                                        .withPins(m.mm(A)
+                                                .pins()
+                                                .with(
+                                                        V0,
+                                                        new PinnedPage(P1, /* write= */ true, /* placed= */ true))))));
     }
 
     private static List<Witness> counted() {
@@ -609,7 +623,7 @@ class WitnessTest {
                         "TagLockHasOneHolder",
                         "two clear one page",
                         CLEARING_SHARED,
-                        m -> m.withCall(B, new Call.Protecting(V0, V0, true))),
+                        m -> m.withCall(B, new Call.Protecting(V0, V0, /* clearing= */ true))),
                 state(
                         "ClearingPrecedesFlag",
                         "the flag came first",
@@ -723,7 +737,8 @@ class WitnessTest {
 
     private static Pte.Present untaggedAt(Machine m) {
         Pte.Present entry = m.mm(A).presentAt(V0);
-        return new Pte.Present(entry.page(), Prot.NONE, false, entry.dirty(), entry.age(), true);
+        return new Pte.Present(
+                entry.page(), Prot.NONE, /* tagged= */ false, entry.dirty(), entry.age(), /* waits= */ true);
     }
 
     @TestFactory
@@ -832,15 +847,18 @@ class WitnessTest {
     private record Sequence(
             String monitor, String description, Machine before, List<HardwareEvent> events, int broken) {}
 
-    private static final Translation SMALL = new Translation(P0, false, true, true, true);
-    private static final Translation BLOCK = new Translation(P0, true, true, true, true);
-    private static final Translation READ_ONLY = new Translation(P0, false, false, false, true);
-    private static final Translation NEXT = block(P1, true, true);
+    private static final Translation SMALL =
+            new Translation(P0, /* contiguous= */ false, /* writable= */ true, /* writes= */ true, /* tagged= */ true);
+    private static final Translation BLOCK =
+            new Translation(P0, /* contiguous= */ true, /* writable= */ true, /* writes= */ true, /* tagged= */ true);
+    private static final Translation READ_ONLY = new Translation(
+            P0, /* contiguous= */ false, /* writable= */ false, /* writes= */ false, /* tagged= */ true);
+    private static final Translation NEXT = block(P1, /* writable= */ true, /* tagged= */ true);
     private static final HardwareEvent FLUSH = new Flushed(A, V0, V0, Set.of(Agent.values()));
     private static final HardwareEvent HERE = new Flushed(A, V0, V0, Set.of(Agent.CPU));
 
     private static Translation block(Pfn page, boolean writable, boolean tagged) {
-        return new Translation(page, true, writable, writable, tagged);
+        return new Translation(page, /* contiguous= */ true, writable, writable, tagged);
     }
 
     private static Sequence left(String monitor, String description, int broken, @Nullable Translation... entries) {
@@ -903,7 +921,7 @@ class WitnessTest {
                         "flushed late",
                         1,
                         entry(BLOCK, null),
-                        entry(null, block(P0, false, true)),
+                        entry(null, block(P0, /* writable= */ false, /* tagged= */ true)),
                         FLUSH),
                 stored(
                         "BlockFlushedBeforeSet",
@@ -911,12 +929,20 @@ class WitnessTest {
                         0,
                         entry(BLOCK, null),
                         FLUSH,
-                        entry(null, block(P0, false, true))),
+                        entry(null, block(P0, /* writable= */ false, /* tagged= */ true))),
                 stored(
                         "DirtyForHardware",
                         "for software only",
                         1,
-                        entry(null, new Translation(P0, false, true, false, true, true))),
+                        entry(
+                                null,
+                                new Translation(
+                                        P0,
+                                        /* contiguous= */ false,
+                                        /* writable= */ true,
+                                        /* writes= */ false,
+                                        /* tagged= */ true,
+                                        /* dirty= */ true))),
                 stored("DirtyForHardware", "for both", 0, entry(null, SMALL)),
                 new Sequence("BreakBeforeMake", "other permissions", boot, List.of(entry(SMALL, READ_ONLY)), 0),
                 new Sequence("NoStaleTranslation", "cleared, not flushed", boot, List.of(entry(SMALL, null)), 1),
@@ -937,13 +963,33 @@ class WitnessTest {
                         "one that is not contiguous",
                         1,
                         BLOCK,
-                        new Translation(P1, false, true, true, true)),
+                        new Translation(
+                                P1,
+                                /* contiguous= */ false,
+                                /* writable= */ true,
+                                /* writes= */ true,
+                                /* tagged= */ true)),
                 left("ContpteBlockIsWhole", "both", 0, BLOCK, NEXT),
                 left("ContpteBlockIsAligned", "two frames that do not follow each other", 1, BLOCK, BLOCK),
-                left("ContpteBlockIsAligned", "they begin at p1", 1, NEXT, block(P2, true, true)),
+                left(
+                        "ContpteBlockIsAligned",
+                        "they begin at p1",
+                        1,
+                        NEXT,
+                        block(P2, /* writable= */ true, /* tagged= */ true)),
                 left("ContpteBlockIsAligned", "p0 and p1", 0, BLOCK, NEXT),
-                left("ContpteBlockIsUniform", "one is read-only", 1, BLOCK, block(P1, false, true)),
-                left("ContpteBlockIsUniform", "one is not tagged", 1, BLOCK, block(P1, true, false)),
+                left(
+                        "ContpteBlockIsUniform",
+                        "one is read-only",
+                        1,
+                        BLOCK,
+                        block(P1, /* writable= */ false, /* tagged= */ true)),
+                left(
+                        "ContpteBlockIsUniform",
+                        "one is not tagged",
+                        1,
+                        BLOCK,
+                        block(P1, /* writable= */ true, /* tagged= */ false)),
                 left("ContpteBlockIsUniform", "both writable and tagged", 0, BLOCK, NEXT),
                 stored("CachesAreCleanAtChangeOfUse", "lines of data stay", 1, new BlockReserved(P8)),
                 stored(

@@ -26,9 +26,10 @@ class MmuChecksTest {
     private static final Entry PMD = new Entry(7, 512, 512, 16);
     private static final Descriptor DIRTY = page(1024, "dirty");
     private static final Descriptor TABLE = Descriptor.ofTable(9);
-    private static final Barrier STORES = new Barrier(false, false, 0);
-    private static final Barrier FULL = new Barrier(true, false, 0);
-    private static final Invalidated FLUSH = new Invalidated(7, 512, 513, ANY, false, false, 0);
+    private static final Barrier STORES = new Barrier(/* full= */ false, /* local= */ false, 0);
+    private static final Barrier FULL = new Barrier(/* full= */ true, /* local= */ false, 0);
+    private static final Invalidated FLUSH =
+            new Invalidated(7, 512, 513, ANY, /* lastLevel= */ false, /* local= */ false, 0);
     private static final Returned BACK = new Returned(7, THREAD);
     private static final Stored CLEAR = store(PTE, DIRTY, null);
     private static final Stored OTHER_FRAME = store(PTE, null, page(2048, "dirty"));
@@ -36,7 +37,7 @@ class MmuChecksTest {
     private static Descriptor page(long frame, String bits) {
         return new Descriptor(
                 frame,
-                false,
+                /* table= */ false,
                 bits.contains("cont"),
                 bits.contains("tagged"),
                 !bits.contains("no-access"),
@@ -50,7 +51,7 @@ class MmuChecksTest {
     }
 
     private static Stored store(Entry entry, Descriptor was, Descriptor now) {
-        return new Stored(entry, was, now, true, BOTH_CPUS, THREAD);
+        return new Stored(entry, was, now, /* atomic= */ true, BOTH_CPUS, THREAD);
     }
 
     private static List<Breach> breaches(MmuEvent... events) {
@@ -86,38 +87,49 @@ class MmuChecksTest {
 
     @Test
     void aBreachSaysWhatTheClosestFlushLacked() {
-        Invalidated otherAsid = new Invalidated(8, 512, 513, ANY, false, false, 0);
+        Invalidated otherAsid = new Invalidated(8, 512, 513, ANY, /* lastLevel= */ false, /* local= */ false, 0);
         assertThat(shortfalls(CLEAR, FULL, BACK)).containsExactly(Shortfall.NO_TLBI);
         assertThat(shortfalls(CLEAR, STORES, otherAsid, FULL, BACK)).containsExactly(Shortfall.OTHER_ASID);
         for (long first : List.of(511L, 513L)) {
-            Invalidated beside = new Invalidated(ANY, first, first + 1, ANY, false, false, 0);
+            Invalidated beside =
+                    new Invalidated(ANY, first, first + 1, ANY, /* lastLevel= */ false, /* local= */ false, 0);
             assertThat(shortfalls(CLEAR, STORES, beside, otherAsid, FULL, BACK))
                     .containsExactly(Shortfall.OTHER_ADDRESS);
         }
-        assertThat(shortfalls(CLEAR, STORES, new Invalidated(7, 512, 513, 512, true, false, 0), FULL, BACK))
+        assertThat(shortfalls(
+                        CLEAR,
+                        STORES,
+                        new Invalidated(7, 512, 513, 512, /* lastLevel= */ true, /* local= */ false, 0),
+                        FULL,
+                        BACK))
                 .containsExactly(Shortfall.OTHER_LEVEL);
-        assertThat(shortfalls(CLEAR, new Barrier(true, false, 1), FLUSH, FULL, BACK))
+        assertThat(shortfalls(CLEAR, new Barrier(/* full= */ true, /* local= */ false, 1), FLUSH, FULL, BACK))
                 .containsExactly(Shortfall.NO_DSB_BEFORE);
         assertThat(shortfalls(CLEAR, FLUSH, FULL, BACK)).containsExactly(Shortfall.NO_DSB_BEFORE);
         assertThat(shortfalls(CLEAR, STORES, FLUSH, STORES, BACK)).containsExactly(Shortfall.NO_DSB_AFTER);
-        assertThat(shortfalls(CLEAR, STORES, FLUSH, new Barrier(true, false, 1), BACK))
+        assertThat(shortfalls(CLEAR, STORES, FLUSH, new Barrier(/* full= */ true, /* local= */ false, 1), BACK))
                 .containsExactly(Shortfall.NO_DSB_AFTER);
     }
 
     @Test
     void aLocalFlushIsEnoughOnlyIfNoOtherCpuHasRunTheProcess() {
-        Invalidated local = new Invalidated(7, 512, 513, ANY, false, true, 0);
-        Barrier localBarrier = new Barrier(true, true, 0);
+        Invalidated local = new Invalidated(7, 512, 513, ANY, /* lastLevel= */ false, /* local= */ true, 0);
+        Barrier localBarrier = new Barrier(/* full= */ true, /* local= */ true, 0);
         assertThat(shortfalls(CLEAR, STORES, local, FULL, BACK)).containsExactly(Shortfall.LOCAL_ONLY);
         assertThat(shortfalls(CLEAR, STORES, FLUSH, localBarrier, BACK)).containsExactly(Shortfall.NO_DSB_AFTER);
-        assertThat(broken(new Stored(PTE, DIRTY, null, true, 1, THREAD), localBarrier, local, localBarrier, BACK))
+        assertThat(broken(
+                        new Stored(PTE, DIRTY, null, /* atomic= */ true, 1, THREAD),
+                        localBarrier,
+                        local,
+                        localBarrier,
+                        BACK))
                 .isEmpty();
     }
 
     @Test
     void aLateFlushByAddressShowsThatAReusedFrameHadALiveOwner() {
         MmuEvent fill = new MmuEvent.Filled(1024, OTHER);
-        Invalidated whole = new Invalidated(7, 0, Long.MAX_VALUE, ANY, false, false, 0);
+        Invalidated whole = new Invalidated(7, 0, Long.MAX_VALUE, ANY, /* lastLevel= */ false, /* local= */ false, 0);
         assertThat(broken(CLEAR, fill, STORES, FLUSH, FULL)).containsExactly(MmuRule.NO_REUSE_BEFORE_FLUSH);
         assertThat(broken(CLEAR, fill, STORES, whole, FULL)).isEmpty();
     }
@@ -134,14 +146,14 @@ class MmuChecksTest {
 
     @Test
     void onlyADyingProcessMayClearACleanPteWithAPlainStore() {
-        Stored plain = new Stored(PTE, page(1024, "clean"), null, false, 1, THREAD);
+        Stored plain = new Stored(PTE, page(1024, "clean"), null, /* atomic= */ false, 1, THREAD);
         needs(Exemption.DEAD_ASID, MmuRule.NO_LOST_DIRTY_BIT, plain);
         assertThat(broken(plain, STORES, FLUSH, FULL)).containsExactly(MmuRule.NO_LOST_DIRTY_BIT);
     }
 
     @Test
     void onlyTheZeroPageMayHaveItsTagsClearedOnceItIsMapped() {
-        MmuEvent cleared = new MmuEvent.TagsFilled(1024, true, THREAD);
+        MmuEvent cleared = new MmuEvent.TagsFilled(1024, /* wholePage= */ true, THREAD);
         needs(
                 Exemption.ZERO_PAGE,
                 MmuRule.TAGS_BEFORE_MAPPING,
@@ -154,11 +166,26 @@ class MmuChecksTest {
     @Test
     void aTableNeedsAFlushOfTheWalkCaches() {
         Stored unlink = store(PMD, TABLE, null);
-        assertThat(shortfalls(unlink, STORES, new Invalidated(7, 600, 601, ANY, true, false, 0), FULL, BACK))
+        assertThat(shortfalls(
+                        unlink,
+                        STORES,
+                        new Invalidated(7, 600, 601, ANY, /* lastLevel= */ true, /* local= */ false, 0),
+                        FULL,
+                        BACK))
                 .containsExactly(Shortfall.LAST_LEVEL_ONLY);
-        assertThat(shortfalls(unlink, STORES, new Invalidated(7, 600, 601, 512, false, false, 0), FULL, BACK))
+        assertThat(shortfalls(
+                        unlink,
+                        STORES,
+                        new Invalidated(7, 600, 601, 512, /* lastLevel= */ false, /* local= */ false, 0),
+                        FULL,
+                        BACK))
                 .containsExactly(Shortfall.OTHER_LEVEL);
-        assertThat(broken(unlink, STORES, new Invalidated(7, 600, 601, 1, false, false, 0), FULL, BACK))
+        assertThat(broken(
+                        unlink,
+                        STORES,
+                        new Invalidated(7, 600, 601, 1, /* lastLevel= */ false, /* local= */ false, 0),
+                        FULL,
+                        BACK))
                 .isEmpty();
     }
 
@@ -209,7 +236,7 @@ class MmuChecksTest {
 
     @Test
     void anotherThreadMayFillAPteWhoseFlushIsPending() {
-        Stored fault = new Stored(PTE, null, page(2048, "dirty"), false, 1, OTHER);
+        Stored fault = new Stored(PTE, null, page(2048, "dirty"), /* atomic= */ false, 1, OTHER);
         needs(Exemption.DEFERRED_FLUSH, MmuRule.BREAK_BEFORE_MAKE, CLEAR, fault, STORES, FLUSH, FULL, BACK);
         assertThat(broken(CLEAR, fault, BACK)).containsExactly(MmuRule.NO_STALE_TRANSLATION);
     }
@@ -251,7 +278,7 @@ class MmuChecksTest {
     @Timeout(30)
     void findsOneAmongManyStaleTranslations() {
         MmuChecks.Feed feed = new MmuChecks.Feed(2, Set.of());
-        Invalidated foreign = new Invalidated(8, 0, 1, ANY, false, false, 0);
+        Invalidated foreign = new Invalidated(8, 0, 1, ANY, /* lastLevel= */ false, /* local= */ false, 0);
         for (int i = 0; i < 100_000; i++) {
             feed.apply(List.of(
                     store(new Entry(7, i, 1, 16), page(512 + i, "dirty"), i % 2 == 0 ? null : page(512 + i, ""))));
@@ -264,41 +291,43 @@ class MmuChecksTest {
                 .allMatch(breach -> breach.store().equals(CLEAR) && breach.shortfall() == Shortfall.OTHER_ASID)
                 .extracting(Breach::rule)
                 .containsExactly(MmuRule.BREAK_BEFORE_MAKE, MmuRule.NO_REUSE_BEFORE_FLUSH);
-        Invalidated allButOne = new Invalidated(7, 1, 100_000, ANY, false, false, 0);
+        Invalidated allButOne = new Invalidated(7, 1, 100_000, ANY, /* lastLevel= */ false, /* local= */ false, 0);
         assertThat(feed.apply(List.of(allButOne, FULL, BACK)).breaches()).hasSize(3);
     }
 
     @Test
     void aCleanPteIsChangedAtomically() {
         Descriptor clean = page(1024, "clean");
-        assertThat(broken(new Stored(PTE, clean, page(1024, ""), false, 1, THREAD)))
+        assertThat(broken(new Stored(PTE, clean, page(1024, ""), /* atomic= */ false, 1, THREAD)))
                 .containsExactly(MmuRule.NO_LOST_DIRTY_BIT);
         assertThat(broken(store(PTE, clean, null))).isEmpty();
-        assertThat(broken(new Stored(PTE, clean, DIRTY, false, 1, THREAD))).isEmpty();
-        assertThat(broken(new Stored(PTE, page(1024, ""), null, false, 1, THREAD)))
+        assertThat(broken(new Stored(PTE, clean, DIRTY, /* atomic= */ false, 1, THREAD)))
+                .isEmpty();
+        assertThat(broken(new Stored(PTE, page(1024, ""), null, /* atomic= */ false, 1, THREAD)))
                 .isEmpty();
         needs(
                 Exemption.LAZY_FREE,
                 MmuRule.NO_LOST_DIRTY_BIT,
-                new Stored(PTE, clean, page(1024, "clean old"), false, 1, THREAD));
+                new Stored(PTE, clean, page(1024, "clean old"), /* atomic= */ false, 1, THREAD));
     }
 
     @Test
     void tagsAreWrittenBeforeTheyAreMapped() {
         Stored map = store(PTE, null, page(1024, "tagged"));
         Filled data = new Filled(1024, THREAD);
-        TagsFilled tags = new TagsFilled(1024, true, THREAD);
+        TagsFilled tags = new TagsFilled(1024, /* wholePage= */ true, THREAD);
         assertThat(broken(data, map)).containsExactly(MmuRule.TAGS_BEFORE_MAPPING);
         assertThat(broken(map, tags)).containsExactly(MmuRule.TAGS_BEFORE_MAPPING);
         assertThat(broken(data, store(PTE, page(1024, ""), page(1024, "tagged"))))
                 .containsExactly(MmuRule.TAGS_BEFORE_MAPPING);
         assertThat(broken(data, tags, STORES, map)).isEmpty();
         assertThat(broken(tags, STORES, data, map)).isEmpty();
-        assertThat(broken(data, new TagsFilled(1024, true, OTHER), new Returned(7, OTHER), map))
+        assertThat(broken(data, new TagsFilled(1024, /* wholePage= */ true, OTHER), new Returned(7, OTHER), map))
                 .isEmpty();
-        assertThat(broken(new TagsFilled(1024, true, OTHER), data, map)).containsExactly(MmuRule.TAGS_BEFORE_MAPPING);
+        assertThat(broken(new TagsFilled(1024, /* wholePage= */ true, OTHER), data, map))
+                .containsExactly(MmuRule.TAGS_BEFORE_MAPPING);
         assertThat(broken(data, BACK, map, BACK, tags)).isEmpty();
-        assertThat(broken(new Filled(1024, OTHER), map, new TagsFilled(1024, false, THREAD)))
+        assertThat(broken(new Filled(1024, OTHER), map, new TagsFilled(1024, /* wholePage= */ false, THREAD)))
                 .isEmpty();
         assertThat(broken(data, store(PTE, null, page(1024, "tagged no-access"))))
                 .isEmpty();
@@ -320,53 +349,56 @@ class MmuChecksTest {
 
     @Test
     void aCallThatRevokesAccessCompletesTheFlushOfAnotherThread() {
-        MmuEvent unmap = new MmuEvent.Revoking(7, 512, 513, true, OTHER);
-        MmuEvent protect = new MmuEvent.Revoking(7, 512, 513, false, OTHER);
+        MmuEvent unmap = new MmuEvent.Revoking(7, 512, 513, /* reads= */ true, OTHER);
+        MmuEvent protect = new MmuEvent.Revoking(7, 512, 513, /* reads= */ false, OTHER);
         Returned done = new Returned(7, OTHER);
         Stored readOnly = store(PTE, page(1024, ""), null);
         assertThat(broken(readOnly, unmap, done)).containsExactly(MmuRule.OWED_FLUSH_IS_AWAITED);
-        assertThat(broken(CLEAR, STORES, FLUSH, protect, new Barrier(true, false, 1), done))
+        assertThat(broken(CLEAR, STORES, FLUSH, protect, new Barrier(/* full= */ true, /* local= */ false, 1), done))
                 .containsExactly(MmuRule.OWED_FLUSH_IS_AWAITED);
         assertThat(broken(CLEAR, unmap, STORES, FLUSH, FULL, done)).isEmpty();
         assertThat(broken(readOnly, protect, done)).isEmpty();
         assertThat(broken(unmap, CLEAR, done)).as("may have been mapped again").isEmpty();
-        assertThat(broken(CLEAR, unmap, new Returned(7, OTHER, false), done)).isEmpty();
+        assertThat(broken(CLEAR, unmap, new Returned(7, OTHER, /* succeeded= */ false), done))
+                .isEmpty();
         assertThat(broken(store(NEIGHBOUR, DIRTY, null), unmap, done)).isEmpty();
         assertThat(broken(store(PMD, DIRTY, null), unmap, done)).isEmpty();
     }
 
     @Test
     void aCallThatRemovesASwapEntryCompletesItsFlush() {
-        MmuEvent move = new MmuEvent.Revoking(7, 512, 512, true, OTHER);
-        MmuEvent swapped = new MmuEvent.Placeholder(PTE, true, THREAD);
-        MmuEvent removed = new MmuEvent.Placeholder(PTE, false, OTHER);
+        MmuEvent move = new MmuEvent.Revoking(7, 512, 512, /* reads= */ true, OTHER);
+        MmuEvent swapped = new MmuEvent.Placeholder(PTE, /* set= */ true, THREAD);
+        MmuEvent removed = new MmuEvent.Placeholder(PTE, /* set= */ false, OTHER);
         Returned done = new Returned(7, OTHER);
         assertThat(broken(move, CLEAR, swapped, removed, done)).containsExactly(MmuRule.OWED_FLUSH_IS_AWAITED);
         assertThat(broken(move, CLEAR, swapped, removed, STORES, FLUSH, FULL, done))
                 .isEmpty();
-        assertThat(broken(move, CLEAR, swapped, new MmuEvent.Placeholder(NEIGHBOUR, false, OTHER), done))
+        assertThat(broken(move, CLEAR, swapped, new MmuEvent.Placeholder(NEIGHBOUR, /* set= */ false, OTHER), done))
                 .isEmpty();
         assertThat(broken(CLEAR, swapped, removed, done)).isEmpty();
     }
 
     @Test
     void noThreadMayMapACopyOfAPageThatATlbCanStillWrite() {
-        MmuEvent swapped = new MmuEvent.Placeholder(PTE, true, THREAD);
-        Stored copy = new Stored(PTE, null, page(2048, "dirty"), false, 1, OTHER);
+        MmuEvent swapped = new MmuEvent.Placeholder(PTE, /* set= */ true, THREAD);
+        Stored copy = new Stored(PTE, null, page(2048, "dirty"), /* atomic= */ false, 1, OTHER);
         assertThat(broken(CLEAR, swapped, copy)).containsExactly(MmuRule.BREAK_BEFORE_MAKE);
         assertThat(broken(store(PTE, page(1024, "clean"), null), swapped, copy)).isEmpty();
-        assertThat(broken(CLEAR, swapped, new Stored(PTE, null, page(1024, "cont"), false, 1, OTHER)))
+        assertThat(broken(CLEAR, swapped, new Stored(PTE, null, page(1024, "cont"), /* atomic= */ false, 1, OTHER)))
                 .isEmpty();
     }
 
     @Test
     void aBarrierComesBetweenTagsAndTheirPte() {
         Stored map = store(PTE, null, page(1024, "tagged"));
-        TagsFilled tags = new TagsFilled(1024, true, THREAD);
+        TagsFilled tags = new TagsFilled(1024, /* wholePage= */ true, THREAD);
         MmuEvent dmb = new MmuEvent.Ordered();
         assertThat(broken(dmb, tags, map, dmb)).containsExactly(MmuRule.BARRIER_AFTER_TAGS);
-        assertThat(broken(tags, new Barrier(true, true, 0), map)).containsExactly(MmuRule.BARRIER_AFTER_TAGS);
-        assertThat(broken(tags, dmb, new TagsFilled(1025, true, THREAD), map)).isEmpty();
+        assertThat(broken(tags, new Barrier(/* full= */ true, /* local= */ true, 0), map))
+                .containsExactly(MmuRule.BARRIER_AFTER_TAGS);
+        assertThat(broken(tags, dmb, new TagsFilled(1025, /* wholePage= */ true, THREAD), map))
+                .isEmpty();
         assertThat(broken(tags, store(PTE, null, DIRTY))).isEmpty();
     }
 
@@ -408,7 +440,7 @@ class MmuChecksTest {
         needs(
                 Exemption.LAZY_FREE,
                 rule,
-                new MmuEvent.Revoking(PTE.asid(), 0, 0, false, THREAD),
+                new MmuEvent.Revoking(PTE.asid(), 0, 0, /* reads= */ false, THREAD),
                 store(PTE, DIRTY, page(1024, "clean")),
                 folio);
     }

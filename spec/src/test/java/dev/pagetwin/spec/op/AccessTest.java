@@ -35,7 +35,9 @@ class AccessTest extends PathTest {
 
     @Test
     void storeChangesThePageThePteAndTheExpectedContent() {
-        Scenario copied = OWNER.fork(A, B).then(new Cow.Copy(A, V0, P1, false)).then(new Cow.Map(A));
+        Scenario copied = OWNER.fork(A, B)
+                .then(new Cow.Copy(A, V0, P1, /* busy= */ false))
+                .then(new Cow.Map(A));
         Machine m = copied.store(A, V0, 9).machine();
 
         assertThat(m.page(P1).data()).isEqualTo(9);
@@ -49,7 +51,8 @@ class AccessTest extends PathTest {
     void stgChangesOneGranule() {
         Machine m = OWNER.then(new Stg(A, V0, 1, 12)).machine();
 
-        assertThat(m.page(P0)).isEqualTo(new Page(0, Tags.of((byte) 0, (byte) 12), TagState.TAGGED, true));
+        assertThat(m.page(P0))
+                .isEqualTo(new Page(0, Tags.of((byte) 0, (byte) 12), TagState.TAGGED, /* exclusive= */ true));
         assertThat(m.mm(A).ghost().at(V0)).isEqualTo(new Content(0, Tags.of((byte) 0, (byte) 12)));
     }
 

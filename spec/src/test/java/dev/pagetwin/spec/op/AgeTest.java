@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 class AgeTest extends PathTest {
     private static final Va V3 = Va.of(3);
     private static final Op REFERENCE = new Age.Reference(A, V0);
-    private static final Op COLD = new Age.Cold(A, V0, false);
+    private static final Op COLD = new Age.Cold(A, V0, /* races= */ false);
     private static final Op TOUCH = new Age.Touch(A, V0);
 
     private static Scenario boot() {
@@ -104,7 +104,7 @@ class AgeTest extends PathTest {
     @Test
     void aWriteDuringMadviseIsNotForgotten() {
         Scenario clean = owner().then(new Batch.Free(A, V0)).then(TOUCH);
-        Scenario raced = clean.then(new Age.Cold(A, V0, true));
+        Scenario raced = clean.then(new Age.Cold(A, V0, /* races= */ true));
         assertThat(ages(raced, V0, V1)).containsExactly(OLD, OLD);
         assertThat(entry(raced, A, V0).dirty()).isTrue();
         assertThat(entry(raced, A, V1).dirty()).isFalse();
@@ -200,14 +200,14 @@ class AgeTest extends PathTest {
                 row(REFERENCE, "its tags are being cleared", clearing, Rejection.PTE_LOCKED),
                 row(new Age.Reference(A, V1), "its neighbour's tags are", clearing, Rejection.PTE_LOCKED),
                 row(REFERENCE, "its neighbour is locked", owner().then(new Mlock(A, V1, 1)), Rejection.MLOCKED),
-                row(new Age.Cold(B, V0, false), "no process B", owner(), Rejection.NO_SUCH_MM),
+                row(new Age.Cold(B, V0, /* races= */ false), "no process B", owner(), Rejection.NO_SUCH_MM),
                 row(COLD, "A forks", owner().then(new Fork(A, B)), Rejection.MMAP_LOCKED),
                 row(COLD, "nothing mapped", boot(), Rejection.NOT_MAPPED),
                 row(COLD, "a shared VMA", file, Rejection.FILE_BACKED),
                 row(COLD, "locked", owner().then(new Mlock(A, V0, 2)), Rejection.MLOCKED),
                 row(COLD, "one huge entry", huge, Rejection.PMD_MAPPED),
                 row(COLD, "a small folio", boot().tagged(A, V0, P0), Rejection.NOT_LARGE),
-                row(new Age.Cold(A, V1, false), "not the first page", owner(), Rejection.NOT_LARGE),
-                row(new Age.Cold(A, V0, true), "read-only", owner().fork(A, B), Rejection.NOT_ACCESSIBLE));
+                row(new Age.Cold(A, V1, /* races= */ false), "not the first page", owner(), Rejection.NOT_LARGE),
+                row(new Age.Cold(A, V0, /* races= */ true), "read-only", owner().fork(A, B), Rejection.NOT_ACCESSIBLE));
     }
 }

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 class BatchTest extends PathTest {
     private static final Va V3 = Va.of(3);
     private static final Op FREE = new Batch.Free(A, V0);
-    private static final Op DISCARD = new Batch.Discard(A, V0, false);
+    private static final Op DISCARD = new Batch.Discard(A, V0, /* busy= */ false);
 
     private static Scenario boot() {
         Bounds b = Scenario.BOUNDS;
@@ -142,7 +142,7 @@ class BatchTest extends PathTest {
     @Override
     List<Row> refusals() {
         Scenario small = boot().tagged(A, V0, P0).tagged(A, V1, P1);
-        Scenario pinned = owner().then(new Pin(A, V0, true));
+        Scenario pinned = owner().then(new Pin(A, V0, /* write= */ true));
         Scenario file = boot().then(new Shmem.Mmap(A, V0, 1, Offset.of(0), Prot.RW, true));
         Scenario untagged = boot().then(new Mmap(A, V0, 2, Prot.RW, false)).then(new Large.Fault(A, V0, 1, P0));
         Op tag = new Mprotect(A, V0, 2, Prot.RW, true);
@@ -185,19 +185,21 @@ class BatchTest extends PathTest {
                 row(FREE, "locked", owner().then(new Mlock(A, V0, 2)), Rejection.MLOCKED),
                 row(FREE, "a small folio", small, Rejection.NOT_LARGE),
                 row(new Batch.Free(A, V1), "not the first page", owner(), Rejection.NOT_LARGE),
-                row(new Batch.Discard(B, V0, false), "no process B", freed(), Rejection.NO_SUCH_MM),
-                row(new Batch.Discard(A, V2, false), "nothing there", freed(), Rejection.NOT_PRESENT),
+                row(new Batch.Discard(B, V0, /* busy= */ false), "no process B", freed(), Rejection.NO_SUCH_MM),
+                row(new Batch.Discard(A, V2, /* busy= */ false), "nothing there", freed(), Rejection.NOT_PRESENT),
                 row(DISCARD, "its tags are being cleared", clearing, Rejection.PTE_LOCKED),
                 row(
                         DISCARD,
                         "a copy is made",
-                        small.fork(A, B).then(new LazyFree.Mark(B, V1)).then(new Cow.Copy(A, V0, P2, false)),
+                        small.fork(A, B)
+                                .then(new LazyFree.Mark(B, V1))
+                                .then(new Cow.Copy(A, V0, P2, /* busy= */ false)),
                         Rejection.NOT_LAZY_FREE),
                 row(DISCARD, "isolated", freed().then(new Migrate.Isolate(P0)), Rejection.FOLIO_LOCKED),
                 row(DISCARD, "not let go", owner(), Rejection.NOT_LAZY_FREE),
                 row(DISCARD, "locked since", freed().then(new Mlock(A, V0, 2)), Rejection.MLOCKED),
-                row(new Batch.Discard(A, V1, false), "not the first page", freed(), Rejection.NOT_LARGE),
-                row(new LazyFree.Discard(A, V0, false), "a large folio", freed(), Rejection.LARGE),
+                row(new Batch.Discard(A, V1, /* busy= */ false), "not the first page", freed(), Rejection.NOT_LARGE),
+                row(new LazyFree.Discard(A, V0, /* busy= */ false), "a large folio", freed(), Rejection.LARGE),
                 row(new Smmu.Store(B, V0, 1), "no process B", owner(), Rejection.NO_SUCH_MM),
                 row(store, "nothing there", boot(), Rejection.NOT_PRESENT),
                 row(store, "its tags are being cleared", clearing, Rejection.PTE_LOCKED),

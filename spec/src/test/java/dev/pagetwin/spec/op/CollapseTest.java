@@ -25,7 +25,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class CollapseTest extends PathTest {
-    private static final Op BEGIN = new Collapse(A, V0, 1, P2, false);
+    private static final Op BEGIN = new Collapse(A, V0, 1, P2, /* busy= */ false);
     private static final Op COPY = new Collapse.Copy(A);
     private static final Op INSTALL = new Collapse.Install(A);
     private static final Op ABORT = new Collapse.Abort(A);
@@ -34,13 +34,13 @@ class CollapseTest extends PathTest {
     private static Scenario one() {
         return LargeTest.boot()
                 .then(new Mmap(A, V0, 2, Prot.RW, true))
-                .then(new Fault(A, V0, true, P0))
+                .then(new Fault(A, V0, /* write= */ true, P0))
                 .store(A, V0, 3)
                 .stg(A, V0, 5);
     }
 
     private static Scenario two() {
-        return one().then(new Fault(A, V1, true, P1)).stg(A, V1, 6);
+        return one().then(new Fault(A, V1, /* write= */ true, P1)).stg(A, V1, 6);
     }
 
     @Test
@@ -60,7 +60,7 @@ class CollapseTest extends PathTest {
         copied.then(INSTALL)
                 .reads(A, V1, 0)
                 .readsTag(A, V1, 0)
-                .shows(m -> m.mm(A).presentAt(V1), new Pte.Present(P3, Prot.RW, true, true));
+                .shows(m -> m.mm(A).presentAt(V1), new Pte.Present(P3, Prot.RW, /* tagged= */ true, /* dirty= */ true));
     }
 
     @Test
@@ -70,7 +70,7 @@ class CollapseTest extends PathTest {
         s.reads(A, V1, 0)
                 .readsTag(A, V0, 5)
                 .readsTag(A, V1, 0)
-                .shows(m -> m.mm(A).presentAt(V1), new Pte.Present(P3, Prot.RW, true, true));
+                .shows(m -> m.mm(A).presentAt(V1), new Pte.Present(P3, Prot.RW, /* tagged= */ true, /* dirty= */ true));
         LargeTest.boot()
                 .then(new Mmap(A, V0, 2, Prot.RW, true))
                 .then(new ZeroPage.Fault(A, V0))
@@ -97,11 +97,13 @@ class CollapseTest extends PathTest {
     @Test
     void aPageWithAnExtraReferenceIsNotCollapsed() {
         Scenario s = two();
-        assertThat(s.fails(new Collapse(A, V0, 1, P2, true), Errno.EBUSY).machine())
+        assertThat(s.fails(new Collapse(A, V0, 1, P2, /* busy= */ true), Errno.EBUSY)
+                        .machine())
                 .isEqualTo(s.machine());
-        assertThat(s.fails(new Collapse(A, V0, 1, null, false), Errno.ENOMEM).machine())
+        assertThat(s.fails(new Collapse(A, V0, 1, null, /* busy= */ false), Errno.ENOMEM)
+                        .machine())
                 .isEqualTo(s.machine());
-        Scenario copying = one().fork(A, B).then(new Cow.Copy(B, V0, P1, false));
+        Scenario copying = one().fork(A, B).then(new Cow.Copy(B, V0, P1, /* busy= */ false));
         copying.fails(BEGIN, Errno.EBUSY);
     }
 
@@ -127,12 +129,16 @@ class CollapseTest extends PathTest {
         Scenario vma = LargeTest.boot().then(new Mmap(A, V0, 2, Prot.RW, true));
         Scenario collapsing = one().then(BEGIN);
         List<Row> rows = new ArrayList<>(List.of(
-                row(new Collapse(B, V0, 1, P2, false), "no process B", one(), Rejection.NO_SUCH_MM),
+                row(new Collapse(B, V0, 1, P2, /* busy= */ false), "no process B", one(), Rejection.NO_SUCH_MM),
                 row(BEGIN, "A collapses already", collapsing, Rejection.MMAP_LOCKED),
-                row(new Collapse(A, V2, 1, P2, false), "the range leaves A", one(), Rejection.OUT_OF_RANGE),
-                row(new Collapse(A, V1, 1, P2, false), "not aligned, and no VMA", one(), Rejection.NOT_MAPPED),
+                row(new Collapse(A, V2, 1, P2, /* busy= */ false), "the range leaves A", one(), Rejection.OUT_OF_RANGE),
                 row(
-                        new Collapse(A, V1, 1, P2, false),
+                        new Collapse(A, V1, 1, P2, /* busy= */ false),
+                        "not aligned, and no VMA",
+                        one(),
+                        Rejection.NOT_MAPPED),
+                row(
+                        new Collapse(A, V1, 1, P2, /* busy= */ false),
                         "v1 is not aligned",
                         LargeTest.boot().then(new Mmap(A, V0, 3, Prot.RW, true)),
                         Rejection.NOT_ALIGNED),
@@ -159,7 +165,7 @@ class CollapseTest extends PathTest {
                         "p1 locked, and p2 in use",
                         two().tagged(A, V2, P2).then(new Migrate.Isolate(P1)),
                         Rejection.FOLIO_LOCKED),
-                row(new Collapse(A, V0, 1, P1, false), "p1 is not aligned", one(), Rejection.NOT_ALIGNED),
+                row(new Collapse(A, V0, 1, P1, /* busy= */ false), "p1 is not aligned", one(), Rejection.NOT_ALIGNED),
                 row(BEGIN, "p3 in use", one().tagged(A, V2, P3), Rejection.PAGE_IN_USE)));
         rows.addAll(List.of(
                 row(new Collapse.Copy(B), "no process B", collapsing, Rejection.NO_SUCH_MM),

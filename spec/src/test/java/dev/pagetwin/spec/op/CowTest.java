@@ -44,8 +44,8 @@ class CowTest extends PathTest {
             .then(new Reclaim.Writeback(P0, Alloc.OK))
             .mapCached(A, V0);
     private static final Op REUSE = new Cow.Reuse(A, V0);
-    private static final Op COPY = new Cow.Copy(A, V0, P1, false);
-    private static final Op COPY_BUSY = new Cow.Copy(A, V0, P1, true);
+    private static final Op COPY = new Cow.Copy(A, V0, P1, /* busy= */ false);
+    private static final Op COPY_BUSY = new Cow.Copy(A, V0, P1, /* busy= */ true);
     private static final Op MAP = new Cow.Map(A);
 
     @Test
@@ -56,7 +56,8 @@ class CowTest extends PathTest {
                 .rejects(new Store(A, V0, 1), Rejection.NOT_ACCESSIBLE)
                 .then(REUSE)
                 .machine();
-        assertThat(m.mm(A).presentAt(V0)).isEqualTo(new Pte.Present(P0, Prot.RW, true, true));
+        assertThat(m.mm(A).presentAt(V0))
+                .isEqualTo(new Pte.Present(P0, Prot.RW, /* tagged= */ true, /* dirty= */ true));
     }
 
     @Test
@@ -71,14 +72,15 @@ class CowTest extends PathTest {
     void anExclusivePageStaysInTheSwapCache() {
         Machine m = BACK.then(REUSE).machine();
         assertThat(m.folio(P0)).isEqualTo(BACK.machine().folio(P0));
-        assertThat(m.mm(A).presentAt(V0)).isEqualTo(new Pte.Present(P0, Prot.RW, true, true));
+        assertThat(m.mm(A).presentAt(V0))
+                .isEqualTo(new Pte.Present(P0, Prot.RW, /* tagged= */ true, /* dirty= */ true));
     }
 
     @Test
     void reuseOfAnExclusivePageDoesNotWaitForReclaimWritebackOrAPin() {
         BACK.then(new Reclaim.Isolate(P0)).then(REUSE);
         WRITING.then(REUSE);
-        BACK.then(new Pin(A, V0, false)).then(REUSE);
+        BACK.then(new Pin(A, V0, /* write= */ false)).then(REUSE);
     }
 
     @Test
@@ -96,7 +98,7 @@ class CowTest extends PathTest {
     void copyTakesDataAndTagsAndHoldsBothPages() {
         Machine m = SHARED.then(COPY).machine();
         assertThat(m.page(P1)).isEqualTo(m.page(P0));
-        assertThat(m.mm(A).call()).isEqualTo(new Copying(V0, P0, P1, false));
+        assertThat(m.mm(A).call()).isEqualTo(new Copying(V0, P0, P1, /* unshare= */ false));
         assertThat(m.references(P1)).isEqualTo(1);
         assertThat(m.references(P0)).isEqualTo(3);
     }
@@ -113,7 +115,8 @@ class CowTest extends PathTest {
 
     @Test
     void copyWithoutAFrameFailsAndChangesNothing() {
-        assertThat(SHARED.fails(new Cow.Copy(A, V0, null, false), Errno.ENOMEM).machine())
+        assertThat(SHARED.fails(new Cow.Copy(A, V0, null, /* busy= */ false), Errno.ENOMEM)
+                        .machine())
                 .isEqualTo(SHARED.machine());
     }
 
@@ -128,7 +131,8 @@ class CowTest extends PathTest {
     @Test
     void mapPutsTheCopyInTheOriginalsPlace() {
         Machine m = SHARED.then(COPY).then(MAP).machine();
-        assertThat(m.mm(A).presentAt(V0)).isEqualTo(new Pte.Present(P1, Prot.RW, true, true));
+        assertThat(m.mm(A).presentAt(V0))
+                .isEqualTo(new Pte.Present(P1, Prot.RW, /* tagged= */ true, /* dirty= */ true));
         assertThat(m.mm(A).call()).isNull();
         assertThat(m.mappings(P0)).isEqualTo(1);
         assertThat(m.folio(P0).dirty()).as("what the old entry knew").isTrue();
@@ -146,7 +150,7 @@ class CowTest extends PathTest {
     void mapFailsIfThePteChanged() {
         Scenario taken = SHARED.then(COPY).addToSwap(P0, S0).unmap(A, V0);
         Machine m = taken.fails(MAP, Errno.EAGAIN).machine();
-        assertThat(m.mm(A).swap(V0)).isEqualTo(new Pte.Swap(S0, false));
+        assertThat(m.mm(A).swap(V0)).isEqualTo(new Pte.Swap(S0, /* exclusive= */ false));
         assertThat(m.free(P1)).isTrue();
         assertThat(m.free(P0)).isFalse();
     }
@@ -206,11 +210,15 @@ class CowTest extends PathTest {
                 row(COPY, "exclusive", BACK, Rejection.EXCLUSIVE),
                 row(COPY_BUSY, "exclusive, whoever holds it", BACK, Rejection.EXCLUSIVE),
                 row(COPY, "one owner", LEFT, Rejection.EXCLUSIVE),
-                row(new Cow.Copy(A, V0, P0, false), "one owner, and p0 in use", LEFT, Rejection.EXCLUSIVE),
+                row(new Cow.Copy(A, V0, P0, /* busy= */ false), "one owner, and p0 in use", LEFT, Rejection.EXCLUSIVE),
                 row(COPY, "p1 in use", full, Rejection.PAGE_IN_USE),
-                row(new Cow.Copy(A, V0, P0, false), "p0 in use, as it is the original", SHARED, Rejection.PAGE_IN_USE),
                 row(
-                        new Cow.Copy(B, V0, P2, true),
+                        new Cow.Copy(A, V0, P0, /* busy= */ false),
+                        "p0 in use, as it is the original",
+                        SHARED,
+                        Rejection.PAGE_IN_USE),
+                row(
+                        new Cow.Copy(B, V0, P2, /* busy= */ true),
                         "B protects",
                         SHARED.then(new Mprotect(B, V0, 1, Prot.RO, false)),
                         Rejection.MMAP_LOCKED));

@@ -23,21 +23,23 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class FaultTest extends PathTest {
-    private static final Op READ = new Fault(A, V0, false, P0);
-    private static final Op WRITE = new Fault(A, V0, true, P0);
+    private static final Op READ = new Fault(A, V0, /* write= */ false, P0);
+    private static final Op WRITE = new Fault(A, V0, /* write= */ true, P0);
 
     @Test
     void aWriteMapsAZeroedPageWritableAndDirty() {
         Machine m = vma(Prot.RW, true).then(WRITE).machine();
-        assertThat(m.mm(A).presentAt(V0)).isEqualTo(new Pte.Present(P0, Prot.RW, true, true));
-        assertThat(m.page(P0)).isEqualTo(new Page(0, Tags.zero(2), TagState.TAGGED, true));
+        assertThat(m.mm(A).presentAt(V0))
+                .isEqualTo(new Pte.Present(P0, Prot.RW, /* tagged= */ true, /* dirty= */ true));
+        assertThat(m.page(P0)).isEqualTo(new Page(0, Tags.zero(2), TagState.TAGGED, /* exclusive= */ true));
         assertThat(m.folio(P0)).isEqualTo(Folio.NEW);
     }
 
     @Test
     void aReadMapsItReadOnlyAndClean() {
         Machine m = vma(Prot.RW, true).then(READ).machine();
-        assertThat(m.mm(A).presentAt(V0)).isEqualTo(new Pte.Present(P0, Prot.RO, true, false));
+        assertThat(m.mm(A).presentAt(V0))
+                .isEqualTo(new Pte.Present(P0, Prot.RO, /* tagged= */ true, /* dirty= */ false));
     }
 
     @Test
@@ -50,7 +52,8 @@ class FaultTest extends PathTest {
     @Test
     void withoutAFrameTheFaultFailsAndChangesNothing() {
         Scenario s = vma(Prot.RW, true);
-        assertThat(s.fails(new Fault(A, V0, true, null), Errno.ENOMEM).machine())
+        assertThat(s.fails(new Fault(A, V0, /* write= */ true, null), Errno.ENOMEM)
+                        .machine())
                 .isEqualTo(s.machine());
     }
 
@@ -65,7 +68,7 @@ class FaultTest extends PathTest {
         Scenario empty = boot.tagged(A, V1, P0).then(new Mmap(A, V0, 1, Prot.RW, true));
         Scenario emptyReadOnly = boot.tagged(A, V1, P0).then(new Mmap(A, V0, 1, Prot.RO, true));
         return List.of(
-                row(new Fault(B, V0, true, P0), "no process B", boot, Rejection.NO_SUCH_MM),
+                row(new Fault(B, V0, /* write= */ true, P0), "no process B", boot, Rejection.NO_SUCH_MM),
                 row(WRITE, "A forks", empty.then(new Fork(A, B)), Rejection.MMAP_LOCKED),
                 row(WRITE, "A unmaps, and has no VMA", owner.then(new Munmap(A, V0, 1)), Rejection.MMAP_LOCKED),
                 row(WRITE, "no VMA", boot, Rejection.NOT_MAPPED),
@@ -78,9 +81,9 @@ class FaultTest extends PathTest {
                         vma(Prot.RO, true).then(READ),
                         Rejection.NOT_PERMITTED),
                 row(WRITE, "the entry is present, and p0 in use", owner, Rejection.POPULATED),
-                row(new Fault(A, V0, true, P1), "the entry is present", owner, Rejection.POPULATED),
+                row(new Fault(A, V0, /* write= */ true, P1), "the entry is present", owner, Rejection.POPULATED),
                 row(WRITE, "the entry is a swap entry", owner.swapOut(A, V0, S0), Rejection.POPULATED),
-                row(new Fault(A, V0, true, null), "present, and no frame", owner, Rejection.POPULATED),
+                row(new Fault(A, V0, /* write= */ true, null), "present, and no frame", owner, Rejection.POPULATED),
                 row(WRITE, "p0 in use", empty, Rejection.PAGE_IN_USE));
     }
 }

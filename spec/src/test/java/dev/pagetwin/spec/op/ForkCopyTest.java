@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 
 class ForkCopyTest extends PathTest {
     private static final Scenario PINNED =
-            Scenario.boot().tagged(A, V0, P0).store(A, V0, 5).stg(A, V0, 6).then(new Pin(A, V0, true));
+            Scenario.boot().tagged(A, V0, P0).store(A, V0, 5).stg(A, V0, 6).then(new Pin(A, V0, /* write= */ true));
     private static final Scenario FORKING = PINNED.then(new Fork(A, B));
     private static final Op ENTRY = new Fork.CopyPte(A, Alloc.OK);
     private static final Op COPY = new ForkCopy(A, P1);
@@ -31,7 +31,8 @@ class ForkCopyTest extends PathTest {
     @Test
     void theChildGetsDataAndTagsInAPageOfItsOwn() {
         Scenario forked = FORKING.then(COPY).reads(B, V0, 5).readsTag(B, V0, 6);
-        assertThat(forked.machine().mm(B).presentAt(V0)).isEqualTo(new Pte.Present(P1, Prot.RW, true, true));
+        assertThat(forked.machine().mm(B).presentAt(V0))
+                .isEqualTo(new Pte.Present(P1, Prot.RW, /* tagged= */ true, /* dirty= */ true));
         assertThat(forked.machine().page(P1).exclusive()).isTrue();
         assertThat(forked.machine().mm(B).pins().isEmpty()).isTrue();
         assertThat(forked.machine().mm(A)).isEqualTo(PINNED.machine().mm(A));
@@ -40,8 +41,10 @@ class ForkCopyTest extends PathTest {
 
     @Test
     void aPageWithoutTagsIsCopiedWithoutTags() {
-        Scenario untagged =
-                Scenario.boot().untagged(A, V0, P0).then(new Pin(A, V0, true)).then(new Fork(A, B));
+        Scenario untagged = Scenario.boot()
+                .untagged(A, V0, P0)
+                .then(new Pin(A, V0, /* write= */ true))
+                .then(new Fork(A, B));
         assertThat(untagged.then(COPY).machine().page(P1).tagState()).isEqualTo(TagState.UNTAGGED);
     }
 
@@ -51,7 +54,8 @@ class ForkCopyTest extends PathTest {
                 .then(new Fork(A, B))
                 .then(COPY)
                 .machine();
-        assertThat(m.mm(B).presentAt(V0)).isEqualTo(new Pte.Present(P1, Prot.RO, true, true));
+        assertThat(m.mm(B).presentAt(V0))
+                .isEqualTo(new Pte.Present(P1, Prot.RO, /* tagged= */ true, /* dirty= */ true));
     }
 
     @Test

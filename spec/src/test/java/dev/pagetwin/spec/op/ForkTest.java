@@ -55,7 +55,7 @@ class ForkTest extends PathTest {
     void aPresentPteIsWriteProtectedOnBothSides() {
         Machine m = FORKING.then(ENTRY).machine();
 
-        Pte.Present entry = new Pte.Present(P0, Prot.RO, true, true);
+        Pte.Present entry = new Pte.Present(P0, Prot.RO, /* tagged= */ true, /* dirty= */ true);
         assertThat(m.mm(A).ptes().get(V0)).isEqualTo(entry);
         assertThat(m.mm(B).ptes().get(V0)).isEqualTo(entry);
         assertThat(m.mm(B).ghost().at(V0)).isEqualTo(m.mm(A).ghost().at(V0));
@@ -67,7 +67,7 @@ class ForkTest extends PathTest {
         Machine m = SWAPPED.fork(A, B).machine();
 
         assertThat(m.users(S0)).isEqualTo(2);
-        assertThat(m.mm(B).swap(V0)).isEqualTo(new Pte.Swap(S0, false));
+        assertThat(m.mm(B).swap(V0)).isEqualTo(new Pte.Swap(S0, /* exclusive= */ false));
         assertThat(m.mm(B).ghost().at(V0)).isEqualTo(m.mm(A).ghost().at(V0));
     }
 

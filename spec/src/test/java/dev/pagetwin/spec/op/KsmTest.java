@@ -34,13 +34,14 @@ class KsmTest extends PathTest {
     private static final Scenario MERGED = READY.then(MERGE);
 
     private static Scenario protect(Scenario s, Va va) {
-        return s.then(new Ksm.Protect(A, va, false));
+        return s.then(new Ksm.Protect(A, va, /* busy= */ false));
     }
 
     @Test
     void protectMakesThePteReadOnlyAndTheFolioDirty() {
         Machine m = READY.rejects(new Store(A, V0, 6), Rejection.NOT_ACCESSIBLE).machine();
-        assertThat(m.mm(A).presentAt(V0)).isEqualTo(new Pte.Present(P0, Prot.RO, false, false));
+        assertThat(m.mm(A).presentAt(V0))
+                .isEqualTo(new Pte.Present(P0, Prot.RO, /* tagged= */ false, /* dirty= */ false));
         assertThat(m.folio(P0).dirty()).isTrue();
     }
 
@@ -55,7 +56,7 @@ class KsmTest extends PathTest {
     @Test
     void aWriteUnmergesThePage() {
         Scenario parted = MERGED.rejects(new Cow.Reuse(A, V0), Rejection.SHARED)
-                .then(new Cow.Copy(A, V0, P0, false))
+                .then(new Cow.Copy(A, V0, P0, /* busy= */ false))
                 .then(new Cow.Map(A))
                 .store(A, V0, 9);
         parted.reads(A, V0, 9).reads(A, V1, 5);
@@ -67,7 +68,7 @@ class KsmTest extends PathTest {
                 .then(new Reclaim.Unmap(A, V0, Op.Alloc.OK, Op.Alloc.OK))
                 .then(new Reclaim.Unmap(A, V1, Op.Alloc.OK, Op.Alloc.OK))
                 .then(new Reclaim.Writeback(P1, Op.Alloc.OK))
-                .then(new Reclaim.Drop(P1, false))
+                .then(new Reclaim.Drop(P1, /* busy= */ false))
                 .machine();
         assertThat(m.users(S0)).isEqualTo(2);
     }
@@ -77,8 +78,8 @@ class KsmTest extends PathTest {
         Scenario tagged = Scenario.boot()
                 .tagged(A, V0, P0)
                 .tagged(A, V1, P1)
-                .then(new Ksm.Protect(A, V0, false))
-                .then(new Ksm.Protect(A, V1, false));
+                .then(new Ksm.Protect(A, V0, /* busy= */ false))
+                .then(new Ksm.Protect(A, V1, /* busy= */ false));
         tagged.rejects(MERGE, Rejection.DIFFERENT);
         tagged.rejects(ZERO, Rejection.DIFFERENT);
         Scenario later = READY.protect(A, V0, Prot.RO, true);
@@ -88,13 +89,14 @@ class KsmTest extends PathTest {
 
     @Test
     void anExtraReferencePreventsMerging() {
-        Scenario s = TWO.fails(new Ksm.Protect(A, V0, true), Errno.EBUSY);
+        Scenario s = TWO.fails(new Ksm.Protect(A, V0, /* busy= */ true), Errno.EBUSY);
         assertThat(s.machine()).isEqualTo(TWO.machine());
     }
 
     @Test
     void madvFreeSkipsKsmPages() {
-        READY.then(new LazyFree.Mark(A, V1)).rejects(new LazyFree.Discard(A, V1, false), Rejection.NOT_LAZY_FREE);
+        READY.then(new LazyFree.Mark(A, V1))
+                .rejects(new LazyFree.Discard(A, V1, /* busy= */ false), Rejection.NOT_LAZY_FREE);
     }
 
     @Test
@@ -103,7 +105,7 @@ class KsmTest extends PathTest {
                 .then(ZERO)
                 .reads(A, V0, 0)
                 .machine();
-        assertThat(m.mm(A).zero(V0)).isEqualTo(new Pte.Zero(true, false));
+        assertThat(m.mm(A).zero(V0)).isEqualTo(new Pte.Zero(/* readable= */ true, /* tagged= */ false));
         assertThat(m.free(P0)).isTrue();
     }
 
@@ -113,7 +115,7 @@ class KsmTest extends PathTest {
         Scenario locked = READY.then(new Migrate.Isolate(P0));
         Scenario large =
                 LargeTest.boot().then(new Mmap(A, V0, 2, Prot.RW, false)).then(new Large.Fault(A, V0, 1, P0));
-        Op protect = new Ksm.Protect(A, V0, false);
+        Op protect = new Ksm.Protect(A, V0, /* busy= */ false);
         return List.of(
                 row(protect, "a page of a large folio", large, Rejection.LARGE),
                 row(MERGE, "a page of a large folio", large, Rejection.LARGE),
@@ -123,7 +125,7 @@ class KsmTest extends PathTest {
                         large.untagged(A, V2, P2),
                         Rejection.LARGE),
                 row(ZERO, "a page of a large folio", large, Rejection.LARGE),
-                row(new Ksm.Protect(B, V0, false), "no process B", TWO, Rejection.NO_SUCH_MM),
+                row(new Ksm.Protect(B, V0, /* busy= */ false), "no process B", TWO, Rejection.NO_SUCH_MM),
                 row(protect, "A forks", TWO.then(new Fork(A, B)), Rejection.MMAP_LOCKED),
                 row(protect, "no VMA", boot, Rejection.NOT_MAPPED),
                 row(protect, "nothing there", boot.then(new Mmap(A, V0, 1, Prot.RW, false)), Rejection.NOT_PRESENT),

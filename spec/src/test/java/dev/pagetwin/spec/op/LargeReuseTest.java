@@ -24,7 +24,7 @@ class LargeReuseTest extends PathTest {
     void onlyTheFaultingPageBecomesExclusiveAndWritable() {
         LEFT.then(REUSE)
                 .readsTag(A, V0, 5)
-                .shows(m -> m.mm(A).presentAt(V0), new Pte.Present(P0, Prot.RW, true, true))
+                .shows(m -> m.mm(A).presentAt(V0), new Pte.Present(P0, Prot.RW, /* tagged= */ true, /* dirty= */ true))
                 .shows(m -> m.page(P1).exclusive(), false)
                 .rejects(new Store(A, V1, 1), Rejection.NOT_ACCESSIBLE);
     }
@@ -47,7 +47,7 @@ class LargeReuseTest extends PathTest {
                 row(REUSE, "not populated", empty, Rejection.NOT_PRESENT),
                 row(REUSE, "a PMD mapping", empty.then(new Pmd.Fault(A, V0, P0)), Rejection.PMD_MAPPED),
                 row(REUSE, "writable already", LargeTest.owner(), Rejection.NOT_ACCESSIBLE),
-                row(REUSE, "a small folio", empty.then(new Fault(A, V0, false, P0)), Rejection.NOT_LARGE),
+                row(REUSE, "a small folio", empty.then(new Fault(A, V0, /* write= */ false, P0)), Rejection.NOT_LARGE),
                 row(
                         REUSE,
                         "B maps the other page",

@@ -24,8 +24,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class LargeSwapInTest extends PathTest {
-    private static final Op READ = new LargeSwapIn.Read(A, P2, 1, false);
-    private static final Op BYPASS = new LargeSwapIn.Read(A, P2, 1, true);
+    private static final Op READ = new LargeSwapIn.Read(A, P2, 1, /* bypass= */ false);
+    private static final Op BYPASS = new LargeSwapIn.Read(A, P2, 1, /* bypass= */ true);
     private static final Op MAP = new LargeSwapIn.Map(A);
     private static final Scenario OUT = LargeTest.unmapped().write(P0).drop(P0);
 
@@ -94,12 +94,18 @@ class LargeSwapInTest extends PathTest {
         return List.of(
                 row(new SwapIn.Map(A), "the whole folio, past the cache", lookedUp.then(BYPASS), Rejection.LARGE),
                 row(
-                        new LargeSwapIn.Read(B, P2, 1, false),
+                        new LargeSwapIn.Read(B, P2, 1, /* bypass= */ false),
                         "A has claimed s0",
-                        faulting(parted, V0).then(new SwapIn.Read(A, P0, true)).then(new SwapIn.Lookup(B, V1)),
+                        faulting(parted, V0)
+                                .then(new SwapIn.Read(A, P0, /* bypass= */ true))
+                                .then(new SwapIn.Lookup(B, V1)),
                         Rejection.SLOT_CLAIMED),
                 row(MAP, "B clears p0", clearing, Rejection.TAGS_LOCKED),
-                row(new LargeSwapIn.Read(B, P2, 1, false), "no process B", lookedUp, Rejection.NO_SUCH_MM),
+                row(
+                        new LargeSwapIn.Read(B, P2, 1, /* bypass= */ false),
+                        "no process B",
+                        lookedUp,
+                        Rejection.NO_SUCH_MM),
                 row(READ, "A has no call", OUT, Rejection.NO_SUCH_CALL),
                 row(READ, "read already", read, Rejection.CACHED),
                 row(READ, "at v2, the slot is the second", faulting(moved, V2), Rejection.NOT_ALIGNED),
@@ -116,15 +122,19 @@ class LargeSwapInTest extends PathTest {
                         "B reads both",
                         faulting(OUT.fork(A, B), V0)
                                 .then(new SwapIn.Lookup(B, V0))
-                                .then(new LargeSwapIn.Read(B, P0, 1, false)),
+                                .then(new LargeSwapIn.Read(B, P0, 1, /* bypass= */ false)),
                         Rejection.CACHED),
                 row(BYPASS, "the slots are shared", faulting(OUT.fork(A, B), V0), Rejection.NO_BYPASS),
-                row(new LargeSwapIn.Read(A, P1, 1, false), "p1 is not aligned", lookedUp, Rejection.NOT_ALIGNED),
+                row(
+                        new LargeSwapIn.Read(A, P1, 1, /* bypass= */ false),
+                        "p1 is not aligned",
+                        lookedUp,
+                        Rejection.NOT_ALIGNED),
                 row(READ, "p3 in use", faulting(OUT.tagged(A, V2, P3), V0), Rejection.PAGE_IN_USE),
                 row(new LargeSwapIn.Map(C), "no process C", read, Rejection.NO_SUCH_MM),
                 row(MAP, "A has no call", OUT, Rejection.NO_SUCH_CALL),
                 row(MAP, "nothing read", lookedUp, Rejection.NOT_CACHED),
-                row(MAP, "one page", lookedUp.then(new SwapIn.Read(A, P0, false)), Rejection.NOT_LARGE),
+                row(MAP, "one page", lookedUp.then(new SwapIn.Read(A, P0, /* bypass= */ false)), Rejection.NOT_LARGE),
                 row(MAP, "reclaim has it", read.then(new Reclaim.Isolate(P2)), Rejection.FOLIO_LOCKED));
     }
 }

@@ -86,8 +86,9 @@ class LargeTest extends PathTest {
     @Test
     void aFaultMapsEachPageWritableAndZeroed() {
         Machine m = boot().then(new Mmap(A, V0, 2, Prot.RW, true)).then(FAULT).machine();
-        assertThat(m.mm(A).presentAt(V1)).isEqualTo(new Pte.Present(P1, Prot.RW, true, true));
-        assertThat(m.page(P1)).isEqualTo(new Page(0, Tags.zero(2), TagState.TAGGED, true));
+        assertThat(m.mm(A).presentAt(V1))
+                .isEqualTo(new Pte.Present(P1, Prot.RW, /* tagged= */ true, /* dirty= */ true));
+        assertThat(m.page(P1)).isEqualTo(new Page(0, Tags.zero(2), TagState.TAGGED, /* exclusive= */ true));
         assertThat(m.folio(P0)).isEqualTo(Folio.of(1));
         assertThat(boot().then(new Mmap(A, V0, 2, Prot.RW, false))
                         .then(FAULT)
@@ -133,7 +134,7 @@ class LargeTest extends PathTest {
                 .then(new Exit(B))
                 .zapAll(B);
         half.rejects(new Cow.Reuse(A, V0), Rejection.SHARED);
-        Scenario copied = half.then(new Cow.Copy(A, V0, P2, false)).then(new Cow.Map(A));
+        Scenario copied = half.then(new Cow.Copy(A, V0, P2, /* busy= */ false)).then(new Cow.Map(A));
         copied.reads(A, V0, 3).readsTag(A, V0, 5).shows(m -> m.free(P0), true);
     }
 
@@ -142,7 +143,7 @@ class LargeTest extends PathTest {
     @Test
     void eachPageHasASlotOfItsOwn() {
         Machine m = unmapped().machine();
-        assertThat(m.mm(A).ptes().at(V1)).isEqualTo(new Pte.Swap(S1, true));
+        assertThat(m.mm(A).ptes().at(V1)).isEqualTo(new Pte.Swap(S1, /* exclusive= */ true));
         assertThat(m.cachedAt(S1)).isEqualTo(P1);
         assertThat(m.slotOf(P1)).isEqualTo(S1);
         assertThat(m.references(P0)).as("two for the cache, one for the lock").isEqualTo(3);
@@ -159,7 +160,7 @@ class LargeTest extends PathTest {
     @Test
     void aFaultOnAFolioStillInTheSwapCacheMapsThatPageAlone() {
         Scenario s = unmapped().putback(P0).mapCached(A, V1);
-        s.reads(A, V1, 4).readsTag(A, V1, 6).shows(m -> m.mm(A).swap(V0), new Pte.Swap(S0, true));
+        s.reads(A, V1, 4).readsTag(A, V1, 6).shows(m -> m.mm(A).swap(V0), new Pte.Swap(S0, /* exclusive= */ true));
         s.rejects(new FreeSwap(P0), Rejection.SLOT_HAS_USERS);
     }
 
@@ -232,7 +233,7 @@ class LargeTest extends PathTest {
                 row(
                         FAULT,
                         "v1 is populated, and p0 in use",
-                        empty.then(new Fault(A, V1, true, P0)),
+                        empty.then(new Fault(A, V1, /* write= */ true, P0)),
                         Rejection.POPULATED),
                 row(new Large.Fault(A, V0, 1, P1), "p1 is not aligned", empty, Rejection.NOT_ALIGNED),
                 row(FAULT, "p1 in use", empty.tagged(A, V2, P1), Rejection.PAGE_IN_USE)));

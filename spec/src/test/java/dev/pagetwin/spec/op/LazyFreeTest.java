@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 
 class LazyFreeTest extends PathTest {
     private static final Op MARK = new LazyFree.Mark(A, V0);
-    private static final Op DISCARD = new LazyFree.Discard(A, V0, false);
+    private static final Op DISCARD = new LazyFree.Discard(A, V0, /* busy= */ false);
     private static final Scenario OWNER =
             Scenario.boot().tagged(A, V0, P0).store(A, V0, 5).stg(A, V0, 6);
     private static final Scenario MARKED = OWNER.then(MARK);
@@ -34,7 +34,8 @@ class LazyFreeTest extends PathTest {
         Machine m = MARKED.reads(A, V0, 5).readsTag(A, V0, 6).machine();
         assertThat(m.folio(P0).lazyFree()).isTrue();
         assertThat(m.folio(P0).dirty()).isFalse();
-        assertThat(m.mm(A).presentAt(V0)).isEqualTo(new Pte.Present(P0, Prot.RW, true, false));
+        assertThat(m.mm(A).presentAt(V0))
+                .isEqualTo(new Pte.Present(P0, Prot.RW, /* tagged= */ true, /* dirty= */ false));
         assertThat(m.mm(A).ghost().at(V0).discardable()).isTrue();
     }
 
@@ -43,7 +44,7 @@ class LazyFreeTest extends PathTest {
         Scenario discarded = MARKED.then(DISCARD);
         assertThat(discarded.machine().free(P0)).isTrue();
         assertThat(discarded.machine().mm(A).ghost().at(V0)).isEqualTo(Content.zero(2));
-        discarded.then(new Fault(A, V0, false, P0)).reads(A, V0, 0).readsTag(A, V0, 0);
+        discarded.then(new Fault(A, V0, /* write= */ false, P0)).reads(A, V0, 0).readsTag(A, V0, 0);
     }
 
     @Test
@@ -61,7 +62,7 @@ class LazyFreeTest extends PathTest {
 
     @Test
     void aReferencedPageIsNotDiscarded() {
-        Machine m = MARKED.fails(new LazyFree.Discard(A, V0, true), Errno.EBUSY)
+        Machine m = MARKED.fails(new LazyFree.Discard(A, V0, /* busy= */ true), Errno.EBUSY)
                 .readsTag(A, V0, 6)
                 .machine();
         assertThat(m.folio(P0).lazyFree()).isFalse();
@@ -104,7 +105,7 @@ class LazyFreeTest extends PathTest {
 
     @Test
     void aChildInheritsALazyFreePageAndLosesItAlone() {
-        Scenario s = MARKED.fork(A, B).then(new LazyFree.Discard(B, V0, false));
+        Scenario s = MARKED.fork(A, B).then(new LazyFree.Discard(B, V0, /* busy= */ false));
         assertThat(s.machine().mm(B).ptes().isEmpty()).isTrue();
         s.readsTag(A, V0, 6);
     }
@@ -130,7 +131,7 @@ class LazyFreeTest extends PathTest {
         Machine m = MARKED.then(new Migrate.Isolate(P0))
                 .then(new Migrate.Unmap(A, V0))
                 .then(new Migrate.Copy(P0, P1))
-                .then(new Migrate.Move(P0, false))
+                .then(new Migrate.Move(P0, /* busy= */ false))
                 .then(new Migrate.Remap(A, V0))
                 .then(new Migrate.Finish(P0))
                 .readsTag(A, V0, 6)
@@ -149,7 +150,7 @@ class LazyFreeTest extends PathTest {
                 row(new LazyFree.Mark(B, V0), "no process B", boot, Rejection.NO_SUCH_MM),
                 row(MARK, "A forks", OWNER.then(new Fork(A, B)), Rejection.MMAP_LOCKED),
                 row(MARK, "no VMA", boot, Rejection.NOT_MAPPED),
-                row(new LazyFree.Discard(B, V0, false), "no process B", MARKED, Rejection.NO_SUCH_MM),
+                row(new LazyFree.Discard(B, V0, /* busy= */ false), "no process B", MARKED, Rejection.NO_SUCH_MM),
                 row(DISCARD, "swapped out", OWNER.swapOut(A, V0, S0), Rejection.NOT_PRESENT),
                 row(DISCARD, "its tags are being cleared", clearing, Rejection.PTE_LOCKED),
                 row(DISCARD, "under migration", MARKED.then(new Migrate.Isolate(P0)), Rejection.FOLIO_LOCKED),

@@ -75,6 +75,10 @@ class MigrateAllocTest extends PathTest {
                 row(new MigrateAlloc(P0, P3), "a large folio", large, Rejection.NOT_ALIGNED),
                 row(intoBlock, "p0 is tagged", BOOT.tagged(A, V0, P0).then(ISOLATE), Rejection.NOT_TAGGABLE),
                 row(intoBlock, "p1 is tagged", MAPPED.tagged(A, V1, P1).then(ISOLATE), Rejection.HOLDS_TAGS),
-                row(new Migrate.Move(P0, false), "the destination is empty", ALLOCATED, Rejection.NOT_COPIED));
+                row(
+                        new Migrate.Move(P0, /* busy= */ false),
+                        "the destination is empty",
+                        ALLOCATED,
+                        Rejection.NOT_COPIED));
     }
 }

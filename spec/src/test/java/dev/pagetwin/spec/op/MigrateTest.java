@@ -32,8 +32,8 @@ class MigrateTest extends PathTest {
     private static final Op ISOLATE = new Migrate.Isolate(P0);
     private static final Op UNMAP = new Migrate.Unmap(A, V0);
     private static final Op COPY = new Migrate.Copy(P0, P1);
-    private static final Op MOVE = new Migrate.Move(P0, false);
-    private static final Op MOVE_BUSY = new Migrate.Move(P0, true);
+    private static final Op MOVE = new Migrate.Move(P0, /* busy= */ false);
+    private static final Op MOVE_BUSY = new Migrate.Move(P0, /* busy= */ true);
     private static final Op UNDO = new Migrate.Undo(P0);
     private static final Op ZERO = new ZeroPage.Remap(A, V0);
     private static final Op REMAP = new Migrate.Remap(A, V0);
@@ -66,7 +66,7 @@ class MigrateTest extends PathTest {
     @Test
     void aMigrationEntryHoldsNoReference() {
         Machine m = UNMAPPED.machine();
-        assertThat(m.mm(A).migration(V0)).isEqualTo(new Pte.Migration(P0, Kind.WRITE, true));
+        assertThat(m.mm(A).migration(V0)).isEqualTo(new Pte.Migration(P0, Kind.WRITE, /* dirty= */ true));
         assertThat(m.mappings(P0)).isZero();
         assertThat(m.references(P0)).isEqualTo(1);
     }
@@ -85,13 +85,14 @@ class MigrateTest extends PathTest {
         assertThat(m.page(P1)).isEqualTo(m.page(P0));
         assertThat(m.folio(P1).lock()).isEqualTo(FolioLock.DESTINATION);
         assertThat(m.references(P1)).isEqualTo(1);
-        assertThat(m.folio(P0).to()).isEqualTo(new Destination(P1, false));
+        assertThat(m.folio(P0).to()).isEqualTo(new Destination(P1, /* moved= */ false));
     }
 
     @Test
     void tagsSurviveMigration() {
         Machine m = REMAPPED.then(FINISH).readsTag(A, V0, 6).reads(A, V0, 5).machine();
-        assertThat(m.mm(A).presentAt(V0)).isEqualTo(new Pte.Present(P1, Prot.RW, true, true));
+        assertThat(m.mm(A).presentAt(V0))
+                .isEqualTo(new Pte.Present(P1, Prot.RW, /* tagged= */ true, /* dirty= */ true));
         assertThat(m.folio(P1)).isEqualTo(Folio.NEW.withDirty(true));
         assertThat(m.free(P0)).isTrue();
     }
@@ -120,7 +121,8 @@ class MigrateTest extends PathTest {
     @Test
     void mprotectMakesAMigrationEntryReadOnlyWhateverTheVmaPermits() {
         Scenario opened = UNMAPPED.protect(A, V0, Prot.RW, false);
-        assertThat(opened.machine().mm(A).migration(V0)).isEqualTo(new Pte.Migration(P0, Kind.READ_EXCLUSIVE, true));
+        assertThat(opened.machine().mm(A).migration(V0))
+                .isEqualTo(new Pte.Migration(P0, Kind.READ_EXCLUSIVE, /* dirty= */ true));
         Scenario remapped = opened.migrateTo(P0, P1).then(REMAP).then(FINISH);
         assertThat(remapped.machine().mm(A).presentAt(V0).prot()).isEqualTo(Prot.RO);
         remapped.reuse(A, V0).stg(A, V0, 9);
@@ -162,8 +164,8 @@ class MigrateTest extends PathTest {
     @Test
     void forkOverAMigrationEntryProtectsParentAndChild() {
         Machine m = UNMAPPED.fork(A, B).machine();
-        assertThat(m.mm(A).migration(V0)).isEqualTo(new Pte.Migration(P0, Kind.READ, true));
-        assertThat(m.mm(B).migration(V0)).isEqualTo(new Pte.Migration(P0, Kind.READ, true));
+        assertThat(m.mm(A).migration(V0)).isEqualTo(new Pte.Migration(P0, Kind.READ, /* dirty= */ true));
+        assertThat(m.mm(B).migration(V0)).isEqualTo(new Pte.Migration(P0, Kind.READ, /* dirty= */ true));
         assertThat(m.migrations(P0)).isEqualTo(2);
     }
 
@@ -185,7 +187,7 @@ class MigrateTest extends PathTest {
                 .migrateTo(P0, P1)
                 .then(REMAP)
                 .rejects(new Cow.Reuse(A, V0), Rejection.SHARED)
-                .then(new Cow.Copy(A, V0, P2, false))
+                .then(new Cow.Copy(A, V0, P2, /* busy= */ false))
                 .then(new Cow.Map(A))
                 .stg(A, V0, 9);
         oneRemapped
@@ -234,7 +236,7 @@ class MigrateTest extends PathTest {
 
     @Test
     void aMoveFailsWhileACallHoldsThePage() {
-        Scenario copying = SHARED.then(new Cow.Copy(B, V0, P2, false))
+        Scenario copying = SHARED.then(new Cow.Copy(B, V0, P2, /* busy= */ false))
                 .then(ISOLATE)
                 .then(UNMAP)
                 .then(new Migrate.Unmap(B, V0))
@@ -349,9 +351,9 @@ class MigrateTest extends PathTest {
     void accessesAndFaultsWaitForTheRemap() {
         UNMAPPED.rejects(new Load(A, V0), Rejection.NOT_PRESENT)
                 .rejects(new Stg(A, V0, 0, 9), Rejection.NOT_PRESENT)
-                .rejects(new Fault(A, V0, true, P1), Rejection.POPULATED)
+                .rejects(new Fault(A, V0, /* write= */ true, P1), Rejection.POPULATED)
                 .rejects(new SwapIn.Lookup(A, V0), Rejection.NOT_SWAPPED)
-                .rejects(new Cow.Copy(A, V0, P1, false), Rejection.NOT_PRESENT);
+                .rejects(new Cow.Copy(A, V0, P1, /* busy= */ false), Rejection.NOT_PRESENT);
     }
 
     @Test
@@ -382,8 +384,9 @@ class MigrateTest extends PathTest {
                 .addToSwap(P0, S0)
                 .unmap(A, V0)
                 .then(new Reclaim.Writeback(P0, Alloc.OK));
-        Scenario bypass =
-                OWNER.swapOut(A, V0, S0).then(new SwapIn.Lookup(A, V0)).then(new SwapIn.Read(A, P0, true));
+        Scenario bypass = OWNER.swapOut(A, V0, S0)
+                .then(new SwapIn.Lookup(A, V0))
+                .then(new SwapIn.Read(A, P0, /* bypass= */ true));
         return List.of(
                 row(ISOLATE, "p0 is free", Scenario.boot(), Rejection.PAGE_FREE),
                 row(ISOLATE, "reclaim has it", OWNER.addToSwap(P0, S0), Rejection.FOLIO_LOCKED),
@@ -394,7 +397,7 @@ class MigrateTest extends PathTest {
                 row(
                         new Migrate.Isolate(P1),
                         "it is a copy that nobody maps yet",
-                        SHARED.then(new Cow.Copy(A, V0, P1, false)),
+                        SHARED.then(new Cow.Copy(A, V0, P1, /* busy= */ false)),
                         Rejection.NOT_MAPPED));
     }
 

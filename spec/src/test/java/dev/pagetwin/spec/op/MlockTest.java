@@ -79,7 +79,7 @@ class MlockTest extends PathTest {
         Op mark = new LazyFree.Mark(A, V0);
         Scenario file = BOOT.then(new Shmem.Mmap(A, V0, 1, Offset.of(0), Prot.RW, false))
                 .then(new Shmem.Add(Offset.of(0), P0))
-                .then(new Shmem.Fault(A, V0, true))
+                .then(new Shmem.Fault(A, V0, /* write= */ true))
                 .then(LOCK);
         Op unlock = new Munlock(A, V0, 1);
         return List.of(
@@ -106,7 +106,7 @@ class MlockTest extends PathTest {
                 row(new Madvise(A, V0, 1, Advice.PAGEOUT), "locked", LOCKED, Rejection.MLOCKED),
                 row(mark, "locked", LOCKED, Rejection.MLOCKED),
                 row(
-                        new LazyFree.Discard(A, V0, false),
+                        new LazyFree.Discard(A, V0, /* busy= */ false),
                         "locked since",
                         OWNER.then(mark).then(LOCK),
                         Rejection.MLOCKED));

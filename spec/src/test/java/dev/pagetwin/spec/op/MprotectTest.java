@@ -62,7 +62,7 @@ class MprotectTest extends PathTest {
         assertThat(s.machine().mm(A).presentAt(V0).prot()).isEqualTo(Prot.RW);
         assertThat(afterFirstPte.machine().mm(A).presentAt(V0).prot()).isEqualTo(Prot.RO);
         assertThat(afterFirstPte.machine().mm(A).presentAt(V1).prot()).isEqualTo(Prot.RW);
-        assertThat(afterFirstPte.machine().mm(A).call()).isEqualTo(new Protecting(V1, V1, false));
+        assertThat(afterFirstPte.machine().mm(A).call()).isEqualTo(new Protecting(V1, V1, /* clearing= */ false));
         assertThat(afterSecondPte.machine().mm(A).presentAt(V1).prot()).isEqualTo(Prot.RO);
         assertThat(afterSecondPte.machine().mm(A).call()).isNull();
     }
@@ -82,7 +82,8 @@ class MprotectTest extends PathTest {
         assertThat(locked.machine().page(P0).tagState()).isEqualTo(TagState.LOCKED);
         assertThat(locked.machine().pteLocked(A, V0)).isTrue();
         assertThat(exposed.machine().page(P0).tagState()).isEqualTo(TagState.TAGGED);
-        assertThat(exposed.machine().mm(A).presentAt(V0)).isEqualTo(new Pte.Present(P0, Prot.RW, true, true));
+        assertThat(exposed.machine().mm(A).presentAt(V0))
+                .isEqualTo(new Pte.Present(P0, Prot.RW, /* tagged= */ true, /* dirty= */ true));
         exposed.readsTag(A, V0, 0);
     }
 
@@ -100,7 +101,7 @@ class MprotectTest extends PathTest {
         Scenario taken = PLAIN.then(TAG_A).addToSwap(P0, S0).unmap(A, V0);
         Machine m = taken.then(ENTRY_A).machine();
 
-        assertThat(m.mm(A).swap(V0)).isEqualTo(new Pte.Swap(S0, true));
+        assertThat(m.mm(A).swap(V0)).isEqualTo(new Pte.Swap(S0, /* exclusive= */ true));
         assertThat(m.mm(A).call()).isNull();
     }
 

@@ -35,16 +35,16 @@ class MremapTest extends PathTest {
     private static final Scenario CLEARING = TAKEN.then(MOVE);
     private static final Scenario PAIR = Scenario.boot()
             .then(new Mmap(A, V0, 2, Prot.RW, true))
-            .then(new Fault(A, V0, true, P0))
-            .then(new Fault(A, V1, true, P1))
+            .then(new Fault(A, V0, /* write= */ true, P0))
+            .then(new Fault(A, V1, /* write= */ true, P1))
             .stg(A, V1, 5);
     private static final Op ENTRY = new Mremap.MovePte(A, Alloc.OK);
     private static final Op ENTRY_FAILS = new Mremap.MovePte(A, Alloc.FAILS);
     private static final Op CLEAR = new Mremap.Clear(A);
     private static final Scenario WIDE = Scenario.from(Machine.boot(new Bounds(1, 4, 2, 1, 2, 16, 16, Scenario.SYNC)))
             .then(new Mmap(A, V0, 2, Prot.RW, true))
-            .then(new Fault(A, V0, true, P0))
-            .then(new Fault(A, V1, true, P1))
+            .then(new Fault(A, V0, /* write= */ true, P0))
+            .then(new Fault(A, V1, /* write= */ true, P1))
             .stg(A, V0, 5);
     private static final Scenario HALF =
             WIDE.then(new Mremap(A, V0, 2, 2, V2)).then(ENTRY).fails(ENTRY_FAILS, Errno.ENOMEM);
@@ -93,7 +93,7 @@ class MremapTest extends PathTest {
     void aSwapEntryMovesUnchangedAndKeepsItsTags() {
         Scenario moved = SWAPPED.then(MOVE).then(ENTRY);
 
-        assertThat(moved.machine().mm(A).swap(V1)).isEqualTo(new Pte.Swap(S0, true));
+        assertThat(moved.machine().mm(A).swap(V1)).isEqualTo(new Pte.Swap(S0, /* exclusive= */ true));
         assertThat(moved.machine().users(S0)).isEqualTo(1);
         moved.swapIn(A, V1, P1).then(new Ldg(A, V1, 0), new Result.Value(6));
     }
@@ -102,7 +102,7 @@ class MremapTest extends PathTest {
     @Test
     void theOldRangeIsEmptyWhenMappedAgain() {
         Scenario again = SWAPPED.then(MOVE).then(ENTRY).then(new Mmap(A, V0, 1, Prot.RW, true));
-        again.then(new Fault(A, V0, true, P0))
+        again.then(new Fault(A, V0, /* write= */ true, P0))
                 .readsTag(A, V0, 0)
                 .swapIn(A, V1, P1)
                 .readsTag(A, V1, 6);
@@ -111,7 +111,7 @@ class MremapTest extends PathTest {
     @Test
     void aPteThatReclaimTakesInBetweenMovesAsASwapEntry() {
         Machine m = MOVING.addToSwap(P0, S0).unmap(A, V0).then(ENTRY).machine();
-        assertThat(m.mm(A).swap(V1)).isEqualTo(new Pte.Swap(S0, true));
+        assertThat(m.mm(A).swap(V1)).isEqualTo(new Pte.Swap(S0, /* exclusive= */ true));
     }
 
     @Test
@@ -190,7 +190,7 @@ class MremapTest extends PathTest {
 
     @Test
     void rollbackReturnsMovedPtes() {
-        assertThat(HALF.machine().mm(A).call()).isEqualTo(new Moving(V2, 2, V0, 2, V2, true));
+        assertThat(HALF.machine().mm(A).call()).isEqualTo(new Moving(V2, 2, V0, 2, V2, /* back= */ true));
         assertThat(HALF.then(ENTRY).machine()).isEqualTo(WIDE.machine());
     }
 

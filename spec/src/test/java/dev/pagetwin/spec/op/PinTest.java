@@ -26,8 +26,8 @@ class PinTest extends PathTest {
             Scenario.boot().tagged(A, V0, P0).store(A, V0, 5).stg(A, V0, 6);
     private static final Scenario SHARED = OWNER.fork(A, B);
     private static final Scenario BACK = OWNER.swapOut(A, V0, S0).swapIn(A, V0, P0);
-    private static final Op PIN = new Pin(A, V0, true);
-    private static final Op PIN_TO_READ = new Pin(A, V0, false);
+    private static final Op PIN = new Pin(A, V0, /* write= */ true);
+    private static final Op PIN_TO_READ = new Pin(A, V0, /* write= */ false);
     private static final Op DMA = new Dma(A, V0, 9);
     private static final Op UNPIN = new Unpin(A, V0);
     private static final Op UNMAP = new Reclaim.Unmap(A, V0, Alloc.OK, Alloc.OK);
@@ -36,7 +36,7 @@ class PinTest extends PathTest {
     @Test
     void aPinHoldsThePage() {
         Machine m = PINNED.machine();
-        assertThat(m.mm(A).pins().at(V0)).isEqualTo(new PinnedPage(P0, true, true));
+        assertThat(m.mm(A).pins().at(V0)).isEqualTo(new PinnedPage(P0, /* write= */ true, /* placed= */ true));
         assertThat(m.references(P0)).isEqualTo(2);
         assertThat(PINNED.then(UNPIN).machine()).isEqualTo(OWNER.machine());
     }
@@ -49,7 +49,7 @@ class PinTest extends PathTest {
     @Test
     void theDeviceStoresToThePageWhereverItWasMoved() {
         Scenario moved = PINNED.then(new Mremap(A, V0, 1, 1, V1)).then(new Mremap.MovePte(A, Alloc.OK));
-        moved.shows(m -> m.mm(A).pins().at(V0), new PinnedPage(P0, true, false))
+        moved.shows(m -> m.mm(A).pins().at(V0), new PinnedPage(P0, /* write= */ true, /* placed= */ false))
                 .then(DMA)
                 .reads(A, V1, 9);
     }
@@ -57,7 +57,8 @@ class PinTest extends PathTest {
     @Test
     void aPinOutlivesMunmapAndUnpinFreesThePage() {
         Scenario unmapped = PINNED.then(new Munmap(A, V0, 1)).then(new Zap(A));
-        assertThat(unmapped.machine().mm(A).pins().at(V0)).isEqualTo(new PinnedPage(P0, true, false));
+        assertThat(unmapped.machine().mm(A).pins().at(V0))
+                .isEqualTo(new PinnedPage(P0, /* write= */ true, /* placed= */ false));
         assertThat(unmapped.machine().free(P0)).isFalse();
         unmapped.tagged(A, V0, P1).then(DMA).reads(A, V0, 0);
         assertThat(unmapped.then(UNPIN).machine().free(P0)).isTrue();
@@ -68,7 +69,7 @@ class PinTest extends PathTest {
         Scenario twoPins = Scenario.boot()
                 .fork(A, B)
                 .tagged(B, V0, P0)
-                .then(new Pin(B, V0, true))
+                .then(new Pin(B, V0, /* write= */ true))
                 .then(new Exit(B));
         assertThat(twoPins.machine().free(P0)).isFalse();
         assertThat(twoPins.then(new Zap(B)).machine().free(P0)).isTrue();
@@ -107,7 +108,7 @@ class PinTest extends PathTest {
                 .then(new Munmap(A, V0, 1))
                 .then(new Zap(A))
                 .then(new Migrate.Copy(P0, P1))
-                .fails(new Migrate.Move(P0, false), Errno.EAGAIN);
+                .fails(new Migrate.Move(P0, /* busy= */ false), Errno.EAGAIN);
     }
 
     @Test
@@ -155,7 +156,7 @@ class PinTest extends PathTest {
         rows.add(row(
                 PIN_TO_READ,
                 "one owner, but nobody has proven it",
-                SHARED.then(new Cow.Copy(B, V0, P1, false)).then(new Cow.Map(B)),
+                SHARED.then(new Cow.Copy(B, V0, P1, /* busy= */ false)).then(new Cow.Map(B)),
                 Rejection.NOT_EXCLUSIVE));
         for (Op op : List.of(new Unpin(B, V0), new Dma(B, V0, 9))) {
             rows.add(row(op, "no process B", PINNED, Rejection.NO_SUCH_MM));

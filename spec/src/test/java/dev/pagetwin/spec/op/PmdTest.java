@@ -33,8 +33,8 @@ class PmdTest extends PathTest {
     private static final Leaf HUGE = new Leaf(1);
     private static final Va V3 = Va.of(3);
     private static final Op FAULT = new Pmd.Fault(A, V0, P0);
-    private static final Op SPLIT = new Pmd.Split(A, V0, false);
-    private static final Op FREEZE = new Pmd.Split(A, V0, true);
+    private static final Op SPLIT = new Pmd.Split(A, V0, /* freeze= */ false);
+    private static final Op FREEZE = new Pmd.Split(A, V0, /* freeze= */ true);
     private static final Op UNMAP = new Pmd.Unmap(A, V0);
     private static final Op REMAP = new Pmd.Remap(A, V0);
     private static final Op FREE = new Batch.Free(A, V0);
@@ -52,7 +52,7 @@ class PmdTest extends PathTest {
     private static final Scenario ISOLATED = HUGE_PAGE.then(new Migrate.Isolate(P0));
     private static final Scenario MIGRATING = ISOLATED.then(UNMAP);
     private static final Scenario LET_GO = HUGE_PAGE.then(FREE);
-    private static final Scenario PINNED = HUGE_PAGE.then(new Pin(A, V1, true));
+    private static final Scenario PINNED = HUGE_PAGE.then(new Pin(A, V1, /* write= */ true));
 
     private static Scenario readsAll(Scenario s) {
         return s.reads(A, V0, 3).readsTag(A, V0, 5).reads(A, V1, 4).readsTag(A, V1, 6);
@@ -64,7 +64,8 @@ class PmdTest extends PathTest {
     void onePmdMapsEveryPageAndHoldsOneReference() {
         Machine m = HUGE_PAGE.machine();
         assertThat(m.mm(A).leaves().at(V0)).isEqualTo(HUGE);
-        assertThat(m.mm(A).presentAt(V1)).isEqualTo(new Pte.Present(P1, Prot.RW, true, true));
+        assertThat(m.mm(A).presentAt(V1))
+                .isEqualTo(new Pte.Present(P1, Prot.RW, /* tagged= */ true, /* dirty= */ true));
         assertThat(m.mm(A).pagesAt(V1)).containsExactly(V0, V1);
         assertThat(m.page(P1).exclusive()).isTrue();
         assertThat(m.mappings(P1)).isEqualTo(1);
@@ -90,7 +91,7 @@ class PmdTest extends PathTest {
     @Test
     void aFrozenSplitGivesMigrationEntriesUnlessAPageIsPinned() {
         Machine m = ISOLATED.then(FREEZE).machine();
-        assertThat(m.mm(A).migration(V1)).isEqualTo(new Pte.Migration(P1, Kind.WRITE, true));
+        assertThat(m.mm(A).migration(V1)).isEqualTo(new Pte.Migration(P1, Kind.WRITE, /* dirty= */ true));
         assertThat(m.page(P1).exclusive()).isFalse();
         Machine pinned = PINNED.then(new Migrate.Isolate(P0)).then(FREEZE).machine();
         assertThat(pinned.mm(A).present(V0)).isNotNull();
@@ -185,7 +186,7 @@ class PmdTest extends PathTest {
     @Test
     void forkSharesAMigrationEntryReadOnly() {
         Machine m = MIGRATING.fork(A, B).machine();
-        assertThat(m.mm(B).migration(V1)).isEqualTo(new Pte.Migration(P1, Kind.READ, true));
+        assertThat(m.mm(B).migration(V1)).isEqualTo(new Pte.Migration(P1, Kind.READ, /* dirty= */ true));
         assertThat(m.mm(B).leafOf(V1)).isEqualTo(V0);
     }
 
@@ -194,8 +195,9 @@ class PmdTest extends PathTest {
         Scenario left = SHARED.then(new Exit(B)).zapAll(B).then(REUSE);
         assertThat(left.machine().mm(A).presentAt(V1).prot()).isEqualTo(Prot.RW);
         assertThat(left.machine().page(P1).exclusive()).isTrue();
-        Scenario copied =
-                SHARED.then(SPLIT).then(new Cow.Copy(A, V0, P2, false)).then(new Cow.Map(A));
+        Scenario copied = SHARED.then(SPLIT)
+                .then(new Cow.Copy(A, V0, P2, /* busy= */ false))
+                .then(new Cow.Map(A));
         readsAll(copied).readsTag(B, V0, 5).shows(m -> m.mm(B).leafOf(V0), V0);
     }
 
@@ -210,7 +212,7 @@ class PmdTest extends PathTest {
 
     @Test
     void discardsALazyFreeThpWhole() {
-        Scenario discarded = LET_GO.then(new Batch.Discard(A, V0, false));
+        Scenario discarded = LET_GO.then(new Batch.Discard(A, V0, /* busy= */ false));
         assertThat(discarded.machine().mm(A).ptes().isEmpty()).isTrue();
         assertThat(discarded.machine().mm(A).leaves().isEmpty()).isTrue();
         assertThat(discarded.machine().free(P0)).isTrue();
@@ -220,7 +222,7 @@ class PmdTest extends PathTest {
     void aWriteToOnePageKeepsTheWholeLazyFreeThp() {
         Scenario written = LET_GO.stg(A, V1, 7);
         assertThat(written.machine().mm(A).presentAt(V0).dirty()).isTrue();
-        written.fails(new Batch.Discard(A, V0, false), Errno.EBUSY)
+        written.fails(new Batch.Discard(A, V0, /* busy= */ false), Errno.EBUSY)
                 .reads(A, V0, 3)
                 .readsTag(A, V1, 7);
     }
@@ -248,13 +250,14 @@ class PmdTest extends PathTest {
                 .then(UNMAP)
                 .then(new Mprotect(A, V0, 2, Prot.RW, true))
                 .then(new Mprotect.ChangePte(A));
-        assertThat(s.machine().mm(A).migration(V1)).isEqualTo(new Pte.Migration(P1, Kind.READ_EXCLUSIVE, true));
+        assertThat(s.machine().mm(A).migration(V1))
+                .isEqualTo(new Pte.Migration(P1, Kind.READ_EXCLUSIVE, /* dirty= */ true));
         s.then(REMAP).readsTag(A, V1, 0).then(new Migrate.Finish(P0)).then(REUSE);
     }
 
     @Test
     void aSplitMigrationEntryIsRemappedPageByPage() {
-        Scenario s = MIGRATING.then(SPLIT).then(new Split(P0, false));
+        Scenario s = MIGRATING.then(SPLIT).then(new Split(P0, /* busy= */ false));
         readsAll(s.then(new Migrate.Remap(A, V0)).then(new Migrate.Remap(A, V1)));
     }
 
@@ -333,10 +336,10 @@ class PmdTest extends PathTest {
         for (Op op : List.of(SPLIT, UNMAP, REMAP)) {
             rows.add(row(op, "two entries", HUGE_PAGE.then(SPLIT), Rejection.NOT_PMD_MAPPED));
         }
-        for (Op op : List.of(new Pmd.Split(A, V1, true), new Pmd.Unmap(A, V1), new Pmd.Remap(A, V1))) {
+        for (Op op : List.of(new Pmd.Split(A, V1, /* freeze= */ true), new Pmd.Unmap(A, V1), new Pmd.Remap(A, V1))) {
             rows.add(row(op, "it begins at v0", MIGRATING, Rejection.NOT_PMD_MAPPED));
         }
-        for (Op op : List.of(new Pmd.Split(B, V0, true), new Pmd.Unmap(B, V0), new Pmd.Remap(B, V0))) {
+        for (Op op : List.of(new Pmd.Split(B, V0, /* freeze= */ true), new Pmd.Unmap(B, V0), new Pmd.Remap(B, V0))) {
             rows.add(row(op, "no process B", MIGRATING, Rejection.NO_SUCH_MM));
         }
         return rows;
@@ -376,11 +379,11 @@ class PmdTest extends PathTest {
                         MIGRATING.then(new Munmap(A, V0, 2)),
                         Rejection.PMD_MAPPED),
                 row(new ZeroPage.Remap(A, V1), "a huge migration entry", MIGRATING, Rejection.PMD_MAPPED),
-                row(new Split(P1, true), "a huge migration entry", MIGRATING, Rejection.PMD_MAPPED),
+                row(new Split(P1, /* busy= */ true), "a huge migration entry", MIGRATING, Rejection.PMD_MAPPED),
                 row(new Cow.Reuse(A, V1), "writable", HUGE_PAGE, Rejection.PMD_MAPPED),
-                row(new Cow.Copy(A, V1, P2, false), "shared", SHARED, Rejection.PMD_MAPPED),
+                row(new Cow.Copy(A, V1, P2, /* busy= */ false), "shared", SHARED, Rejection.PMD_MAPPED),
                 row(new Unshare.Reuse(A, V1), "shared", SHARED, Rejection.PMD_MAPPED),
-                row(new Unshare.Copy(A, V1, P2, true), "shared", SHARED, Rejection.PMD_MAPPED),
+                row(new Unshare.Copy(A, V1, P2, /* busy= */ true), "shared", SHARED, Rejection.PMD_MAPPED),
                 row(
                         new ForkCopy(A, P0),
                         "the next page is pinned, and p0 in use",
@@ -392,6 +395,6 @@ class PmdTest extends PathTest {
                         PLAIN.then(new Mprotect(A, V0, 2, Prot.RW, true)),
                         Rejection.PMD_MAPPED),
                 row(new LazyFree.Mark(A, V1), "two pages", HUGE_PAGE, Rejection.PMD_MAPPED),
-                row(new Collapse(A, V0, 1, P2, false), "isolated", ISOLATED, Rejection.PMD_MAPPED));
+                row(new Collapse(A, V0, 1, P2, /* busy= */ false), "isolated", ISOLATED, Rejection.PMD_MAPPED));
     }
 }

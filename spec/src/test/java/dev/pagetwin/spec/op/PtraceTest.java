@@ -53,7 +53,7 @@ class PtraceTest extends PathTest {
     @Test
     void theTracersReferenceKeepsThePage() {
         Scenario marked = OWNER.then(new LazyFree.Mark(A, V0)).then(POKE);
-        marked.fails(new LazyFree.Discard(A, V0, false), Errno.EBUSY)
+        marked.fails(new LazyFree.Discard(A, V0, /* busy= */ false), Errno.EBUSY)
                 .then(FINISH)
                 .readsTag(A, V0, 7);
     }
@@ -61,7 +61,7 @@ class PtraceTest extends PathTest {
     @Test
     void aPokeLeavesTheFolioDirtyAndResident() {
         Scenario done = OWNER.then(new LazyFree.Mark(A, V0)).then(POKE).then(FINISH);
-        done.fails(new LazyFree.Discard(A, V0, false), Errno.EBUSY).readsTag(A, V0, 7);
+        done.fails(new LazyFree.Discard(A, V0, /* busy= */ false), Errno.EBUSY).readsTag(A, V0, 7);
     }
 
     @Test
@@ -70,7 +70,7 @@ class PtraceTest extends PathTest {
                 .then(new Reclaim.Unmap(A, V0, Op.Alloc.OK, Op.Alloc.OK))
                 .then(new Reclaim.Writeback(P0, Op.Alloc.OK))
                 .rejects(FINISH, Rejection.FOLIO_LOCKED)
-                .fails(new Reclaim.Drop(P0, false), Errno.EBUSY)
+                .fails(new Reclaim.Drop(P0, /* busy= */ false), Errno.EBUSY)
                 .then(FINISH);
         out.then(new SwapIn.Lookup(A, V0)).then(new SwapIn.Map(A)).readsTag(A, V0, 7);
     }

@@ -81,9 +81,9 @@ class RangeCallsTest extends PathTest {
                 .then(new Madvise(A, V0, 1, Advice.DONTNEED))
                 .then(new Zap(A))
                 .protect(A, V0, Prot.NONE, true);
-        closed.rejects(new Fault(A, V0, true, P0), Rejection.NOT_PERMITTED)
+        closed.rejects(new Fault(A, V0, /* write= */ true, P0), Rejection.NOT_PERMITTED)
                 .protect(A, V0, Prot.RW, true)
-                .then(new Fault(A, V0, true, P0))
+                .then(new Fault(A, V0, /* write= */ true, P0))
                 .readsTag(A, V0, 0);
     }
 
@@ -106,7 +106,7 @@ class RangeCallsTest extends PathTest {
     @Test
     void aChildFindsZeroesInAVmaThatForkWipes() {
         Scenario s = TWO.stg(A, V0, 7).swapOut(A, V0, S0).then(new MadviseFork(A, V0, 1, ForkAdvice.WIPEONFORK));
-        Machine m = s.fork(A, B).then(new Fault(B, V0, true, P0)).machine();
+        Machine m = s.fork(A, B).then(new Fault(B, V0, /* write= */ true, P0)).machine();
 
         assertThat(m.page(P0).tags()).isEqualTo(m.zeroContent().tags());
         assertThat(m.users(S0)).isOne();
@@ -130,7 +130,7 @@ class RangeCallsTest extends PathTest {
     private static List<Row> refusals(Function<Range, Op> call) {
         Scenario forking = TWO.then(new Fork(A, B));
         Scenario faulting = TWO.swapOut(A, V0, S0).then(new SwapIn.Lookup(A, V0));
-        Scenario copying = TWO.fork(A, B).then(new Cow.Copy(A, V0, P1, false));
+        Scenario copying = TWO.fork(A, B).then(new Cow.Copy(A, V0, P1, /* busy= */ false));
         Op first = call.apply(new Range(A, V0, 1));
         Op wholeRange = call.apply(new Range(A, V0, 3));
         Op beyond = call.apply(new Range(A, V2, 2));

@@ -43,8 +43,8 @@ class ReclaimTest extends PathTest {
     private static final Op WRITE = new Reclaim.Writeback(P0, Alloc.OK);
     private static final Op WRITE_NO_TAGS = new Reclaim.Writeback(P0, Alloc.FAILS);
     private static final Op END = new Reclaim.EndWriteback(P0);
-    private static final Op DROP = new Reclaim.Drop(P0, false);
-    private static final Op DROP_BUSY = new Reclaim.Drop(P0, true);
+    private static final Op DROP = new Reclaim.Drop(P0, /* busy= */ false);
+    private static final Op DROP_BUSY = new Reclaim.Drop(P0, /* busy= */ true);
     private static final Op PUTBACK = new Reclaim.Putback(P0);
 
     private static Scenario owner(Profile profile) {
@@ -54,7 +54,8 @@ class ReclaimTest extends PathTest {
     @Test
     void addToSwapLocksDirtiesAndTakesTheSlot() {
         Machine m = ISOLATED.machine();
-        assertThat(m.folio(P0)).isEqualTo(new Folio(0, FolioLock.RECLAIM, null, true, false, S0));
+        assertThat(m.folio(P0))
+                .isEqualTo(new Folio(0, FolioLock.RECLAIM, null, /* dirty= */ true, /* writeback= */ false, S0));
         assertThat(m.slot(S0)).isEqualTo(Slot.free(2).withState(SlotState.IN_USE));
     }
 
@@ -73,7 +74,7 @@ class ReclaimTest extends PathTest {
     @Test
     void unmapInstallsASwapEntryThatUsesTheSlot() {
         Machine m = UNMAPPED.machine();
-        assertThat(m.mm(A).swap(V0)).isEqualTo(new Pte.Swap(S0, true));
+        assertThat(m.mm(A).swap(V0)).isEqualTo(new Pte.Swap(S0, /* exclusive= */ true));
         assertThat(m.users(S0)).isEqualTo(1);
         assertThat(m.mappings(P0)).isZero();
     }
@@ -97,22 +98,25 @@ class ReclaimTest extends PathTest {
 
     @Test
     void writebackOnASynchronousDeviceLeavesTheFolioCleanAndLocked() {
-        assertThat(WRITTEN.machine().folio(P0)).isEqualTo(new Folio(0, FolioLock.RECLAIM, null, false, false, S0));
+        assertThat(WRITTEN.machine().folio(P0))
+                .isEqualTo(new Folio(0, FolioLock.RECLAIM, null, /* dirty= */ false, /* writeback= */ false, S0));
     }
 
     @Test
     void writebackOnAnAsynchronousDeviceUnlocksWhileTheDeviceWrites() {
-        assertThat(WRITING.machine().folio(P0)).isEqualTo(new Folio(0, FolioLock.NONE, null, false, true, S0));
+        assertThat(WRITING.machine().folio(P0))
+                .isEqualTo(new Folio(0, FolioLock.NONE, null, /* dirty= */ false, /* writeback= */ true, S0));
         assertThat(WRITING.then(END).machine().folio(P0))
-                .isEqualTo(new Folio(0, FolioLock.NONE, null, false, false, S0));
+                .isEqualTo(new Folio(0, FolioLock.NONE, null, /* dirty= */ false, /* writeback= */ false, S0));
     }
 
     @Test
     void writebackThatCannotSaveTagsLeavesThePageDirtyInTheSwapCache() {
         Machine m = UNMAPPED.fails(WRITE_NO_TAGS, Errno.ENOMEM).machine();
-        assertThat(m.folio(P0)).isEqualTo(new Folio(0, FolioLock.NONE, null, true, false, S0));
+        assertThat(m.folio(P0))
+                .isEqualTo(new Folio(0, FolioLock.NONE, null, /* dirty= */ true, /* writeback= */ false, S0));
         assertThat(m.page(P0)).isEqualTo(OWNER.machine().page(P0).withExclusive(false));
-        assertThat(m.mm(A).swap(V0)).isEqualTo(new Pte.Swap(S0, true));
+        assertThat(m.mm(A).swap(V0)).isEqualTo(new Pte.Swap(S0, /* exclusive= */ true));
     }
 
     @Test
@@ -143,17 +147,20 @@ class ReclaimTest extends PathTest {
     @Test
     void dropPutsAReferencedPageBack() {
         Machine busy = WRITTEN.fails(DROP_BUSY, Errno.EBUSY).machine();
-        assertThat(busy.folio(P0)).isEqualTo(new Folio(0, FolioLock.NONE, null, false, false, S0));
+        assertThat(busy.folio(P0))
+                .isEqualTo(new Folio(0, FolioLock.NONE, null, /* dirty= */ false, /* writeback= */ false, S0));
 
         Machine held =
                 WRITTEN.then(new SwapIn.Lookup(A, V0)).fails(DROP, Errno.EBUSY).machine();
-        assertThat(held.folio(P0)).isEqualTo(new Folio(0, FolioLock.NONE, null, false, false, S0));
+        assertThat(held.folio(P0))
+                .isEqualTo(new Folio(0, FolioLock.NONE, null, /* dirty= */ false, /* writeback= */ false, S0));
     }
 
     @Test
     void putbackUnlocksAndNothingElse() {
         Machine m = ISOLATED.putback(P0).machine();
-        assertThat(m.folio(P0)).isEqualTo(new Folio(0, FolioLock.NONE, null, true, false, S0));
+        assertThat(m.folio(P0))
+                .isEqualTo(new Folio(0, FolioLock.NONE, null, /* dirty= */ true, /* writeback= */ false, S0));
         assertThat(m.mm(A)).isEqualTo(ISOLATED.machine().mm(A));
     }
 
@@ -173,7 +180,7 @@ class ReclaimTest extends PathTest {
 
     private static List<Row> addsAndIsolates() {
         Scenario cached = ISOLATED.putback(P0);
-        Scenario held = OWNER.fork(A, B).then(new Cow.Copy(A, V0, P1, false));
+        Scenario held = OWNER.fork(A, B).then(new Cow.Copy(A, V0, P1, /* busy= */ false));
         Scenario inSwapoff = OWNER.then(new Swapoff());
         Scenario withSecondPage = ISOLATED.putback(P0).tagged(A, V1, P1);
         return List.of(

@@ -41,8 +41,8 @@ class ShmemTest extends PathTest {
     private static final Offset O1 = Offset.of(1);
 
     private static final Op ADD = new Shmem.Add(O0, P0);
-    private static final Op FAULT = new Shmem.Fault(A, V0, true);
-    private static final Op READ_FAULT = new Shmem.Fault(A, V0, false);
+    private static final Op FAULT = new Shmem.Fault(A, V0, /* write= */ true);
+    private static final Op READ_FAULT = new Shmem.Fault(A, V0, /* write= */ false);
     private static final Op LOOKUP = new Shmem.Lookup(A, V0);
     private static final Op SWAP_IN = new Shmem.SwapIn(A);
     private static final Op UNUSE = new Shmem.Unuse(O0);
@@ -77,7 +77,7 @@ class ShmemTest extends PathTest {
         return s.then(new Fork(A, B))
                 .then(new Munmap(B, V0, 1))
                 .then(new Shmem.Mmap(B, V1, 1, O0, Prot.RW, false))
-                .then(new Shmem.Fault(B, V1, false));
+                .then(new Shmem.Fault(B, V1, /* write= */ false));
     }
 
     /** The file's page goes out, all the way. */
@@ -87,7 +87,10 @@ class ShmemTest extends PathTest {
 
     /** A fault takes the file's page in from swap, and maps it. */
     private static Scenario in(Scenario s) {
-        return s.then(LOOKUP).then(new SwapIn.Read(A, P1, false)).then(SWAP_IN).then(READ_FAULT);
+        return s.then(LOOKUP)
+                .then(new SwapIn.Read(A, P1, /* bypass= */ false))
+                .then(SWAP_IN)
+                .then(READ_FAULT);
     }
 
     // ---- mapping
@@ -117,7 +120,8 @@ class ShmemTest extends PathTest {
     @Test
     void aReadFaultMapsWhatTheVmaPermitsClean() {
         Machine m = VMA.then(ADD).then(READ_FAULT).machine();
-        assertThat(m.mm(A).presentAt(V0)).isEqualTo(new Pte.Present(P0, Prot.RW, true, false));
+        assertThat(m.mm(A).presentAt(V0))
+                .isEqualTo(new Pte.Present(P0, Prot.RW, /* tagged= */ true, /* dirty= */ false));
         assertThat(m.page(P0)).isEqualTo(new Page(0, Tags.zero(2), TagState.TAGGED));
     }
 
@@ -159,7 +163,7 @@ class ShmemTest extends PathTest {
         assertThat(m.mm(A).call()).isNull();
         assertThat(m.mm(A).presentAt(V0).prot()).isEqualTo(Prot.RW);
         assertThat(m.mm(B).ptes().isEmpty()).isTrue();
-        Scenario.from(m).then(new Shmem.Fault(B, V0, false)).readsTag(B, V0, 6);
+        Scenario.from(m).then(new Shmem.Fault(B, V0, /* write= */ false)).readsTag(B, V0, 6);
     }
 
     @Test
@@ -296,7 +300,7 @@ class ShmemTest extends PathTest {
         Scenario owner = boot(DIRECT).then(map(true)).then(ADD).then(FAULT).stg(A, V0, 6);
         Machine m = out(owner)
                 .then(LOOKUP)
-                .then(new SwapIn.Read(A, P1, false))
+                .then(new SwapIn.Read(A, P1, /* bypass= */ false))
                 .then(SWAP_IN)
                 .machine();
         assertThat(m.slot(S0).state()).isEqualTo(SlotState.FREE);
@@ -315,7 +319,7 @@ class ShmemTest extends PathTest {
         Scenario bothFaulting = AHEAD.then(new Fork(A, B)).then(LOOKUP).then(new Shmem.Lookup(B, V0));
         Scenario childWon = bothFaulting
                 .then(new Shmem.SwapIn(B))
-                .then(new Shmem.Fault(B, V0, false))
+                .then(new Shmem.Fault(B, V0, /* write= */ false))
                 .fails(SWAP_IN, Errno.EAGAIN);
         childWon.then(READ_FAULT).readsTag(A, V0, 6).readsTag(B, V0, 6);
     }
@@ -332,9 +336,9 @@ class ShmemTest extends PathTest {
                 .then(new Munmap(B, V0, 1))
                 .then(new Shmem.Mmap(B, V1, 1, O0, Prot.RW, false));
         b.then(new Shmem.Lookup(B, V1))
-                .then(new SwapIn.Read(B, P1, false))
+                .then(new SwapIn.Read(B, P1, /* bypass= */ false))
                 .then(new Shmem.SwapIn(B))
-                .then(new Shmem.Fault(B, V1, false))
+                .then(new Shmem.Fault(B, V1, /* write= */ false))
                 .then(READ_FAULT)
                 .readsTag(A, V0, 6);
     }
@@ -416,21 +420,25 @@ class ShmemTest extends PathTest {
                 row(ADD, "a page is there, and p0 in use", OWNER, Rejection.POPULATED),
                 row(ADD, "a slot is there", SWAPPED, Rejection.POPULATED),
                 row(ADD, "p0 in use", VMA.tagged(A, V1, P0), Rejection.PAGE_IN_USE),
-                row(new Fault(A, V0, true, P1), "the VMA is shared", VMA, Rejection.FILE_BACKED),
-                row(new Fault(A, V0, true, P0), "the VMA is shared, and populated", OWNER, Rejection.FILE_BACKED),
+                row(new Fault(A, V0, /* write= */ true, P1), "the VMA is shared", VMA, Rejection.FILE_BACKED),
+                row(
+                        new Fault(A, V0, /* write= */ true, P0),
+                        "the VMA is shared, and populated",
+                        OWNER,
+                        Rejection.FILE_BACKED),
                 row(new ZeroPage.Fault(A, V0), "the VMA is shared", VMA, Rejection.FILE_BACKED),
                 row(
                         new ZeroPage.Remap(A, V0),
                         "the file's page",
                         OWNER.then(new Migrate.Isolate(P0)).then(new Migrate.Unmap(A, V0)),
                         Rejection.FILE_BACKED),
-                row(new Ksm.Protect(A, V0, false), "the VMA is shared", OWNER, Rejection.FILE_BACKED),
+                row(new Ksm.Protect(A, V0, /* busy= */ false), "the VMA is shared", OWNER, Rejection.FILE_BACKED),
                 row(new Ksm.Merge(A, V0, P1), "the VMA is shared", OWNER, Rejection.FILE_BACKED),
                 row(new Ksm.MergeZero(A, V0), "the VMA is shared", OWNER, Rejection.FILE_BACKED),
                 row(new Large.Fault(A, V0, 1, P0), "the VMA is shared", large, Rejection.FILE_BACKED),
-                row(new Collapse(A, V0, 1, P0, false), "the VMA is shared", large, Rejection.FILE_BACKED),
+                row(new Collapse(A, V0, 1, P0, /* busy= */ false), "the VMA is shared", large, Rejection.FILE_BACKED),
                 row(new Unshare.Reuse(A, V0), "the VMA is shared", OWNER, Rejection.FILE_BACKED),
-                row(new Unshare.Copy(A, V0, P1, false), "the VMA is shared", OWNER, Rejection.FILE_BACKED),
+                row(new Unshare.Copy(A, V0, P1, /* busy= */ false), "the VMA is shared", OWNER, Rejection.FILE_BACKED),
                 row(new LazyFree.Mark(A, V0), "the VMA is shared", OWNER, Rejection.FILE_BACKED),
                 row(new Reclaim.AddToSwap(P0, S0), "a page of the file", OWNER, Rejection.FILE_BACKED),
                 row(
@@ -459,7 +467,11 @@ class ShmemTest extends PathTest {
                 row(FAULT, "a hole", VMA, Rejection.NOT_RESIDENT),
                 row(FAULT, "in swap", SWAPPED, Rejection.NOT_RESIDENT),
                 row(FAULT, "reclaim has the page", UNMAPPED, Rejection.FOLIO_LOCKED),
-                row(new Shmem.Fault(B, V2, false), "A clears the page's tags", clearing, Rejection.TAGS_LOCKED),
+                row(
+                        new Shmem.Fault(B, V2, /* write= */ false),
+                        "A clears the page's tags",
+                        clearing,
+                        Rejection.TAGS_LOCKED),
                 row(LOOKUP, "A is gone", dying, Rejection.NO_SUCH_MM),
                 row(LOOKUP, "A unmaps", OWNER.then(new Munmap(A, V0, 1)), Rejection.MMAP_LOCKED),
                 row(LOOKUP, "no VMA", BOOT, Rejection.NOT_MAPPED),
@@ -497,8 +509,12 @@ class ShmemTest extends PathTest {
                 row(SWAP_IN, "reclaim has the page", found.then(new Reclaim.Isolate(P1)), Rejection.FOLIO_LOCKED),
                 row(SWAP_IN, "the device writes the page", writing.then(LOOKUP), Rejection.UNDER_WRITEBACK),
                 row(new SwapIn.Map(A), "the fault is on shared memory", found, Rejection.NO_SUCH_CALL),
-                row(new SwapIn.Read(A, P1, true), "the slot is the file's", looking, Rejection.NO_BYPASS),
-                row(new LargeSwapIn.Read(A, P1, 1, false), "the slot is the file's", looking, Rejection.FILE_BACKED),
+                row(new SwapIn.Read(A, P1, /* bypass= */ true), "the slot is the file's", looking, Rejection.NO_BYPASS),
+                row(
+                        new LargeSwapIn.Read(A, P1, 1, /* bypass= */ false),
+                        "the slot is the file's",
+                        looking,
+                        Rejection.FILE_BACKED),
                 row(UNUSE, "swap is on", AHEAD, Rejection.NO_SWAPOFF_RUNNING),
                 row(UNUSE, "a page is there", OWNER.then(new Swapoff()), Rejection.NOT_SWAPPED),
                 row(UNUSE, "a hole", BOOT.then(new Swapoff()), Rejection.NOT_SWAPPED),

@@ -23,7 +23,7 @@ class SoftOfflineTest extends PathTest {
             Scenario.boot().tagged(A, V0, P0).store(A, V0, 5).stg(A, V0, 6);
     private static final Scenario UNMAPPED = OWNER.then(new Migrate.Isolate(P0)).then(new Migrate.Unmap(A, V0));
     private static final Scenario MOVED =
-            UNMAPPED.then(new Migrate.Copy(P0, P1)).then(new Migrate.Move(P0, false));
+            UNMAPPED.then(new Migrate.Copy(P0, P1)).then(new Migrate.Move(P0, /* busy= */ false));
     private static final Scenario OUT = MOVED.then(new Migrate.Remap(A, V0)).then(OFFLINE);
 
     @Test
@@ -38,7 +38,7 @@ class SoftOfflineTest extends PathTest {
         assertThat(m.folio(P0)).isEqualTo(Folio.NEW.withLock(FolioLock.OFFLINE));
         assertThat(m.page(P0)).isEqualTo(m.blank());
         Scenario more = OUT.then(new Mmap(A, V1, 1, Prot.RW, true));
-        more.rejects(new Fault(A, V1, true, P0), Rejection.PAGE_IN_USE);
+        more.rejects(new Fault(A, V1, /* write= */ true, P0), Rejection.PAGE_IN_USE);
         more.rejects(new Migrate.Isolate(P0), Rejection.FOLIO_LOCKED);
         more.rejects(new Reclaim.Putback(P0), Rejection.NOT_ISOLATED);
     }
@@ -50,7 +50,7 @@ class SoftOfflineTest extends PathTest {
                 .then(new Migrate.Unmap(A, V0))
                 .then(new Migrate.Unmap(A, V1))
                 .then(new Migrate.Copy(P0, P2))
-                .then(new Migrate.Move(P0, false));
+                .then(new Migrate.Move(P0, /* busy= */ false));
         return List.of(
                 row(
                         new SoftOffline(P1),

@@ -25,7 +25,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class SplitTest extends PathTest {
-    private static final Op SPLIT = new Split(P0, false);
+    private static final Op SPLIT = new Split(P0, /* busy= */ false);
 
     private static Scenario isolated() {
         return LargeTest.owner().migrateUnmap(A, V0).then(new Migrate.Unmap(A, V1));
@@ -46,7 +46,7 @@ class SplitTest extends PathTest {
     @Test
     void eachPageOfTheSwapCacheKeepsItsSlot() {
         Scenario s =
-                LargeTest.unmapped().putback(P0).then(new Migrate.Isolate(P0)).then(new Split(P1, false));
+                LargeTest.unmapped().putback(P0).then(new Migrate.Isolate(P0)).then(new Split(P1, /* busy= */ false));
         Folio piece = Folio.NEW.withLock(FolioLock.MIGRATION).withDirty(true);
         s.shows(m -> m.folio(P0), piece.withSlot(S0)).shows(m -> m.folio(P1), piece.withSlot(S1));
         assertThat(s.machine().references(P1)).isEqualTo(2);
@@ -75,12 +75,15 @@ class SplitTest extends PathTest {
 
     @Test
     void theNewFoliosMayHaveDifferentOrders() {
-        Scenario fours = eight().then(new Split(P1, false, 2, false));
+        Scenario fours = eight().then(new Split(P1, /* busy= */ false, 2, /* uneven= */ false));
         assertThat(orders(fours)).containsExactly(2, 2);
-        assertThat(orders(eight().then(new Split(P1, false, 0, true)))).containsExactly(0, 0, 0, 0, 2);
-        assertThat(orders(eight().then(new Split(Pfn.of(6), false, 0, true)))).containsExactly(2, 0, 0, 0, 0);
-        assertThat(orders(eight().then(new Split(P1, false, 2, true)))).containsExactly(2, 2);
-        fours.rejects(new Split(P1, false, 2, false), Rejection.NOT_LARGE);
+        assertThat(orders(eight().then(new Split(P1, /* busy= */ false, 0, /* uneven= */ true))))
+                .containsExactly(0, 0, 0, 0, 2);
+        assertThat(orders(eight().then(new Split(Pfn.of(6), /* busy= */ false, 0, /* uneven= */ true))))
+                .containsExactly(2, 0, 0, 0, 0);
+        assertThat(orders(eight().then(new Split(P1, /* busy= */ false, 2, /* uneven= */ true))))
+                .containsExactly(2, 2);
+        fours.rejects(new Split(P1, /* busy= */ false, 2, /* uneven= */ false), Rejection.NOT_LARGE);
         Scenario remapped = fours;
         for (Va va : List.of(Va.of(4), Va.of(5), Va.of(6), Va.of(7))) {
             remapped = remapped.then(new Migrate.Remap(A, va));
@@ -120,12 +123,12 @@ class SplitTest extends PathTest {
 
     @Test
     void aReferencedFolioStaysWholeAndIsRemapped() {
-        Scenario s = isolated().fails(new Split(P0, true), Errno.EAGAIN);
+        Scenario s = isolated().fails(new Split(P0, /* busy= */ true), Errno.EAGAIN);
         Scenario finished = remapped(s).then(new Migrate.Finish(P0));
         finished.shows(m -> m.folio(P1), Folio.of(1).withDirty(true)).readsTag(A, V1, 6);
         Scenario held = LargeTest.owner()
                 .fork(A, B)
-                .then(new Cow.Copy(B, V0, P2, false))
+                .then(new Cow.Copy(B, V0, P2, /* busy= */ false))
                 .migrateUnmap(A, V0)
                 .then(new Migrate.Unmap(A, V1))
                 .then(new Migrate.Unmap(B, V0))
@@ -146,11 +149,11 @@ class SplitTest extends PathTest {
                         "one page, still mapped",
                         LargeTest.boot()
                                 .then(new Mmap(A, V0, 1, Prot.RW, true))
-                                .then(new Fault(A, V0, true, P0))
+                                .then(new Fault(A, V0, /* write= */ true, P0))
                                 .then(new Migrate.Isolate(P0)),
                         Rejection.NOT_LARGE),
                 row(
-                        new Split(P1, false, 0, true),
+                        new Split(P1, /* busy= */ false, 0, /* uneven= */ true),
                         "in the swap cache, where each page is to be alone",
                         LargeTest.unmapped().putback(P0).then(new Migrate.Isolate(P0)),
                         Rejection.CACHED),

@@ -113,7 +113,8 @@ class StorageTest extends PathTest {
         Scenario s = BOOT.tagged(A, V0, P2).stg(A, V0, 6).readsTag(A, V0, 6);
         assertThat(s.machine().users(P10)).containsExactly(P2);
         assertThat(entry(s, V0).waits()).isFalse();
-        s.then(new Mmap(B, V0, 1, Prot.RW, false)).rejects(new Fault(B, V0, true, P10), Rejection.HOLDS_TAGS);
+        s.then(new Mmap(B, V0, 1, Prot.RW, false))
+                .rejects(new Fault(B, V0, /* write= */ true, P10), Rejection.HOLDS_TAGS);
     }
 
     @Test
@@ -125,7 +126,8 @@ class StorageTest extends PathTest {
 
     @Test
     void whereTheBlockHoldsDataThePteWaits() {
-        assertThat(entry(WAITS, V0)).isEqualTo(new Pte.Present(P2, Prot.RW, true, true).waiting());
+        assertThat(entry(WAITS, V0))
+                .isEqualTo(new Pte.Present(P2, Prot.RW, /* tagged= */ true, /* dirty= */ true).waiting());
         assertThat(reserved(WAITS.machine(), P2)).isFalse();
         assertThat(WAITS.machine().page(P2).tagged()).isFalse();
         WAITS.rejects(new Load(A, V0), Rejection.NOT_ACCESSIBLE)
@@ -173,14 +175,15 @@ class StorageTest extends PathTest {
         assertThat(call(RESERVING)).isEqualTo(new Reserving(V0, P2, P10, 0));
         assertThat(RESERVING.machine().references(P2)).isEqualTo(2);
         Scenario mapped = RESERVED.then(MAP);
-        assertThat(entry(mapped, V0)).isEqualTo(new Pte.Present(P2, Prot.RW, true, true));
+        assertThat(entry(mapped, V0)).isEqualTo(new Pte.Present(P2, Prot.RW, /* tagged= */ true, /* dirty= */ true));
         mapped.readsTag(A, V0, 0).stg(A, V0, 6).readsTag(A, V0, 6).reads(B, V0, 7);
     }
 
     @Test
     void aClaimedBlockTakesNoMoreData() {
         Scenario s = gone(RESERVING).then(new Mmap(B, V1, 1, Prot.RW, false));
-        s.rejects(new Fault(B, V1, true, P10), Rejection.HOLDS_TAGS).then(new Fault(B, V1, true, P11));
+        s.rejects(new Fault(B, V1, /* write= */ true, P10), Rejection.HOLDS_TAGS)
+                .then(new Fault(B, V1, /* write= */ true, P11));
     }
 
     @Test
@@ -193,7 +196,7 @@ class StorageTest extends PathTest {
         assertThat(second.machine().pages().keys()).noneMatch(page -> reserved(second.machine(), page));
         second.rejects(CLAIM, Rejection.BLOCK_IN_USE)
                 .then(new Mmap(B, V1, 1, Prot.RW, false))
-                .rejects(new Fault(B, V1, true, P10), Rejection.HOLDS_TAGS);
+                .rejects(new Fault(B, V1, /* write= */ true, P10), Rejection.HOLDS_TAGS);
         Machine m = freed(second, B, V0).then(CLAIM).machine();
         assertThat(m.users(P10)).containsExactly(P4, P5);
         assertThat(m.users(P11)).containsExactly(P6, Pfn.of(7));
@@ -205,7 +208,7 @@ class StorageTest extends PathTest {
         Scenario s = freed(AHEAD.tagged(B, V0, P3).then(RESERVE), B, V0);
         assertThat(s.machine().users(P10)).isEmpty();
         s.then(new Mmap(B, V0, 1, Prot.RW, false))
-                .rejects(new Fault(B, V0, true, P10), Rejection.HOLDS_TAGS)
+                .rejects(new Fault(B, V0, /* write= */ true, P10), Rejection.HOLDS_TAGS)
                 .then(CLAIM)
                 .then(MAP)
                 .readsTag(A, V0, 6);
@@ -252,9 +255,9 @@ class StorageTest extends PathTest {
 
     @Test
     void aFaultCannotProceedIfBlockAndPageArePinned() {
-        Scenario pinned = DATA.then(new Storage.Pin(B, V0, true))
+        Scenario pinned = DATA.then(new Storage.Pin(B, V0, /* write= */ true))
                 .untagged(A, V0, P2)
-                .then(new Pin(A, V0, true))
+                .then(new Pin(A, V0, /* write= */ true))
                 .protect(A, V0, Prot.RW, true);
         Scenario s = pinned.then(RESERVE)
                 .fails(BUSY, Errno.EAGAIN)
@@ -278,7 +281,7 @@ class StorageTest extends PathTest {
                 .untagged(B, V0, P10)
                 .then(new Shmem.Mmap(A, V0, 1, off, Prot.RW, true))
                 .then(new Shmem.Add(off, P2))
-                .then(new Shmem.Fault(A, V0, true))
+                .then(new Shmem.Fault(A, V0, /* write= */ true))
                 .then(RESERVE)
                 .then(new Punch(off));
         assertThat(file.machine().free(P2)).isFalse();
@@ -325,8 +328,9 @@ class StorageTest extends PathTest {
 
     @Test
     void aPinnedPageInTheBlockCannotProceed() {
-        Scenario pinned =
-                BOOT.untagged(A, V0, P10).then(new Storage.Pin(A, V0, true)).protect(A, V0, Prot.RW, true);
+        Scenario pinned = BOOT.untagged(A, V0, P10)
+                .then(new Storage.Pin(A, V0, /* write= */ true))
+                .protect(A, V0, Prot.RW, true);
         assertThat(pinned.fails(EVACUATE, Errno.EFAULT).machine()).isEqualTo(pinned.machine());
     }
 
@@ -338,7 +342,9 @@ class StorageTest extends PathTest {
 
     @Test
     void aShortPinKeepsTheBlockFromBeingClaimed() {
-        Scenario pinned = RESERVING.then(new Storage.Pin(B, V0, true)).rejects(new Pin(B, V0, true), Rejection.PINNED);
+        Scenario pinned = RESERVING
+                .then(new Storage.Pin(B, V0, /* write= */ true))
+                .rejects(new Pin(B, V0, /* write= */ true), Rejection.PINNED);
         pinned.then(new Migrate.Isolate(P10))
                 .fails(new Migrate.Unmap(B, V0), Errno.EBUSY)
                 .rejects(CLAIM, Rejection.BLOCK_IN_USE);
@@ -400,7 +406,7 @@ class StorageTest extends PathTest {
         for (Va va : List.of(V0, V1, V2, V3)) {
             s = s.then(new Migrate.Unmap(A, va));
         }
-        s = s.then(new Split(P4, false));
+        s = s.then(new Split(P4, /* busy= */ false));
         for (Va va : List.of(V0, V1, V2, V3)) {
             s = s.then(new Migrate.Remap(A, va)).then(new Migrate.Finish(P4.plus(va.index())));
         }
@@ -525,31 +531,35 @@ class StorageTest extends PathTest {
         Pfn p8 = Pfn.of(8);
         Scenario readOnly = shared.then(new Reclaim.AddToSwap(P2, S0)).putback(P2);
         return List.of(
-                row(new Fault(A, V0, true, P10), "in the block", vma, Rejection.NOT_TAGGABLE),
-                row(new Fault(A, V0, true, P0), "of no region", vma, Rejection.NOT_TAGGABLE),
+                row(new Fault(A, V0, /* write= */ true, P10), "in the block", vma, Rejection.NOT_TAGGABLE),
+                row(new Fault(A, V0, /* write= */ true, P0), "of no region", vma, Rejection.NOT_TAGGABLE),
                 row(
-                        new Fault(A, V0, true, P10),
+                        new Fault(A, V0, /* write= */ true, P10),
                         "in the block, which holds data",
                         DATA.then(new Mmap(A, V0, 1, Prot.RW, true)),
                         Rejection.NOT_TAGGABLE),
                 row(new Large.Fault(A, V0, 2, p8), "p10 is in a block", vmas, Rejection.NOT_TAGGABLE),
                 row(new Large.Fault(A, V0, 2, P0), "p0 is of no region", vmas, Rejection.NOT_TAGGABLE),
                 row(new Pmd.Fault(A, V0, p8), "p10 is in a block", vmas, Rejection.NOT_TAGGABLE),
-                row(new Cow.Copy(A, V0, P0, false), "of no region", shared, Rejection.NOT_TAGGABLE),
-                row(new Unshare.Copy(A, V0, P0, false), "of no region", shared, Rejection.NOT_TAGGABLE),
-                row(new Unshare.Copy(A, V0, P0, true), "of no region, and cached", readOnly, Rejection.NOT_TAGGABLE),
+                row(new Cow.Copy(A, V0, P0, /* busy= */ false), "of no region", shared, Rejection.NOT_TAGGABLE),
+                row(new Unshare.Copy(A, V0, P0, /* busy= */ false), "of no region", shared, Rejection.NOT_TAGGABLE),
+                row(
+                        new Unshare.Copy(A, V0, P0, /* busy= */ true),
+                        "of no region, and cached",
+                        readOnly,
+                        Rejection.NOT_TAGGABLE),
                 row(
                         new ForkCopy(A, P0),
                         "of no region",
-                        owner.then(new Pin(A, V0, true)).then(new Fork(A, C)),
+                        owner.then(new Pin(A, V0, /* write= */ true)).then(new Fork(A, C)),
                         Rejection.NOT_TAGGABLE),
                 row(
-                        new SwapIn.Read(A, P0, false),
+                        new SwapIn.Read(A, P0, /* bypass= */ false),
                         "of no region",
                         owner.swapOut(A, V0, S0).then(new SwapIn.Lookup(A, V0)),
                         Rejection.NOT_TAGGABLE),
                 row(
-                        new LargeSwapIn.Read(A, P0, 1, false),
+                        new LargeSwapIn.Read(A, P0, 1, /* bypass= */ false),
                         "of no region",
                         largeOut(boot(1), true),
                         Rejection.NOT_TAGGABLE),
@@ -561,14 +571,14 @@ class StorageTest extends PathTest {
                         vma.then(new ZeroPage.Fault(A, V0)),
                         Rejection.NOT_TAGGABLE),
                 row(
-                        new Collapse(A, V0, 2, p8, false),
+                        new Collapse(A, V0, 2, p8, /* busy= */ false),
                         "a tagged VMA",
-                        vmas.then(new Fault(A, V0, true, P2)),
+                        vmas.then(new Fault(A, V0, /* write= */ true, P2)),
                         Rejection.NOT_TAGGABLE),
                 row(
-                        new Collapse(A, V0, 2, p8, false),
+                        new Collapse(A, V0, 2, p8, /* busy= */ false),
                         "a tagged VMA, and the folio locked",
-                        vmas.then(new Fault(A, V0, true, P2)).then(new Migrate.Isolate(P2)),
+                        vmas.then(new Fault(A, V0, /* write= */ true, P2)).then(new Migrate.Isolate(P2)),
                         Rejection.NOT_TAGGABLE));
     }
 
@@ -583,19 +593,21 @@ class StorageTest extends PathTest {
                 Scenario.from(Machine.boot(bounds(0).withOffsets(1))).fork(A, B).tagged(B, V0, P2);
         Pfn p8 = Pfn.of(8);
         return List.of(
-                held(new Fault(A, V0, true, P10), vma),
+                held(new Fault(A, V0, /* write= */ true, P10), vma),
                 held(new Large.Fault(A, V0, 2, p8), vmas),
                 held(new Pmd.Fault(A, V0, p8), vmas),
-                held(new Cow.Copy(A, V0, P10, false), shared),
-                held(new Unshare.Copy(A, V0, P10, false), shared),
-                held(new ForkCopy(A, P10), owner.then(new Pin(A, V0, true)).then(new Fork(A, C))),
-                held(new SwapIn.Read(A, P10, false), out.then(new SwapIn.Lookup(A, V0))),
+                held(new Cow.Copy(A, V0, P10, /* busy= */ false), shared),
+                held(new Unshare.Copy(A, V0, P10, /* busy= */ false), shared),
                 held(
-                        new LargeSwapIn.Read(A, P10, 1, false),
+                        new ForkCopy(A, P10),
+                        owner.then(new Pin(A, V0, /* write= */ true)).then(new Fork(A, C))),
+                held(new SwapIn.Read(A, P10, /* bypass= */ false), out.then(new SwapIn.Lookup(A, V0))),
+                held(
+                        new LargeSwapIn.Read(A, P10, 1, /* bypass= */ false),
                         largeOut(boot(1).fork(A, B).tagged(B, V0, P2), false)),
                 held(new Migrate.Copy(P3, P10), owner.migrateUnmap(A, V0)),
                 held(new ZeroPage.Cow(A, V0, P10), vma.then(new ZeroPage.Fault(A, V0))),
-                held(new Collapse(A, V0, 2, p8, false), vmas.then(new Fault(A, V0, true, P4))),
+                held(new Collapse(A, V0, 2, p8, /* busy= */ false), vmas.then(new Fault(A, V0, /* write= */ true, P4))),
                 held(new Readahead(S0, P10), out),
                 held(new Willneed(A, V0, P10), out),
                 held(new Shmem.Add(Offset.of(0), P10), file));
@@ -620,14 +632,14 @@ class StorageTest extends PathTest {
     private static List<Row> pins() {
         List<Row> rows = new ArrayList<>();
         Scenario owner = BOOT.untagged(A, V0, P10);
-        rows.add(row(new Pin(A, V0, true), "in the block", owner, Rejection.TAG_STORAGE));
+        rows.add(row(new Pin(A, V0, /* write= */ true), "in the block", owner, Rejection.TAG_STORAGE));
         rows.add(row(
-                new Pin(A, V0, true),
+                new Pin(A, V0, /* write= */ true),
                 "in the block, and pinned",
-                owner.then(new Storage.Pin(A, V0, true)),
+                owner.then(new Storage.Pin(A, V0, /* write= */ true)),
                 Rejection.PINNED));
-        Op pin = new Storage.Pin(A, V0, false);
-        rows.add(row(new Storage.Pin(C, V0, false), "no process C", owner, Rejection.NO_SUCH_MM));
+        Op pin = new Storage.Pin(A, V0, /* write= */ false);
+        rows.add(row(new Storage.Pin(C, V0, /* write= */ false), "no process C", owner, Rejection.NO_SUCH_MM));
         rows.add(row(pin, "A forks", owner.then(new Fork(A, C)), Rejection.MMAP_LOCKED));
         rows.add(row(pin, "nothing there", BOOT, Rejection.NOT_PRESENT));
         rows.add(row(

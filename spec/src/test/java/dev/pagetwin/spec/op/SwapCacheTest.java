@@ -79,7 +79,7 @@ class SwapCacheTest extends PathTest {
 
     @Override
     List<Row> refusals() {
-        Scenario claimed = SWAPPED.then(new SwapIn.Lookup(A, V0)).then(new SwapIn.Read(A, P0, true));
+        Scenario claimed = SWAPPED.then(new SwapIn.Lookup(A, V0)).then(new SwapIn.Read(A, P0, /* bypass= */ true));
         Scenario cached = OWNER.addToSwap(P0, S0).putback(P0);
         Scenario writing = owner(ASYNC).addToSwap(P0, S0).unmap(A, V0).then(new Reclaim.Writeback(P0, Alloc.OK));
         Scenario half = OWNER.fork(A, B).addToSwap(P0, S0).unmap(A, V0);

@@ -25,7 +25,7 @@ class SwapInFreeTest extends PathTest {
     private static final Scenario OWNER =
             Scenario.boot().tagged(A, V0, P0).store(A, V0, 5).stg(A, V0, 6);
     private static final Scenario LOOKED = OWNER.swapOut(A, V0, S0).then(new SwapIn.Lookup(A, V0));
-    private static final Scenario READ = LOOKED.then(new SwapIn.Read(A, P1, false));
+    private static final Scenario READ = LOOKED.then(new SwapIn.Read(A, P1, /* bypass= */ false));
     private static final Scenario GIVEN = READ.then(SLOT);
 
     @Test
@@ -46,20 +46,21 @@ class SwapInFreeTest extends PathTest {
                 .stg(A, V1, 3)
                 .swapOut(A, V0, S0)
                 .then(new SwapIn.Lookup(A, V0))
-                .then(new SwapIn.Read(A, P0, false))
+                .then(new SwapIn.Read(A, P0, /* bypass= */ false))
                 .then(SLOT)
                 .then(new FlushSlot(S0))
                 .swapOut(A, V1, S0);
         Scenario swappedIn = others.then(ENTRY);
         swappedIn.readsTag(A, V0, 6);
-        assertThat(swappedIn.machine().mm(A).swap(V1)).isEqualTo(new Pte.Swap(S0, true));
+        assertThat(swappedIn.machine().mm(A).swap(V1)).isEqualTo(new Pte.Swap(S0, /* exclusive= */ true));
         swappedIn.swapIn(A, V1, P1).readsTag(A, V1, 3);
     }
 
     @Test
     void afterSwapInOnlyThePteReferencesThePage() {
         Machine m = GIVEN.then(ENTRY).machine();
-        assertThat(m.mm(A).presentAt(V0)).isEqualTo(new Pte.Present(P1, Prot.RO, true, false));
+        assertThat(m.mm(A).presentAt(V0))
+                .isEqualTo(new Pte.Present(P1, Prot.RO, /* tagged= */ true, /* dirty= */ false));
         assertThat(m.page(P1)).isEqualTo(OWNER.machine().page(P0));
         assertThat(m.folio(P1).dirty()).as("no slot has its content").isTrue();
     }
@@ -78,13 +79,17 @@ class SwapInFreeTest extends PathTest {
                 .write(P0)
                 .drop(P0)
                 .then(new SwapIn.Lookup(A, V0))
-                .then(new LargeSwapIn.Read(A, P2, 1, false));
+                .then(new LargeSwapIn.Read(A, P2, 1, /* bypass= */ false));
         return List.of(
                 row(new SwapInFree.Slot(B), "no process B", READ, Rejection.NO_SUCH_MM),
                 row(SLOT, "A has no call", OWNER, Rejection.NO_SUCH_CALL),
                 row(SLOT, "it has done so", GIVEN, Rejection.NO_SUCH_CALL),
                 row(SLOT, "no page yet", LOOKED, Rejection.NOT_CACHED),
-                row(SLOT, "read past the swap cache", LOOKED.then(new SwapIn.Read(A, P1, true)), Rejection.NOT_CACHED),
+                row(
+                        SLOT,
+                        "read past the swap cache",
+                        LOOKED.then(new SwapIn.Read(A, P1, /* bypass= */ true)),
+                        Rejection.NOT_CACHED),
                 row(SLOT, "reclaim has isolated the page", READ.then(new Reclaim.Isolate(P1)), Rejection.FOLIO_LOCKED),
                 row(SLOT, "of a large folio", large, Rejection.LARGE),
                 row(SLOT, "the device is writing", writing, Rejection.UNDER_WRITEBACK),

@@ -29,8 +29,8 @@ class SwapInTest extends PathTest {
             Scenario.boot().tagged(A, V0, P0).store(A, V0, 5).stg(A, V0, 6);
     private static final Scenario SWAPPED = OWNER.swapOut(A, V0, S0);
     private static final Scenario LOOKED = SWAPPED.then(new SwapIn.Lookup(A, V0));
-    private static final Scenario READ = LOOKED.then(new SwapIn.Read(A, P1, false));
-    private static final Scenario BYPASS = LOOKED.then(new SwapIn.Read(A, P1, true));
+    private static final Scenario READ = LOOKED.then(new SwapIn.Read(A, P1, /* bypass= */ false));
+    private static final Scenario BYPASS = LOOKED.then(new SwapIn.Read(A, P1, /* bypass= */ true));
     private static final Op LOOKUP = new SwapIn.Lookup(A, V0);
     private static final Op MAP = new SwapIn.Map(A);
     private static final Op RETRY = new SwapIn.Retry(A);
@@ -40,8 +40,8 @@ class SwapInTest extends PathTest {
         Machine miss = LOOKED.machine();
         Machine hit = SWAPPED.then(new Readahead(S0, P1)).then(LOOKUP).machine();
 
-        assertThat(miss.mm(A).call()).isEqualTo(new SwappingIn(V0, S0, null, false));
-        assertThat(hit.mm(A).call()).isEqualTo(new SwappingIn(V0, S0, P1, false));
+        assertThat(miss.mm(A).call()).isEqualTo(new SwappingIn(V0, S0, null, /* bypass= */ false));
+        assertThat(hit.mm(A).call()).isEqualTo(new SwappingIn(V0, S0, P1, /* bypass= */ false));
         assertThat(hit.references(P1)).isEqualTo(2);
     }
 
@@ -65,7 +65,8 @@ class SwapInTest extends PathTest {
 
     @Test
     void readWithoutAFrameFailsAndTheFaultIsOver() {
-        Machine m = LOOKED.fails(new SwapIn.Read(A, null, false), Errno.ENOMEM).machine();
+        Machine m = LOOKED.fails(new SwapIn.Read(A, null, /* bypass= */ false), Errno.ENOMEM)
+                .machine();
         assertThat(m).isEqualTo(SWAPPED.machine());
     }
 
@@ -73,7 +74,8 @@ class SwapInTest extends PathTest {
     void mapRestoresTheTagsAndInstallsAReadOnlyPte() {
         Machine m = READ.then(MAP).machine();
         assertThat(m.page(P1)).isEqualTo(OWNER.machine().page(P0));
-        assertThat(m.mm(A).presentAt(V0)).isEqualTo(new Pte.Present(P1, Prot.RO, true, false));
+        assertThat(m.mm(A).presentAt(V0))
+                .isEqualTo(new Pte.Present(P1, Prot.RO, /* tagged= */ true, /* dirty= */ false));
         assertThat(m.slot(S0).state())
                 .as("the record lives as long as the slot")
                 .isEqualTo(SlotState.IN_USE);
@@ -125,7 +127,7 @@ class SwapInTest extends PathTest {
     /** A's fault has looked at s0; swapoff took that page in; now s0 is B's, and A's fault bypasses the swap cache. */
     private static Scenario staleClaim() {
         return OWNER.fork(A, B)
-                .then(new Cow.Copy(B, V0, P1, false))
+                .then(new Cow.Copy(B, V0, P1, /* busy= */ false))
                 .then(new Cow.Map(B))
                 .swapOut(A, V0, S0)
                 .then(LOOKUP)
@@ -135,7 +137,7 @@ class SwapInTest extends PathTest {
                 .then(new FreeSwap(P0))
                 .fails(new Swapoff.Interrupt(), Errno.EINTR)
                 .swapOut(B, V0, S0)
-                .then(new SwapIn.Read(A, P2, true));
+                .then(new SwapIn.Read(A, P2, /* bypass= */ true));
     }
 
     @Test
@@ -177,8 +179,8 @@ class SwapInTest extends PathTest {
     }
 
     private static List<Row> reads() {
-        Op read = new SwapIn.Read(A, P1, false);
-        Op bypass = new SwapIn.Read(A, P1, true);
+        Op read = new SwapIn.Read(A, P1, /* bypass= */ false);
+        Op bypass = new SwapIn.Read(A, P1, /* bypass= */ true);
         Scenario async = Scenario.boot(Scenario.ASYNC)
                 .tagged(A, V0, P0)
                 .swapOut(A, V0, S0)
@@ -189,7 +191,7 @@ class SwapInTest extends PathTest {
                 .then(new Unuse(A, V0))
                 .then(new FreeSwap(P1));
         return List.of(
-                row(new SwapIn.Read(B, P1, false), "no process B", LOOKED, Rejection.NO_SUCH_MM),
+                row(new SwapIn.Read(B, P1, /* bypass= */ false), "no process B", LOOKED, Rejection.NO_SUCH_MM),
                 row(read, "A has no call", SWAPPED, Rejection.NO_SUCH_CALL),
                 row(read, "A holds a page", READ, Rejection.CACHED),
                 row(bypass, "A holds a page past the cache", BYPASS, Rejection.CACHED),
@@ -197,13 +199,17 @@ class SwapInTest extends PathTest {
                 row(read, "swapoff took the entry", afterUnuse, Rejection.SLOT_UNUSED),
                 row(bypass, "swapoff took the entry, and p1 in use", afterUnuse, Rejection.SLOT_UNUSED),
                 row(
-                        new SwapIn.Read(B, P1, false),
+                        new SwapIn.Read(B, P1, /* bypass= */ false),
                         "A claimed the slot",
                         staleClaim().then(new SwapIn.Lookup(B, V0)),
                         Rejection.SLOT_CLAIMED),
                 row(bypass, "the device is asynchronous", async, Rejection.NO_BYPASS),
                 row(bypass, "the slot is shared", SWAPPED.fork(A, B).then(LOOKUP), Rejection.NO_BYPASS),
-                row(new SwapIn.Read(A, null, true), "asynchronous, and no frame", async, Rejection.NO_BYPASS),
+                row(
+                        new SwapIn.Read(A, null, /* bypass= */ true),
+                        "asynchronous, and no frame",
+                        async,
+                        Rejection.NO_BYPASS),
                 row(read, "p1 in use", full, Rejection.PAGE_IN_USE),
                 row(bypass, "p1 in use", full, Rejection.PAGE_IN_USE));
     }

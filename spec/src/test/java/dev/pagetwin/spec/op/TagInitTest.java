@@ -25,8 +25,8 @@ class TagInitTest extends PathTest {
     private static final Scenario SHARED = BOOT.then(new Shmem.Mmap(A, V0, 1, O0, Prot.RW, false))
             .fork(A, B)
             .then(new Shmem.Add(O0, P0))
-            .then(new Shmem.Fault(A, V0, true))
-            .then(new Shmem.Fault(B, V0, true));
+            .then(new Shmem.Fault(A, V0, /* write= */ true))
+            .then(new Shmem.Fault(B, V0, /* write= */ true));
     private static final Scenario SUSPENDED = SHARED.then(PROTECT).then(INIT);
 
     @Test

@@ -95,7 +95,7 @@ class TaggedAllocTest extends PathTest {
                     row(op, "no VMA", BOOT, Rejection.NOT_MAPPED),
                     row(op, "shmem", shmem, Rejection.FILE_BACKED),
                     row(op, "a read-only VMA", mapped(Prot.RO, true), Rejection.NOT_PERMITTED),
-                    row(op, "v0 has a page", EMPTY.then(new Fault(A, V0, true, P4)), Rejection.POPULATED),
+                    row(op, "v0 has a page", EMPTY.then(new Fault(A, V0, /* write= */ true, P4)), Rejection.POPULATED),
                     row(op, "no PROT_MTE", mapped(Prot.RW, false), Rejection.NOT_TAGGED),
                     row(op, "p0 is mapped", EMPTY.untagged(A, V2, P0), Rejection.PAGE_IN_USE),
                     row(op, "the block is free", EMPTY, Rejection.HAS_STORAGE),

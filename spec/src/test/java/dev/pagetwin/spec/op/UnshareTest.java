@@ -27,8 +27,8 @@ class UnshareTest extends PathTest {
     private static final Scenario SHARED = OWNER.fork(A, B);
     private static final Scenario LEFT = SHARED.then(new Exit(B)).zapAll(B);
     private static final Op REUSE = new Unshare.Reuse(A, V0);
-    private static final Op COPY = new Unshare.Copy(A, V0, P1, false);
-    private static final Op COPY_BUSY = new Unshare.Copy(A, V0, P1, true);
+    private static final Op COPY = new Unshare.Copy(A, V0, P1, /* busy= */ false);
+    private static final Op COPY_BUSY = new Unshare.Copy(A, V0, P1, /* busy= */ true);
 
     @Test
     void thePageOfOneOwnerIsExclusiveAndItsPteStays() {
@@ -41,15 +41,19 @@ class UnshareTest extends PathTest {
     @Test
     void aSharedPageIsCopiedAndTheCopyMappedReadOnly() {
         Scenario copied = SHARED.then(COPY);
-        copied.shows(m -> m.mm(A).call(), new Copying(V0, P0, P1, true));
+        copied.shows(m -> m.mm(A).call(), new Copying(V0, P0, P1, /* unshare= */ true));
         Scenario mapped = copied.then(new Cow.Map(A)).reads(A, V0, 5).readsTag(A, V0, 6);
-        assertThat(mapped.machine().mm(A).presentAt(V0)).isEqualTo(new Pte.Present(P1, Prot.RO, true, false));
-        mapped.then(new Pin(A, V0, false)).reuse(A, V0).store(A, V0, 7).reads(B, V0, 5);
+        assertThat(mapped.machine().mm(A).presentAt(V0))
+                .isEqualTo(new Pte.Present(P1, Prot.RO, /* tagged= */ true, /* dirty= */ false));
+        mapped.then(new Pin(A, V0, /* write= */ false))
+                .reuse(A, V0)
+                .store(A, V0, 7)
+                .reads(B, V0, 5);
     }
 
     @Test
     void aReadOnlyVmaIsUnsharedToo() {
-        SHARED.protect(A, V0, Prot.RO, false).then(COPY).then(new Cow.Map(A)).then(new Pin(A, V0, false));
+        SHARED.protect(A, V0, Prot.RO, false).then(COPY).then(new Cow.Map(A)).then(new Pin(A, V0, /* write= */ false));
     }
 
     @Test
@@ -60,7 +64,7 @@ class UnshareTest extends PathTest {
 
     @Test
     void withoutAFrameNothingChanges() {
-        Op op = new Unshare.Copy(A, V0, null, false);
+        Op op = new Unshare.Copy(A, V0, null, /* busy= */ false);
         assertThat(SHARED.fails(op, Errno.ENOMEM).machine()).isEqualTo(SHARED.machine());
     }
 
@@ -78,7 +82,7 @@ class UnshareTest extends PathTest {
         }
         rows.add(row(REUSE, "two processes map the page", SHARED, Rejection.SHARED));
         rows.add(row(COPY, "one owner", LEFT, Rejection.EXCLUSIVE));
-        rows.add(row(new Unshare.Copy(A, V0, P0, true), "p0 in use", LEFT, Rejection.PAGE_IN_USE));
+        rows.add(row(new Unshare.Copy(A, V0, P0, /* busy= */ true), "p0 in use", LEFT, Rejection.PAGE_IN_USE));
         rows.add(row(COPY, "p1 in use", SHARED.tagged(A, V1, P1), Rejection.PAGE_IN_USE));
         return rows;
     }

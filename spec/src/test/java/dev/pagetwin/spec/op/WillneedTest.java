@@ -45,7 +45,7 @@ class WillneedTest extends PathTest {
                 .then(new Pageout.Isolate(P0))
                 .then(new Pageout.Writepage(P0, S0, Alloc.OK))
                 .then(new Reclaim.Writeback(P0, Alloc.OK))
-                .then(new Reclaim.Drop(P0, false));
+                .then(new Reclaim.Drop(P0, /* busy= */ false));
         assertThat(out.then(WILLNEED).machine().cachedAt(S0)).isEqualTo(P1);
     }
 
@@ -53,7 +53,7 @@ class WillneedTest extends PathTest {
     private static Scenario claimed() {
         return BOOT.tagged(A, V0, P0)
                 .fork(A, B)
-                .then(new Cow.Copy(B, V0, P1, false))
+                .then(new Cow.Copy(B, V0, P1, /* busy= */ false))
                 .then(new Cow.Map(B))
                 .swapOut(A, V0, S0)
                 .then(new SwapIn.Lookup(A, V0))
@@ -63,7 +63,7 @@ class WillneedTest extends PathTest {
                 .then(new FreeSwap(P0))
                 .fails(new Swapoff.Interrupt(), Errno.EINTR)
                 .swapOut(B, V0, S0)
-                .then(new SwapIn.Read(A, P2, true));
+                .then(new SwapIn.Read(A, P2, /* bypass= */ true));
     }
 
     @Override

@@ -16,12 +16,12 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class WritableSwapInTest extends PathTest {
-    private static final Op MAP = new WritableSwapIn(A, false);
+    private static final Op MAP = new WritableSwapIn(A, /* large= */ false);
     private static final Scenario OUT =
             Scenario.boot().tagged(A, V0, P0).stg(A, V0, 6).swapOut(A, V0, S0);
 
     private static Scenario read(Scenario s) {
-        return s.then(new SwapIn.Lookup(A, V0)).then(new SwapIn.Read(A, P1, false));
+        return s.then(new SwapIn.Lookup(A, V0)).then(new SwapIn.Read(A, P1, /* bypass= */ false));
     }
 
     @Test
@@ -29,7 +29,7 @@ class WritableSwapInTest extends PathTest {
         read(OUT)
                 .then(MAP)
                 .readsTag(A, V0, 6)
-                .shows(m -> m.mm(A).presentAt(V0), new Pte.Present(P1, Prot.RW, true, false))
+                .shows(m -> m.mm(A).presentAt(V0), new Pte.Present(P1, Prot.RW, /* tagged= */ true, /* dirty= */ false))
                 .shows(m -> m.folio(P1).cached(), true);
     }
 
@@ -49,7 +49,7 @@ class WritableSwapInTest extends PathTest {
     @Test
     void mapsAWholeLargeFolioOrOneOfItsPages() {
         Scenario found = LargeTest.unmapped().putback(P0).then(new SwapIn.Lookup(A, V0));
-        found.then(new WritableSwapIn(A, true)).store(A, V0, 1).store(A, V1, 2);
+        found.then(new WritableSwapIn(A, /* large= */ true)).store(A, V0, 1).store(A, V1, 2);
         found.then(MAP).store(A, V0, 1).shows(m -> m.mm(A).swap(V1) != null, true);
     }
 
@@ -59,9 +59,17 @@ class WritableSwapInTest extends PathTest {
         List<Row> rows = new ArrayList<>();
         for (Row row : new LargeSwapInTest().refusals()) {
             if (row.op() instanceof SwapIn.Map map) {
-                rows.add(new Row(new WritableSwapIn(map.mm(), false), row.situation(), row.machine(), row.expected()));
+                rows.add(new Row(
+                        new WritableSwapIn(map.mm(), /* large= */ false),
+                        row.situation(),
+                        row.machine(),
+                        row.expected()));
             } else if (row.op() instanceof LargeSwapIn.Map map) {
-                rows.add(new Row(new WritableSwapIn(map.mm(), true), row.situation(), row.machine(), row.expected()));
+                rows.add(new Row(
+                        new WritableSwapIn(map.mm(), /* large= */ true),
+                        row.situation(),
+                        row.machine(),
+                        row.expected()));
             }
         }
         return rows;

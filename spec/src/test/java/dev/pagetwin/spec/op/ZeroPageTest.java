@@ -38,7 +38,7 @@ class ZeroPageTest extends PathTest {
     @Test
     void readsAsZeroAndUsesNoFrame() {
         Scenario s = zero(true).reads(A, V0, 0).readsTag(A, V0, 0);
-        assertThat(s.machine().mm(A).zero(V0)).isEqualTo(new Pte.Zero(true, true));
+        assertThat(s.machine().mm(A).zero(V0)).isEqualTo(new Pte.Zero(/* readable= */ true, /* tagged= */ true));
         assertThat(s.machine().folios().isEmpty()).isTrue();
     }
 
@@ -52,14 +52,15 @@ class ZeroPageTest extends PathTest {
         zero(true)
                 .rejects(new Store(A, V0, 1), Rejection.NOT_ACCESSIBLE)
                 .rejects(new Stg(A, V0, 0, 1), Rejection.NOT_ACCESSIBLE)
-                .rejects(new Cow.Copy(A, V0, P0, true), Rejection.NOT_PRESENT);
+                .rejects(new Cow.Copy(A, V0, P0, /* busy= */ true), Rejection.NOT_PRESENT);
     }
 
     @Test
     void aWriteGetsAPageWithZeroTagsInATaggedVma() {
         Machine m = zero(true).then(WRITE).machine();
-        assertThat(m.mm(A).presentAt(V0)).isEqualTo(new Pte.Present(P0, Prot.RW, true, true));
-        assertThat(m.page(P0)).isEqualTo(new Page(0, Tags.zero(2), TagState.TAGGED, true));
+        assertThat(m.mm(A).presentAt(V0))
+                .isEqualTo(new Pte.Present(P0, Prot.RW, /* tagged= */ true, /* dirty= */ true));
+        assertThat(m.page(P0)).isEqualTo(new Page(0, Tags.zero(2), TagState.TAGGED, /* exclusive= */ true));
         assertThat(zero(false).then(WRITE).machine().page(P0).tagState()).isEqualTo(TagState.UNTAGGED);
     }
 
@@ -83,7 +84,8 @@ class ZeroPageTest extends PathTest {
         Scenario tagged = closed.then(new Mprotect(A, V0, 1, Prot.RW, true))
                 .rejects(new Mprotect.ClearTags(A), Rejection.NOT_PRESENT)
                 .then(new Mprotect.ChangePte(A));
-        assertThat(tagged.readsTag(A, V0, 0).machine().mm(A).zero(V0)).isEqualTo(new Pte.Zero(true, true));
+        assertThat(tagged.readsTag(A, V0, 0).machine().mm(A).zero(V0))
+                .isEqualTo(new Pte.Zero(/* readable= */ true, /* tagged= */ true));
     }
 
     @Test
@@ -97,7 +99,7 @@ class ZeroPageTest extends PathTest {
                 .then(new Mremap(A, V0, 1, 1, V1))
                 .then(new Mremap.MovePte(A, Alloc.OK))
                 .machine();
-        assertThat(moved.mm(A).zero(V1)).isEqualTo(new Pte.Zero(true, true));
+        assertThat(moved.mm(A).zero(V1)).isEqualTo(new Pte.Zero(/* readable= */ true, /* tagged= */ true));
     }
 
     @Override

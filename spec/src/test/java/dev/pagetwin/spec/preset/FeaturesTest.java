@@ -110,11 +110,11 @@ class FeaturesTest {
         Machine twoPages = after(
                 Machine.boot(Presets.get("swap+mremap").bounds()),
                 mmap,
-                new Fault(A, first, true, Pfn.of(0)),
+                new Fault(A, first, /* write= */ true, Pfn.of(0)),
                 new Mremap(A, first, 1, 1, Va.of(1)),
                 new Mremap.MovePte(A, Op.Alloc.OK),
                 mmap,
-                new Fault(A, first, true, Pfn.of(1)));
+                new Fault(A, first, /* write= */ true, Pfn.of(1)));
         Op swapMoved = new Reclaim.AddToSwap(Pfn.of(0), SlotId.of(0));
         Op swapOther = new Reclaim.AddToSwap(Pfn.of(1), SlotId.of(0));
         Op swapoff = new Swapoff(SwapDeviceId.FIRST);

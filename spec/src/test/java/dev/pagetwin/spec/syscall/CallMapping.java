@@ -111,7 +111,12 @@ final class CallMapping {
 
     /** A failed fork is a child that exits. A failed mremap moves back the pages that it has moved. */
     static void undo(Op op, Machine m, List<Call> pending) {
-        MmId parent = op instanceof Fork.CopyPte o ? o.mm() : op instanceof ForkCopy o ? o.mm() : null;
+        MmId parent = null;
+        if (op instanceof Fork.CopyPte o) {
+            parent = o.mm();
+        } else if (op instanceof ForkCopy o) {
+            parent = o.mm();
+        }
         if (parent != null) {
             pending.addAll(exit(m, m.call(parent, Forking.class).child()));
         } else if (op instanceof Mremap.MovePte o) {

@@ -110,7 +110,14 @@ record Refinement(Machine machine, Oracle oracle, List<Call> pending) {
     private static Oracle unprotected(Oracle oracle, Call call, Content read) throws Violation {
         Call open = call.as(CallType.MPROTECT);
         Vma vma = oracle.memory().vma(call.mm(), call.va());
-        String prot = vma.has(Flag.WRITE) ? "rw" : vma.has(Flag.READ) ? "ro" : "none";
+        String prot;
+        if (vma.has(Flag.WRITE)) {
+            prot = "rw";
+        } else if (vma.has(Flag.READ)) {
+            prot = "ro";
+        } else {
+            prot = "none";
+        }
         return accept(oracle, read, open, call, open.with(Arg.PROT, prot));
     }
 
@@ -175,7 +182,9 @@ record Refinement(Machine machine, Oracle oracle, List<Call> pending) {
             frame = machine.file().resident(Offset.of(vma.offset()));
             slot = machine.file().swapped(Offset.of(vma.offset()));
         }
-        frame = slot == null ? frame : machine.cachedAt(slot);
+        if (slot != null) {
+            frame = machine.cachedAt(slot);
+        }
         var saved = slot == null ? machine.blank() : machine.slot(slot).expected();
         var page = frame == null ? saved : machine.page(frame);
         Tags tags = (page.tagged() ? page : saved).tags();

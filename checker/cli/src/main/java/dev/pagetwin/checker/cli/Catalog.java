@@ -90,15 +90,17 @@ record Catalog(List<String> lines, List<? extends Object> json) {
     public static Catalog invariants() {
         Map<String, Property> properties = new LinkedHashMap<>();
         Invariants.ALL.forEach(invariant -> properties.put(
-                invariant.name(), new Property(invariant.name(), "invariant", invariant.sentence(), true)));
-        Monitors.ALL.forEach(monitor ->
-                properties.put(monitor.name(), new Property(monitor.name(), "monitor", monitor.sentence(), true)));
+                invariant.name(),
+                new Property(invariant.name(), "invariant", invariant.sentence(), /* modelled= */ true)));
+        Monitors.ALL.forEach(monitor -> properties.put(
+                monitor.name(), new Property(monitor.name(), "monitor", monitor.sentence(), /* modelled= */ true)));
         for (Liveness progress : Liveness.values()) {
             properties.put(
-                    progress.property(), new Property(progress.property(), "progress", progress.sentence(), true));
+                    progress.property(),
+                    new Property(progress.property(), "progress", progress.sentence(), /* modelled= */ true));
         }
-        RuleRow.ALL.forEach(rule ->
-                properties.putIfAbsent(rule.name(), new Property(rule.name(), "monitor", rule.sentence(), false)));
+        RuleRow.ALL.forEach(rule -> properties.putIfAbsent(
+                rule.name(), new Property(rule.name(), "monitor", rule.sentence(), /* modelled= */ false)));
         return of(
                 List.copyOf(properties.values()),
                 property -> List.of(

@@ -108,7 +108,7 @@ final class CheckCommand extends Command {
         if (!kernel) {
             reject("unless a kernel is booted", "--run", "--resume");
         }
-        UserTests own = target.tests(tests, false);
+        UserTests own = target.tests(tests, /* exhaustive= */ false);
         if (resume != null) {
             // Reject an unwritable directory before a kernel is built.
             Output.checkWritable(resume);

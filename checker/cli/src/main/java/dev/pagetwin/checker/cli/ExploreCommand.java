@@ -146,7 +146,7 @@ final class ExploreCommand extends Command {
         int defaultDepth = states.isEmpty() ? 1 : KERNEL_DEPTH;
         ExploreRequest request = new ExploreRequest(depth == Question.ANY ? defaultDepth : depth, states);
         RandomCheck.Settings settings =
-                new RandomCheck.Settings(List.of(), null, search.journal(), verbose, false, null);
+                new RandomCheck.Settings(List.of(), null, search.journal(), verbose, /* races= */ false, null);
         return reports.run(this, Budget.DEFAULT, 0, search.threads(), out, context -> {
             try (@Nullable SearchCluster cluster = engine.connect()) {
                 return target.openKernel(this, context, settings, cluster).explore(request, context);

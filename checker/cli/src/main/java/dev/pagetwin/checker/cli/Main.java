@@ -39,7 +39,9 @@ public final class Main {
             err.println("pagetwin: " + writeError);
             err.flush();
         }
-        code = writeError == null ? code : ExitCode.BAD_INPUT;
+        if (writeError != null) {
+            code = ExitCode.BAD_INPUT;
+        }
         System.exit(List.of(args).contains("--bisect") ? ExitCode.forBisect(code) : code);
     }
 

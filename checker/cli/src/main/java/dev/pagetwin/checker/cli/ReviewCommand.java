@@ -125,7 +125,7 @@ final class ReviewCommand extends Command {
 
     private int onKernel(Review review) {
         reject("with a kernel, which is compared with the series only", "--posted");
-        UserTests tests = target.tests(List.of(KernelReview.directory(review)), false);
+        UserTests tests = target.tests(List.of(KernelReview.directory(review)), /* exhaustive= */ false);
         target.acceptAnyCoverage(this);
         return reports.run(this, Budget.DEFAULT, 0, null, out == null ? Path.of("") : out, context -> {
             // The kernel goes first, so that a bad tree or series does not wait for the model's search.

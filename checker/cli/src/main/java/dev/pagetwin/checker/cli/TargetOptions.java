@@ -120,7 +120,8 @@ final class TargetOptions {
         }
         SearchSettings search = searchSettings(command, RandomCheck.Settings.DEFAULT, null);
         Map<String, KernelTarget> targets = new LinkedHashMap<>();
-        named.forEach((name, options) -> targets.put(name, image(options, command, context, search, List.of(), false)));
+        named.forEach((name, options) ->
+                targets.put(name, image(options, command, context, search, List.of(), /* verbose= */ false)));
         return new KernelComparison(targets);
     }
 

@@ -15,12 +15,12 @@ import java.util.Objects;
 public record CliRun(int code, String out, String err) {
     /** Runs a command of pagetwin. */
     public static CliRun of(Object... arguments) {
-        return run(false, arguments);
+        return run(/* interrupted= */ false, arguments);
     }
 
     /** Runs a command with an interrupt pending. */
     public static CliRun interrupted(Object... arguments) {
-        return run(true, arguments);
+        return run(/* interrupted= */ true, arguments);
     }
 
     /** Progress is off, as a slow machine would print some. */

@@ -45,7 +45,12 @@ class KernelFilesTest {
         KernelCache cache = given.isEmpty() ? KernelCache.standard() : KernelCache.at(Path.of(given));
         tree = cache.root().resolve("sources").resolve(version);
         if (!Files.isDirectory(tree)) {
-            new Setup(cache, new Mirror(null, Mirror.KEYRING, true), line -> {}, doing -> {}, Stop.NEVER)
+            new Setup(
+                            cache,
+                            new Mirror(null, Mirror.KEYRING, /* expired= */ true),
+                            line -> {},
+                            activity -> {},
+                            Stop.NEVER)
                     .sources(version, tree, KEPT);
         }
     }

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class KernelReviewTest {
     private static List<Litmus> tests(Review review) {
         return new TargetOptions()
-                .tests(List.of(KernelReview.directory(review)), false)
+                .tests(List.of(KernelReview.directory(review)), /* exhaustive= */ false)
                 .litmus();
     }
 

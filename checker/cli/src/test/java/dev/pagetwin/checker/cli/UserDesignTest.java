@@ -37,8 +37,9 @@ class UserDesignTest {
     @EnumSource(Claim.class)
     void decidesWhereTagsAreSavedAndNothingElse(Claim claim) throws DesignException {
         UserDesign design = UserDesign.load(MteSaveAtUnmap.class.getName(), List.of());
-        assertThat(design.profile(new Profile(SaveAt.WRITEBACK, true, Device.ASYNC, false, claim)))
-                .isEqualTo(new Profile(SaveAt.UNMAP, true, Device.ASYNC, false, claim));
+        assertThat(design.profile(
+                        new Profile(SaveAt.WRITEBACK, /* slotCache= */ true, Device.ASYNC, /* scrub= */ false, claim)))
+                .isEqualTo(new Profile(SaveAt.UNMAP, /* slotCache= */ true, Device.ASYNC, /* scrub= */ false, claim));
     }
 
     @Test
@@ -64,7 +65,7 @@ class UserDesignTest {
 
     private static @Nullable List<Op> failing(Class<?> type) throws DesignException, IOException {
         Preset preset = Objects.requireNonNull(Presets.named("tiny-swap-in-free"));
-        Question question = Question.all(preset, UserDesign.of(type), false);
+        Question question = Question.all(preset, UserDesign.of(type), /* symmetry= */ false);
         return Exploration.of(question, Options.defaults()).failing();
     }
 

@@ -38,7 +38,7 @@ final class CFile {
                 while (end < lines.size() - 1 && !lines.get(end).startsWith("}")) {
                     end++;
                 }
-                add(start, end, i, true);
+                add(start, end, i, /* function= */ true);
                 i = end;
                 start = end + 1;
             } else if (line.isBlank() || line.startsWith("#") || line.endsWith("*/")) {
@@ -52,7 +52,7 @@ final class CFile {
                     || line.endsWith(")")
                             && i + 1 < lines.size()
                             && lines.get(i + 1).isBlank()) {
-                add(start, i, i + 1, false);
+                add(start, i, i + 1, /* function= */ false);
                 start = i + 1;
             }
         }
@@ -67,7 +67,7 @@ final class CFile {
         } else if (!function && !head.contains("(")) {
             Matcher variable = VARIABLE.matcher(head);
             if (variable.find()) {
-                parts.add(new Part(from, to, head, String.valueOf(variable.group(1)), false));
+                parts.add(new Part(from, to, head, String.valueOf(variable.group(1)), /* function= */ false));
             }
         }
     }

@@ -36,7 +36,7 @@ public final class SourceDesign implements Design {
     private final @Nullable SourceCompiler tags;
     private final @Nullable SourceCompiler tables;
     private final @Nullable SourceCompiler adi;
-    private final List<SourceCompiler> all;
+    private final List<SourceCompiler> allCompilers;
     private final @Nullable SourceDesign before;
     private final FunctionCoverage coverage;
     private volatile @Nullable Boolean savedTagsOnly;
@@ -48,7 +48,7 @@ public final class SourceDesign implements Design {
             FunctionCoverage coverage) {
         this.coverage = coverage;
         this.name = name;
-        this.all = List.copyOf(compilers.values());
+        this.allCompilers = List.copyOf(compilers.values());
         this.before = before;
         this.tags = compilers.get(Shim.TAGS);
         this.tables = compilers.get(Shim.TABLES);
@@ -174,11 +174,12 @@ public final class SourceDesign implements Design {
     @Override
     public Profile profile(Profile profile) {
         if (adi != null) {
-            return new Profile(SaveAt.UNMAP, profile.slotCache(), profile.device(), true);
+            return new Profile(SaveAt.UNMAP, profile.slotCache(), profile.device(), /* scrub= */ true);
         }
         return tags == null
                 ? profile
-                : new Profile(SaveAt.WRITEBACK, profile.slotCache(), profile.device(), false, profile.claim());
+                : new Profile(
+                        SaveAt.WRITEBACK, profile.slotCache(), profile.device(), /* scrub= */ false, profile.claim());
     }
 
     @Override
@@ -249,7 +250,7 @@ public final class SourceDesign implements Design {
     /** Explains a failing trace: the C lines involved, and the result without the patch. */
     public List<String> description(Bounds bounds, Compare compare, List<Op> ops) {
         List<String> lines = new ArrayList<>();
-        for (SourceCompiler compiler : all) {
+        for (SourceCompiler compiler : allCompilers) {
             lines.addAll(SuspectLines.of(compiler, this, bounds, compare, ops));
         }
         if (before != null) {

@@ -26,7 +26,7 @@ final class StubLimits {
         List<String> lines = new ArrayList<>(diagnostics);
         lines.add("INCONCLUSIVE: pagetwin's stub headers lack what this code uses. If it builds in the kernel, this is "
                 + "a limit of pagetwin, not an error in your code. Nothing was tested");
-        return new SourceException(lines, true);
+        return new SourceException(lines, /* limit= */ true);
     }
 
     /**
@@ -37,8 +37,9 @@ final class StubLimits {
      * @param stubs the text of the stub header
      */
     static SourceException classify(SourceException failure, String file, String text, String stubs) {
-        Set<String> known =
-                Set.copyOf(Token.scan(stubs, false).stream().map(Token::text).toList());
+        Set<String> known = Set.copyOf(Token.scan(stubs, /* assembly= */ false).stream()
+                .map(Token::text)
+                .toList());
         for (String diagnostic : failure.lines()) {
             Matcher error = ERROR.matcher(diagnostic);
             if (error.matches()) {

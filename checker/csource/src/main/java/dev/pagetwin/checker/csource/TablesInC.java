@@ -84,7 +84,10 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
         });
         answers.put("sync_tags", a -> {
             for (int i = 0; i < a[1]; i++) {
-                arch.setPte(0, Ids.vpn(0), PteCodec.present(Ids.pfn((int) a[0] + i), Prot.RW, true, false));
+                arch.setPte(
+                        0,
+                        Ids.vpn(0),
+                        PteCodec.present(Ids.pfn((int) a[0] + i), Prot.RW, /* tagged= */ true, /* dirty= */ false));
             }
             return 0;
         });

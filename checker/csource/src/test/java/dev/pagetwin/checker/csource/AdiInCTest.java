@@ -39,7 +39,7 @@ class AdiInCTest {
         Pfn page = new Pfn(0);
         List<Op> swapOut = List.of(
                 new Mmap(mm, va, 1, Prot.RW, true),
-                new Fault(mm, va, true, page),
+                new Fault(mm, va, /* write= */ true, page),
                 new Reclaim.AddToSwap(page, new SlotId(0)),
                 new Reclaim.Unmap(mm, va, Alloc.OK, Alloc.OK));
 

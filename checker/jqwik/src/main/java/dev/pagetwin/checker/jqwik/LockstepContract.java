@@ -127,7 +127,7 @@ public abstract class LockstepContract {
 
         Heartbeat progress = Heartbeat.start("exploring " + preset.name());
         ExplorationResult result = Exploration.of(
-                Question.all(preset, design, false).comparing(compare),
+                Question.all(preset, design, /* symmetry= */ false).comparing(compare),
                 Options.defaults().withStop(progress));
         List<Op> failing = result.failing();
         if (failing != null) {

@@ -134,7 +134,9 @@ final class Operations {
             Machine machine = boot;
             for (int left = draw(lengths, random); left > 0; left--) {
                 Op op = breaksGuard.next(random).value() ? null : enabled(machine);
-                op = op == null ? rejected(machine) : op;
+                if (op == null) {
+                    op = rejected(machine);
+                }
                 ops.add(op);
                 machine = op.apply(machine).machine();
             }

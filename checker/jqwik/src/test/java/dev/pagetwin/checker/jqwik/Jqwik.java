@@ -26,7 +26,7 @@ public final class Jqwik {
     /** Runs the public method of that name. jqwik remembers a failure in {@code directory}. */
     public static Result run(Class<?> test, String property, Path directory) {
         Method method = Stream.of(test.getMethods())
-                .filter(one -> one.getName().equals(property))
+                .filter(candidate -> candidate.getName().equals(property))
                 .findFirst()
                 .orElseThrow();
         List<TestExecutionResult> results = new ArrayList<>();

@@ -36,11 +36,11 @@ class CountsOnSparkTest extends CountsLargeTest {
             new DesignName(null, Designs.reference().name(), List.of());
     private static final int ONE_BUG_IN = 6;
 
-    private static LocalSpark here = new LocalSpark(3);
+    private static LocalSpark localSpark = new LocalSpark(3);
 
     @AfterAll
     static void close() throws IOException {
-        here.close();
+        localSpark.close();
     }
 
     private static PairModelSource recipe(Question question, @Nullable String bugId) {
@@ -67,16 +67,16 @@ if (design == null) { name = null; } else if (bugId == null) { name = new Design
 
     @Override
     protected ExplorationResult answer(Question question, Options options) throws IOException {
-        return answer(question, null, here.cluster());
+        return answer(question, null, localSpark.cluster());
     }
 
     @Test
     @Override
     protected void theNumberOfWorkersChangesNoCount() throws IOException {
         Preset preset = Objects.requireNonNull(Presets.named("tiny-unmap"));
-        Question question = Question.all(preset, Designs.reference(), true);
+        Question question = Question.all(preset, Designs.reference(), /* symmetry= */ true);
         String local = Exploration.of(question, Options.defaults()).outcome().toString();
-        here.close();
+        localSpark.close();
         for (int shards : new int[] {1, 2, 5}) {
             try (LocalSpark other = new LocalSpark(shards)) {
                 assertThat(answer(question, null, other.cluster()).outcome())
@@ -89,10 +89,10 @@ if (design == null) { name = null; } else if (bugId == null) { name = new Design
     @Test
     void aDeadlockHasTheSameTraceAsLocally() throws IOException {
         SeededBug bug = Objects.requireNonNull(SeededBugs.named("migration-waits-for-swap-fault"));
-        Question question = Question.all(Presets.get(bug.preset()), bug.design(), true)
+        Question question = Question.all(Presets.get(bug.preset()), bug.design(), /* symmetry= */ true)
                 .onlyMatching(bug::shownBy)
                 .within(bug.shortest() + 4);
-        ExplorationResult spark = answer(question, bug.id(), here.cluster());
+        ExplorationResult spark = answer(question, bug.id(), localSpark.cluster());
         assertThat(spark.compare()).isEqualTo(Compare.PROGRESS);
         assertThat(spark.outcome())
                 .hasToString(
@@ -110,11 +110,11 @@ if (design == null) { name = null; } else if (bugId == null) { name = new Design
     @MethodSource("someBugs")
     void aBugHasTheSameTraceAsLocally(SeededBug bug) throws IOException {
         Preset preset = Objects.requireNonNull(Presets.named(bug.preset()));
-        Question question = Question.all(preset, bug.design(), true)
+        Question question = Question.all(preset, bug.design(), /* symmetry= */ true)
                 .onlyMatching(bug::shownBy)
                 .within(bug.shortest());
         ExplorationResult local = Exploration.of(question, Options.defaults());
-        ExplorationResult spark = answer(question, bug.id(), here.cluster());
+        ExplorationResult spark = answer(question, bug.id(), localSpark.cluster());
         assertThat(spark.failing()).hasSize(bug.shortest()).isEqualTo(local.failing());
         assertThat(spark.outcome()).hasToString(local.outcome().toString());
     }

@@ -60,7 +60,7 @@ class TwoWorkersTest {
     private static PairModelSource recipe(String preset, @Nullable String bug) {
         DesignName reference = new DesignName(null, Designs.reference().name(), List.of());
         DesignName design = bug == null ? reference : new DesignName(bug, "", List.of());
-        return new PairModelSource(preset, design, reference, true, Question.ANY, Long.MAX_VALUE, bug);
+        return new PairModelSource(preset, design, reference, /* symmetry= */ true, Question.ANY, Long.MAX_VALUE, bug);
     }
 
     private static String here(ModelSource source) throws IOException {

@@ -43,11 +43,11 @@ final class FileStore {
         int next = at;
         for (int offset = 0; offset < saved.length; offset++) {
             byte[] tags = new byte[tagBytes];
-            boolean has = in[next++] != 0;
+            boolean hasTags = in[next++] != 0;
             for (int i = 0; i < tagBytes; i++) {
                 tags[i] = (byte) in[next++];
             }
-            saved[offset] = has ? tags : null;
+            saved[offset] = hasTags ? tags : null;
         }
     }
 }

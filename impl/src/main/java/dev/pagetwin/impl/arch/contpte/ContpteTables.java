@@ -53,7 +53,7 @@ public class ContpteTables extends PageTables {
                 && isFoldable(pte)
                 && isOneFolio(mm, va, pte)
                 && isUniform(mm, va, pte)) {
-            convert(mm, va, pte, true);
+            convert(mm, va, pte, /* cont= */ true);
         }
     }
 
@@ -94,7 +94,7 @@ public class ContpteTables extends PageTables {
     /** {@code contpte_try_unfold}, before a PTE is written. */
     protected void tryUnfold(int mm, int va) {
         if (PteCodec.isCont(word(mm, va))) {
-            convert(mm, va, word(mm, va), false);
+            convert(mm, va, word(mm, va), /* cont= */ false);
         }
     }
 
@@ -107,10 +107,12 @@ public class ContpteTables extends PageTables {
         boolean dirty = clearBlock(mm, first);
         flushBlock(mm, first);
         for (int i = 0; i < block; i++) {
-            long one = PteCodec.advance(word, i);
-            syncTags(mm, first + i, one);
-            one = young ? PteCodec.mkYoung(one) : one;
-            write(mm, first + i, dirty ? dirtied(one) : one);
+            long pagePte = PteCodec.advance(word, i);
+            syncTags(mm, first + i, pagePte);
+            if (young) {
+                pagePte = PteCodec.mkYoung(pagePte);
+            }
+            write(mm, first + i, dirty ? dirtied(pagePte) : pagePte);
         }
     }
 
@@ -256,11 +258,11 @@ public class ContpteTables extends PageTables {
     /** @throws RepError if a PTE of the range is populated */
     @Override
     public void setAll(int mm, @VpnNo int va, long pte, int count) {
-        long there = PteCodec.NONE;
+        long existingBits = PteCodec.NONE;
         for (int i = va; i < va + count; i++) {
-            there |= word(mm, i);
+            existingBits |= word(mm, i);
         }
-        if (there != PteCodec.NONE) {
+        if (existingBits != PteCodec.NONE) {
             throw new RepError("set_ptes over a populated PTE, count " + count + " from va " + va);
         }
         long word = PteCodec.withoutCont(pte);
@@ -389,14 +391,14 @@ public class ContpteTables extends PageTables {
             return "I1: contpte block extends past the address space";
         }
         for (int i = first; i < first + block; i++) {
-            long one = word(mm, i);
-            if (!PteCodec.isCont(one)) {
+            long pagePte = word(mm, i);
+            if (!PteCodec.isCont(pagePte)) {
                 return "I1: PTE_CONT in only part of a contpte block";
             }
-            if (PteCodec.pfn(one) - i != PteCodec.pfn(word) - va) {
+            if (PteCodec.pfn(pagePte) - i != PteCodec.pfn(word) - va) {
                 return "I2: contpte block has non-consecutive PFNs";
             }
-            if (PteCodec.common(PteCodec.advance(one, va - i)) != PteCodec.common(word)) {
+            if (PteCodec.common(PteCodec.advance(pagePte, va - i)) != PteCodec.common(word)) {
                 return "I3: PTEs of a contpte block differ in attributes or protection";
             }
         }
@@ -405,7 +407,7 @@ public class ContpteTables extends PageTables {
             return "I2: contpte block starts at an unaligned PFN";
         }
         @PfnNo int head = frames.head(Ids.pfn(start));
-        boolean one = head + frames.pages(head) >= start + block && !PteCodec.isZero(word);
-        return one ? "" : "I4: contpte block spans several folios";
+        boolean inOneFolio = head + frames.pages(head) >= start + block && !PteCodec.isZero(word);
+        return inOneFolio ? "" : "I4: contpte block spans several folios";
     }
 }

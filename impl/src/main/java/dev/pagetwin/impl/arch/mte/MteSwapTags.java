@@ -46,14 +46,14 @@ public class MteSwapTags extends Mte {
 
     /** The store for saved tags. */
     protected final SavedTagStore tagStore() {
-        SavedTagStore made = tagStore;
-        if (made == null) {
-            made = maker.apply(env().geometry().tagBytes());
+        SavedTagStore created = tagStore;
+        if (created == null) {
+            created = maker.apply(env().geometry().tagBytes());
             found = new byte[env().geometry().tagBytes()];
             saving = new byte[env().geometry().tagBytes()];
-            tagStore = made;
+            tagStore = created;
         }
-        return made;
+        return created;
     }
 
     // ---- save

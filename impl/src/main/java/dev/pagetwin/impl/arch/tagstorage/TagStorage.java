@@ -139,8 +139,8 @@ public class TagStorage {
     public boolean wanted(@PfnNo int pfn) {
         boolean wanted = false;
         for (int i = 0; managed() && i < frames.pages(pfn); i++) {
-            @PfnNo int one = Ids.pfn(frames.head(pfn) + i);
-            wanted |= frames.reserved(one) || tagged(one);
+            @PfnNo int subpage = Ids.pfn(frames.head(pfn) + i);
+            wanted |= frames.reserved(subpage) || tagged(subpage);
         }
         return wanted;
     }
@@ -418,8 +418,8 @@ public class TagStorage {
 
     /** Whether any tag storage block is being reserved. */
     public boolean anyClaimed() {
-        for (byte one : claimed) {
-            if (one != 0) {
+        for (byte claim : claimed) {
+            if (claim != 0) {
                 return true;
             }
         }

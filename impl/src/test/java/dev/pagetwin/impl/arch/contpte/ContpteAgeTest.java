@@ -23,7 +23,8 @@ class ContpteAgeTest {
         tables = new ContpteTables(core.geometry, core.frames, core.arch);
         return tables;
     });
-    private final Kernel k = new Kernel(BLOCKS_OF_TWO, new Tuning(false, true), new MteSwapTags(), paths);
+    private final Kernel k = new Kernel(
+            BLOCKS_OF_TWO, new Tuning(/* slotCache= */ false, /* syncDevice= */ true), new MteSwapTags(), paths);
 
     private void ok(long outcome) {
         assertThat(outcome).isEqualTo(ResultCode.OK);
@@ -115,7 +116,7 @@ class ContpteAgeTest {
         ok(k.batch.free(0, 0));
         ok(k.age.touch(0, 1));
         assertThat(k.view().pteDirty(0, 2)).isFalse();
-        ok(k.age.cold(0, 0, true));
+        ok(k.age.cold(0, 0, /* races= */ true));
         assertThat(raw()).isEqualTo("c-c-c-c-");
         assertThat(k.view().pteDirty(0, 0)).isTrue();
         assertThat(k.view().pteDirty(0, 2)).isFalse();

@@ -16,7 +16,9 @@ import org.junit.jupiter.api.Test;
 class StoredTagsTest {
     private static final int STEPS = 60_000;
     private static final Geometry SMALL = new Geometry(3, 6, 9, 6, 5);
-    private static final List<Tuning> TUNINGS = List.of(new Tuning(true, true), new Tuning(false, false));
+    private static final List<Tuning> TUNINGS = List.of(
+            new Tuning(/* slotCache= */ true, /* syncDevice= */ true),
+            new Tuning(/* slotCache= */ false, /* syncDevice= */ false));
 
     @Test
     void everyStoreMatchesTheReferenceStepByStep() {

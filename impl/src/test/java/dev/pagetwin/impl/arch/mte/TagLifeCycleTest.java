@@ -24,8 +24,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** The life of a page's tags, in memory and in the store. */
 class TagLifeCycleTest {
     private static final Geometry SMALL = new Geometry(2, 1, 3, 2, 3);
-    private static final Tuning CACHED = new Tuning(true, true);
-    private static final Tuning DIRECT = new Tuning(false, true);
+    private static final Tuning CACHED = new Tuning(/* slotCache= */ true, /* syncDevice= */ true);
+    private static final Tuning DIRECT = new Tuning(/* slotCache= */ false, /* syncDevice= */ true);
 
     static Stream<Supplier<ArchHooks>> stores() {
         return Stream.of(MteSwapTags::new, MteSaveAtUnmap::new);
@@ -37,7 +37,7 @@ class TagLifeCycleTest {
     private static Kernel tagged(ArchHooks design, Tuning tuning) {
         Kernel k = new Kernel(SMALL, tuning, design);
         ok(k.mmap.mmap(0, 0, 1, Prot.RW, true));
-        ok(k.fault.fault(0, 0, true, 0));
+        ok(k.fault.fault(0, 0, /* write= */ true, 0));
         ok(k.stg.stg(0, 0, 2, 7));
         ok(k.store.store(0, 0, 3));
         return k;
@@ -45,9 +45,9 @@ class TagLifeCycleTest {
 
     private static void swapOut(Kernel k, int pfn, int slot) {
         ok(k.reclaim.addToSwap(pfn, slot));
-        ok(k.reclaim.unmap(0, 0, false, false));
-        ok(k.reclaim.writeback(pfn, false));
-        ok(k.reclaim.drop(pfn, false));
+        ok(k.reclaim.unmap(0, 0, /* dupFails= */ false, /* tagallocFails= */ false));
+        ok(k.reclaim.writeback(pfn, /* tagallocFails= */ false));
+        ok(k.reclaim.drop(pfn, /* busy= */ false));
     }
 
     private static void swapIn(Kernel k, int mm, int pfn, boolean bypass) {
@@ -104,9 +104,9 @@ class TagLifeCycleTest {
         Kernel k = tagged(store.get(), DIRECT);
         swapOut(k, 0, 0);
         ok(k.fork.fork(0, 1));
-        ok(k.fork.copyPte(0, false));
+        ok(k.fork.copyPte(0, /* dupFails= */ false));
         assertThat(k.view().users(0)).isEqualTo(2);
-        swapIn(k, 0, 1, false);
+        swapIn(k, 0, 1, /* bypass= */ false);
         assertThat(hasRecord(k, 0)).isTrue();
         ok(k.swapIn.lookup(1, 0));
         ok(k.swapIn.map(1));
@@ -130,7 +130,7 @@ class TagLifeCycleTest {
     void savedTagsLiveAsLongAsTheSlot(Supplier<ArchHooks> store) {
         Kernel k = tagged(store.get(), CACHED);
         swapOut(k, 0, 0);
-        swapIn(k, 0, 1, false);
+        swapIn(k, 0, 1, /* bypass= */ false);
         ok(k.freeSwap.freeSwap(1));
         assertThat(k.view().slotState(0)).isEqualTo(SlotState.IN_SLOT_CACHE);
         assertThat(hasRecord(k, 0)).isTrue();
@@ -155,7 +155,7 @@ class TagLifeCycleTest {
     void swapoffDrainsTheSlotCache(Supplier<ArchHooks> store) {
         Kernel k = tagged(store.get(), CACHED);
         swapOut(k, 0, 0);
-        swapIn(k, 0, 1, true);
+        swapIn(k, 0, 1, /* bypass= */ true);
         assertThat(hasRecord(k, 0)).isTrue();
         ok(k.swapoff.swapoff(0));
         assertThat(k.view().slotState(0)).isEqualTo(SlotState.FREE);
@@ -167,18 +167,18 @@ class TagLifeCycleTest {
     void aSaveOfACachedPageReplacesItsSavedTags(Supplier<ArchHooks> store) {
         Kernel k = tagged(store.get(), DIRECT);
         ok(k.reclaim.addToSwap(0, 0));
-        ok(k.reclaim.unmap(0, 0, false, false));
-        ok(k.reclaim.writeback(0, false));
+        ok(k.reclaim.unmap(0, 0, /* dupFails= */ false, /* tagallocFails= */ false));
+        ok(k.reclaim.writeback(0, /* tagallocFails= */ false));
         ok(k.reclaim.putback(0));
         ok(k.swapIn.lookup(0, 0));
         ok(k.swapIn.map(0));
         ok(k.cow.reuse(0, 0));
         ok(k.stg.stg(0, 0, 2, 4));
         ok(k.reclaim.isolate(0));
-        ok(k.reclaim.unmap(0, 0, false, false));
-        ok(k.reclaim.writeback(0, false));
-        ok(k.reclaim.drop(0, false));
-        swapIn(k, 0, 1, false);
+        ok(k.reclaim.unmap(0, 0, /* dupFails= */ false, /* tagallocFails= */ false));
+        ok(k.reclaim.writeback(0, /* tagallocFails= */ false));
+        ok(k.reclaim.drop(0, /* busy= */ false));
+        swapIn(k, 0, 1, /* bypass= */ false);
         reads(k, 0, 4, 3);
     }
 
@@ -187,8 +187,8 @@ class TagLifeCycleTest {
     void aSecondSaveReplacesTheFirst(Supplier<ArchHooks> store) {
         Kernel k = tagged(store.get(), DIRECT);
         ok(k.reclaim.addToSwap(0, 0));
-        ok(k.reclaim.unmap(0, 0, false, false));
-        ok(k.reclaim.writeback(0, false));
+        ok(k.reclaim.unmap(0, 0, /* dupFails= */ false, /* tagallocFails= */ false));
+        ok(k.reclaim.writeback(0, /* tagallocFails= */ false));
         ok(k.reclaim.putback(0));
         ok(k.swapIn.lookup(0, 0));
         ok(k.swapIn.map(0));
@@ -196,7 +196,7 @@ class TagLifeCycleTest {
         ok(k.freeSwap.freeSwap(0));
         ok(k.stg.stg(0, 0, 2, 4));
         swapOut(k, 0, 0);
-        swapIn(k, 0, 1, false);
+        swapIn(k, 0, 1, /* bypass= */ false);
         reads(k, 0, 4, 3);
     }
 
@@ -206,8 +206,8 @@ class TagLifeCycleTest {
     void aSaveThatFailsAtWritebackLeavesTheDirtyPageInTheSwapCache() {
         Kernel k = tagged(new MteSwapTags(), DIRECT);
         ok(k.reclaim.addToSwap(0, 0));
-        ok(k.reclaim.unmap(0, 0, false, false));
-        assertThat(k.reclaim.writeback(0, true)).isEqualTo(ResultCode.failed(Errno.ENOMEM));
+        ok(k.reclaim.unmap(0, 0, /* dupFails= */ false, /* tagallocFails= */ false));
+        assertThat(k.reclaim.writeback(0, /* tagallocFails= */ true)).isEqualTo(ResultCode.failed(Errno.ENOMEM));
         assertThat(k.view().dirty(0)).isTrue();
         assertThat(k.view().folioSlot(0)).isZero();
         assertThat(hasRecord(k, 0)).isFalse();
@@ -220,7 +220,8 @@ class TagLifeCycleTest {
     void aSaveThatFailsAtUnmapLeavesPteAndCount() {
         Kernel k = tagged(new MteSaveAtUnmap(), DIRECT);
         ok(k.reclaim.addToSwap(0, 0));
-        assertThat(k.reclaim.unmap(0, 0, false, true)).isEqualTo(ResultCode.failed(Errno.ENOMEM));
+        assertThat(k.reclaim.unmap(0, 0, /* dupFails= */ false, /* tagallocFails= */ true))
+                .isEqualTo(ResultCode.failed(Errno.ENOMEM));
         assertThat(k.view().ptePresent(0, 0)).isTrue();
         assertThat(k.view().users(0)).isZero();
         assertThat(hasRecord(k, 0)).isFalse();
@@ -232,11 +233,13 @@ class TagLifeCycleTest {
     void aSaveFailsOnlyWhereTheDesignSaves() {
         Kernel late = tagged(new MteSwapTags(), DIRECT);
         ok(late.reclaim.addToSwap(0, 0));
-        assertThat(late.reclaim.unmap(0, 0, false, true)).isEqualTo(ResultCode.rejected(Rejection.CANNOT_FAIL));
+        assertThat(late.reclaim.unmap(0, 0, /* dupFails= */ false, /* tagallocFails= */ true))
+                .isEqualTo(ResultCode.rejected(Rejection.CANNOT_FAIL));
         Kernel early = tagged(new MteSaveAtUnmap(), DIRECT);
         ok(early.reclaim.addToSwap(0, 0));
-        ok(early.reclaim.unmap(0, 0, false, false));
-        assertThat(early.reclaim.writeback(0, true)).isEqualTo(ResultCode.rejected(Rejection.CANNOT_FAIL));
+        ok(early.reclaim.unmap(0, 0, /* dupFails= */ false, /* tagallocFails= */ false));
+        assertThat(early.reclaim.writeback(0, /* tagallocFails= */ true))
+                .isEqualTo(ResultCode.rejected(Rejection.CANNOT_FAIL));
     }
 
     // ---- pages in memory
@@ -245,8 +248,8 @@ class TagLifeCycleTest {
     void aCopyHasTheTagsOfItsOriginal() {
         Kernel k = tagged(new MteSwapTags(), DIRECT);
         ok(k.fork.fork(0, 1));
-        ok(k.fork.copyPte(0, false));
-        ok(k.cow.copy(1, 0, 1, false));
+        ok(k.fork.copyPte(0, /* dupFails= */ false));
+        ok(k.cow.copy(1, 0, 1, /* busy= */ false));
         ok(k.cow.map(1));
         ok(k.stg.stg(1, 0, 2, 5));
         reads(k, 0, 7, 3);
@@ -260,7 +263,7 @@ class TagLifeCycleTest {
         ok(k.zap.zap(0));
         assertThat(k.view().tag(0, 2)).isEqualTo(7);
         assertThat(k.view().tagState(0)).isEqualTo(TagState.UNTAGGED);
-        ok(k.fault.fault(0, 0, true, 0));
+        ok(k.fault.fault(0, 0, /* write= */ true, 0));
         reads(k, 0, 0, 0);
     }
 
@@ -268,7 +271,7 @@ class TagLifeCycleTest {
     void firstTaggingIsLockedThenPublished() {
         Kernel k = new Kernel(SMALL, DIRECT, new MteSwapTags());
         ok(k.mmap.mmap(0, 0, 1, Prot.RW, false));
-        ok(k.fault.fault(0, 0, true, 0));
+        ok(k.fault.fault(0, 0, /* write= */ true, 0));
         ok(k.mprotect.mprotect(0, 0, 1, Prot.RW, true));
         assertThat(k.mprotect.changePte(0)).isEqualTo(ResultCode.rejected(Rejection.TAGS_NOT_CLEARED));
         ok(k.mprotect.clearTags(0));
@@ -288,7 +291,7 @@ class TagLifeCycleTest {
         Kernel k = tagged(store, DIRECT);
         for (int slot : new int[] {1, 0}) {
             swapOut(k, 0, slot);
-            swapIn(k, 0, 0, true);
+            swapIn(k, 0, 0, /* bypass= */ true);
         }
         List<String> leakedTags = new ArrayList<>();
         k.view().leakedTags(leakedTags::add);

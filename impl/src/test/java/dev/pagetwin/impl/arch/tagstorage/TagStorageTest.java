@@ -125,7 +125,7 @@ class TagStorageTest {
             if (end > geometry.frames()
                     || IntStream.range(head, end)
                             .anyMatch(i -> !frames.free(Ids.pfn(i))
-                                    || storage.unavailableForData(Ids.pfn(i), false)
+                                    || storage.unavailableForData(Ids.pfn(i), /* anyTaggedVma= */ false)
                                     || tagged && block(i) < 0)) {
                 return;
             }
@@ -207,7 +207,7 @@ class TagStorageTest {
                 assertThat(storage.hasStorage(Ids.pfn(i))).isEqualTo(reserved.contains(i));
                 assertThat(storage.taggable(Ids.pfn(i))).isEqualTo(block(i) >= 0);
                 assertThat(storage.around(Ids.pfn(i))).isEqualTo(around(i) < 0 ? Ids.NO_PFN : around(i));
-                assertThat(storage.unavailableForData(Ids.pfn(i), false))
+                assertThat(storage.unavailableForData(Ids.pfn(i), /* anyTaggedVma= */ false))
                         .as("frame %d withheld", i)
                         .isEqualTo(unavailableForData(i));
                 if (around(i) == i) {
@@ -326,15 +326,19 @@ class TagStorageTest {
         assertThat(frames.reserved(Ids.pfn(0))).isFalse();
         assertThat(storage.hasStorage(Ids.pfn(0))).isTrue();
         assertThat(storage.users(Ids.pfn(8))).isZero();
-        assertThat(storage.unavailableForData(Ids.pfn(8), false)).isTrue();
-        assertThat(storage.unavailableForData(Ids.pfn(10), false)).isFalse();
+        assertThat(storage.unavailableForData(Ids.pfn(8), /* anyTaggedVma= */ false))
+                .isTrue();
+        assertThat(storage.unavailableForData(Ids.pfn(10), /* anyTaggedVma= */ false))
+                .isFalse();
     }
 
     @Test
     void allStorageIsWithheldWhileThereIsATaggedVma() {
         TagStorage storage = storage(PLAIN, Claim.WHEN_TAGGED, new Frames(PLAIN));
-        assertThat(storage.unavailableForData(Ids.pfn(8), false)).isFalse();
-        assertThat(storage.unavailableForData(Ids.pfn(8), true)).isTrue();
+        assertThat(storage.unavailableForData(Ids.pfn(8), /* anyTaggedVma= */ false))
+                .isFalse();
+        assertThat(storage.unavailableForData(Ids.pfn(8), /* anyTaggedVma= */ true))
+                .isTrue();
     }
 
     @Test
@@ -343,7 +347,8 @@ class TagStorageTest {
         TagStorage storage = storage(withoutRegions, Claim.ON_DEMAND, new Frames(withoutRegions));
         assertThat(storage.managed()).isFalse();
         assertThat(storage.hasStorage(Ids.pfn(3))).isTrue();
-        assertThat(storage.unavailableForData(Ids.pfn(3), true)).isFalse();
+        assertThat(storage.unavailableForData(Ids.pfn(3), /* anyTaggedVma= */ true))
+                .isFalse();
         assertThat(storage.wanted(Ids.pfn(3))).isFalse();
     }
 

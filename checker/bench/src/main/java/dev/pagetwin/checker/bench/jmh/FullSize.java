@@ -42,7 +42,7 @@ public class FullSize {
     @Param({"fresh", "aged"})
     public String layout = "";
 
-    private Region1G region = new Region1G(new PlainKernel(), 1, false);
+    private Region1G region = new Region1G(new PlainKernel(), 1, /* aged= */ false);
 
     static int pages(String side) {
         return side.equals("spec") ? SPEC_PAGES : PAGES;
@@ -68,7 +68,7 @@ public class FullSize {
 
     @TearDown(Level.Invocation)
     public void leave() {
-        region = new Region1G(new PlainKernel(), 1, false);
+        region = new Region1G(new PlainKernel(), 1, /* aged= */ false);
     }
 
     @Benchmark

@@ -95,7 +95,9 @@ final class PlainKernel implements Side {
     @Override
     public void mmap(int mm, int va, int len, boolean mte) {
         for (int i = va; i < va + len; i++) {
-            require(of(vmas, mm).put(i, new Vma(true, true, mte, false, null)) == null);
+            require(of(vmas, mm)
+                            .put(i, new Vma(/* readable= */ true, /* writable= */ true, mte, /* locked= */ false, null))
+                    == null);
         }
     }
 
@@ -126,7 +128,11 @@ final class PlainKernel implements Side {
             allocated.mappings = 1;
             allocated.exclusive = true;
             allocated.data = value;
-            of(tables, mm).put(va + i, new Present(page + i, true, vma.mte(), true, true));
+            of(tables, mm)
+                    .put(
+                            va + i,
+                            new Present(
+                                    page + i, /* writable= */ true, vma.mte(), /* dirty= */ true, /* young= */ true));
         }
     }
 
@@ -151,7 +157,9 @@ final class PlainKernel implements Side {
         create(child);
         of(vmas, mm)
                 .forEach((va, vma) -> of(vmas, child)
-                        .put(va, new Vma(vma.readable(), vma.writable(), vma.mte(), false, vma.offset())));
+                        .put(
+                                va,
+                                new Vma(vma.readable(), vma.writable(), vma.mte(), /* locked= */ false, vma.offset())));
         for (Map.Entry<Integer, Entry> mapping : of(tables, mm).entrySet()) {
             if (!of(of(vmas, mm), mapping.getKey()).shared()) {
                 Entry shared = forked(mapping.getValue());
@@ -168,11 +176,12 @@ final class PlainKernel implements Side {
             page.references++;
             page.mappings++;
             page.exclusive = false;
-            return new Present(present.page(), false, present.tagged(), present.dirty(), present.young());
+            return new Present(
+                    present.page(), /* writable= */ false, present.tagged(), present.dirty(), present.young());
         }
         Swapped swapped = (Swapped) entry;
         of(slots, swapped.slot()).users++;
-        return new Swapped(swapped.slot(), false);
+        return new Swapped(swapped.slot(), /* exclusive= */ false);
     }
 
     // ---- zap
@@ -262,7 +271,8 @@ final class PlainKernel implements Side {
         Map<Integer, Entry> table = of(tables, mm);
         for (int i = va; i < va + len; i++) {
             Vma was = of(of(vmas, mm), i);
-            Vma vma = new Vma(true, false, was.mte() || mte, was.locked(), was.offset());
+            Vma vma =
+                    new Vma(/* readable= */ true, /* writable= */ false, was.mte() || mte, was.locked(), was.offset());
             of(vmas, mm).put(i, vma);
             Entry entry = table.get(i);
             if (entry instanceof Present present) {
@@ -272,7 +282,10 @@ final class PlainKernel implements Side {
                     page.tags = new byte[Region1G.GRANULES];
                     page.tagged = true;
                 }
-                table.put(i, new Present(present.page(), false, vma.mte(), present.dirty(), present.young()));
+                table.put(
+                        i,
+                        new Present(
+                                present.page(), /* writable= */ false, vma.mte(), present.dirty(), present.young()));
             }
         }
     }
@@ -358,7 +371,7 @@ final class PlainKernel implements Side {
             Slot slot = of(slots, entry.slot());
             require(of(of(vmas, mm), va + i).readable() && !slot.claimed);
             require(slot.cached == null && slot.users == 1);
-            Page page = allocate(first + i, false);
+            Page page = allocate(first + i, /* tags= */ false);
             slot.claimed = true;
             page.data = slot.data;
             page.exclusive = true;
@@ -388,7 +401,8 @@ final class PlainKernel implements Side {
             page.tagged = true;
         }
         page.mappings++;
-        of(tables, mm).put(va, new Present(pfn, false, vma.mte(), false, true));
+        of(tables, mm)
+                .put(va, new Present(pfn, /* writable= */ false, vma.mte(), /* dirty= */ false, /* young= */ true));
     }
 
     /**
@@ -420,7 +434,7 @@ final class PlainKernel implements Side {
         int next = free;
         Integer cached = slot.cached;
         if (cached == null) {
-            Page read = allocate(free, false);
+            Page read = allocate(free, /* tags= */ false);
             read.data = slot.data;
             read.slot = entry.slot();
             slot.cached = free;

@@ -34,8 +34,9 @@ final class Region {
      */
     Region(String tables, int order) {
         Geometry geometry = new Geometry(2, VAS, 2 * PAGES, 1, GRANULES, 0, order, 1, CONT);
-        kernel = new Kernel(geometry, new Tuning(false, true), new MteSwapTags(), paths(tables));
-        check(kernel.mmap.mmap(0, Ids.vpn(0), PAGES, Prot.RW, true));
+        kernel = new Kernel(
+                geometry, new Tuning(/* slotCache= */ false, /* syncDevice= */ true), new MteSwapTags(), paths(tables));
+        check(kernel.mmap.mmap(0, Ids.vpn(0), PAGES, Prot.RW, /* mte= */ true));
         for (int i = 0; i < PAGES; i += 1 << order) {
             check(kernel.large.fault(0, Ids.vpn(i), order, Ids.pfn(i)));
         }
@@ -82,7 +83,9 @@ final class Region {
             case "mremap-by-one" ->
                 run(kernel.mremap.mremap(0, Ids.vpn(0), PAGES, PAGES, Ids.vpn(MOVED + 1)), () -> kernel.batch.move(0));
             case "mprotect" ->
-                run(kernel.mprotect.mprotect(0, Ids.vpn(0), PAGES, Prot.RO, true), () -> kernel.batch.protect(0));
+                run(
+                        kernel.mprotect.mprotect(0, Ids.vpn(0), PAGES, Prot.RO, /* mte= */ true),
+                        () -> kernel.batch.protect(0));
             default -> throw new IllegalArgumentException(operation);
         };
     }

@@ -71,8 +71,8 @@ final class Region1G {
 
     /** Sets up the state that the operation needs. */
     void prepare(String path) {
-        side.mmap(0, 0, tagged, true);
-        side.mmap(0, tagged, pages - tagged, false);
+        side.mmap(0, 0, tagged, /* mte= */ true);
+        side.mmap(0, tagged, pages - tagged, /* mte= */ false);
         if (path.equals("populate")) {
             return;
         }
@@ -92,8 +92,8 @@ final class Region1G {
             case "exit" -> side.exit(1);
             case "munmap" -> side.munmap(0, 0, pages);
             case "mprotect" -> {
-                side.mprotect(0, 0, tagged, true);
-                side.mprotect(0, tagged, pages - tagged, false);
+                side.mprotect(0, 0, tagged, /* mte= */ true);
+                side.mprotect(0, tagged, pages - tagged, /* mte= */ false);
             }
             case "mremap" -> {
                 side.mremap(0, 0, tagged, pages);

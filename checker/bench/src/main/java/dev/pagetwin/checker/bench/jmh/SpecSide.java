@@ -35,7 +35,8 @@ import dev.pagetwin.spec.state.Va;
 /** The specification, step by step. */
 final class SpecSide implements Side {
     private static final int TAGS = 16;
-    private static final Profile PROFILE = new Profile(Profile.SaveAt.WRITEBACK, false, Profile.Device.SYNC);
+    private static final Profile PROFILE =
+            new Profile(Profile.SaveAt.WRITEBACK, /* slotCache= */ false, Profile.Device.SYNC);
 
     private Machine machine;
 
@@ -63,7 +64,7 @@ final class SpecSide implements Side {
     @Override
     public void populate(int mm, int va, int len, int page, int value) {
         for (int i = 0; i < len; i++) {
-            step(new Fault(MmId.of(mm), Va.of(va + i), true, Pfn.of(page + i)));
+            step(new Fault(MmId.of(mm), Va.of(va + i), /* write= */ true, Pfn.of(page + i)));
             step(new Store(MmId.of(mm), Va.of(va + i), value));
         }
     }
@@ -131,7 +132,7 @@ final class SpecSide implements Side {
             step(new Reclaim.AddToSwap(page, SlotId.of(slot + i)));
             step(new Reclaim.Unmap(MmId.of(mm), Va.of(va + i), Op.Alloc.OK, Op.Alloc.OK));
             step(new Reclaim.Writeback(page, Op.Alloc.OK));
-            step(new Reclaim.Drop(page, false));
+            step(new Reclaim.Drop(page, /* busy= */ false));
         }
     }
 
@@ -139,7 +140,7 @@ final class SpecSide implements Side {
     public void swapIn(int mm, int va, int len, int page) {
         for (int i = 0; i < len; i++) {
             step(new SwapIn.Lookup(MmId.of(mm), Va.of(va + i)));
-            step(new SwapIn.Read(MmId.of(mm), Pfn.of(page + i), true));
+            step(new SwapIn.Read(MmId.of(mm), Pfn.of(page + i), /* bypass= */ true));
             step(new SwapIn.Map(MmId.of(mm)));
         }
     }

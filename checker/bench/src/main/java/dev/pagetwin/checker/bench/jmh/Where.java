@@ -87,7 +87,7 @@ public final class Where {
     }
 
     private static long once(String path) {
-        Region1G region = new Region1G(FullSize.side("kernel", FullSize.PAGES), FullSize.PAGES, false);
+        Region1G region = new Region1G(FullSize.side("kernel", FullSize.PAGES), FullSize.PAGES, /* aged= */ false);
         region.prepare(path);
         long startNanos = System.nanoTime();
         region.run(path);

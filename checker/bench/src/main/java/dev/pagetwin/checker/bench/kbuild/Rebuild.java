@@ -19,8 +19,8 @@ final class Rebuild {
     public static void main(String[] arguments) throws Exception {
         KernelCache cache = KernelCache.at(Path.of(arguments[0]));
         Path tree = Path.of(arguments[1]);
-        Mirror mirror = new Mirror(null, Mirror.KEYRING, false);
-        Toolchain tools = new Setup(cache, mirror, System.err::println, doing -> {}, Stop.NEVER).toolchain();
+        Mirror mirror = new Mirror(null, Mirror.KEYRING, /* expired= */ false);
+        Toolchain tools = new Setup(cache, mirror, System.err::println, activity -> {}, Stop.NEVER).toolchain();
         Series series = SeriesReader.read(tree, arguments.length > 2 ? arguments[2] : null, System.in);
         long start = System.nanoTime();
         Progress log = (activity, done, total) ->

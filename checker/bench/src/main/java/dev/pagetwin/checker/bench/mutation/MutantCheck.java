@@ -199,10 +199,10 @@ interface MutantCheck {
     private static Killer large(ArchHooks design) {
         Bounds bounds = Presets.get("real").bounds();
         Geometry geometry = new Geometry(1, LARGE_PAGES, 2 * LARGE_PAGES, LARGE_PAGES, bounds.granules());
-        Kernel kernel = new Kernel(geometry, new Tuning(true, true), design);
+        Kernel kernel = new Kernel(geometry, new Tuning(/* slotCache= */ true, /* syncDevice= */ true), design);
         // The length of a run of equal tags varies by page.
         TagPattern tags = (page, granule) -> (page + granule / (1 + page % bounds.granules())) & 15;
-        boolean agrees = kernel.mmap.mmap(0, 0, LARGE_PAGES, Prot.RW, true) == ResultCode.OK
+        boolean agrees = kernel.mmap.mmap(0, 0, LARGE_PAGES, Prot.RW, /* mte= */ true) == ResultCode.OK
                 && kernel.bulk().populate(0, 0, LARGE_PAGES, 0, 1) == ResultCode.OK
                 && kernel.bulk().setTags(0, 0, LARGE_PAGES, tags) == ResultCode.OK
                 && kernel.bulk().swapOut(0, 0, LARGE_PAGES, 0) == ResultCode.OK
@@ -218,7 +218,7 @@ interface MutantCheck {
 
     private static Killer search(Preset preset) throws IOException {
         Options options = Options.defaults().withWorkers(1);
-        ExplorationResult explored = Exploration.of(Question.all(preset, Reference.MTE, true), options);
+        ExplorationResult explored = Exploration.of(Question.all(preset, Reference.MTE, /* symmetry= */ true), options);
         boolean holds = explored.isExhausted()
                 && explored.stuck() == 0
                 && explored.operationsNeverTaken().isEmpty();

@@ -32,7 +32,7 @@ public final class SetupOptions {
 
     /** {@code say} gets a line for each item that is fetched or built. */
     public Setup setup(KernelCache cache, Consumer<String> say, Progress progress, Stop stop) {
-        Setup setup = new Setup(cache, mirror(), say, doing -> progress.at(doing, 0, 0), stop);
+        Setup setup = new Setup(cache, mirror(), say, activity -> progress.at(activity, 0, 0), stop);
         return unconfined ? setup.withoutSandbox() : setup;
     }
 }

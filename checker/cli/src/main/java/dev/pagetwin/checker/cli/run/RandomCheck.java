@@ -78,7 +78,8 @@ public final class RandomCheck {
             boolean verbose,
             boolean races,
             @Nullable Remote remote) {
-        public static final Settings DEFAULT = new Settings(List.of(), null, null, false, false, null);
+        public static final Settings DEFAULT =
+                new Settings(List.of(), null, null, /* verbose= */ false, /* races= */ false, null);
     }
 
     private record Searched(List<PresetRow> rows, Coverage coverage, RandomSearch.@Nullable Found found) {}

@@ -27,7 +27,12 @@ public record Token(String text, int line, int end, boolean directive, boolean f
             String text = matcher.group();
             if (text.equals(END)) {
                 if (tokens.size() > start && (directive || assembly)) {
-                    tokens.add(new Token(END, tokens.get(tokens.size() - 1).line, matcher.end(), directive, false));
+                    tokens.add(new Token(
+                            END,
+                            tokens.get(tokens.size() - 1).line,
+                            matcher.end(),
+                            directive,
+                            /* firstColumn= */ false));
                 }
                 start = tokens.size();
                 directive = false;

@@ -53,12 +53,12 @@ public final class Table {
         int next = 1;
         do {
             int[] widths = new int[headings.size()];
-            widths[0] = width(0, false);
-            int room = Wrap.WIDTH - width(0, true);
+            widths[0] = width(0, /* word= */ false);
+            int room = Wrap.WIDTH - width(0, /* word= */ true);
             int from = next;
-            while (next < widths.length && (next == from || room >= GAP.length() + width(next, true))) {
-                widths[next] = width(next, false);
-                room -= GAP.length() + width(next++, true);
+            while (next < widths.length && (next == from || room >= GAP.length() + width(next, /* word= */ true))) {
+                widths[next] = width(next, /* word= */ false);
+                room -= GAP.length() + width(next++, /* word= */ true);
             }
             narrow(widths);
             if (from > 1) {
@@ -82,7 +82,7 @@ public final class Table {
                 over--) {
             int widest = -1;
             for (int i = 0; i < widths.length; i++) {
-                if (widths[i] > width(i, true) && (widest < 0 || widths[i] > widths[widest])) {
+                if (widths[i] > width(i, /* word= */ true) && (widest < 0 || widths[i] > widths[widest])) {
                     widest = i;
                 }
             }
@@ -146,8 +146,8 @@ public final class Table {
                 continue;
             }
             String indent = "";
-            for (String each : cell.split(" ")) {
-                widest = Math.max(widest, indent.length() + each.length());
+            for (String token : cell.split(" ")) {
+                widest = Math.max(widest, indent.length() + token.length());
                 indent = column == 0 ? INDENT : "";
             }
         }

@@ -16,7 +16,7 @@ import java.util.stream.Collectors;
  * @param recording whether this run creates the baseline, and so accepts every failure
  */
 public record Baseline(Set<String> signatures, boolean recording) {
-    public static final Baseline NONE = new Baseline(Set.of(), false);
+    public static final Baseline NONE = new Baseline(Set.of(), /* recording= */ false);
 
     private static final Pattern CONFLICT_MARKER = Pattern.compile("(<{7,}|={7,}|>{7,}|\\|{7,})( .*)?");
 
@@ -37,7 +37,7 @@ public record Baseline(Set<String> signatures, boolean recording) {
      */
     public static Baseline read(Path file, Consumer<String> check) {
         if (!Files.exists(file)) {
-            return new Baseline(Set.of(), true);
+            return new Baseline(Set.of(), /* recording= */ true);
         }
         Set<String> signatures = new HashSet<>();
         List<String> lines = linesOf(file);
@@ -58,7 +58,7 @@ public record Baseline(Set<String> signatures, boolean recording) {
             }
             signatures.add(line);
         }
-        return new Baseline(signatures, false);
+        return new Baseline(signatures, /* recording= */ false);
     }
 
     private static List<String> linesOf(Path file) {

@@ -27,7 +27,7 @@ public record RunResult(
             String conclusion,
             @Nullable Record json,
             @Nullable UnaryOperator<String> html) {
-        this(tests, summary, conclusion, json, html, false);
+        this(tests, summary, conclusion, json, html, /* worstFirst= */ false);
     }
 
     public RunResult(List<TestResult> tests, List<String> summary) {

@@ -34,7 +34,7 @@ public record TestResult(
 
     /** A result whose signature is its name and message. */
     public static TestResult of(String name, Verdict verdict, String message) {
-        return new TestResult(name, verdict, message, name + ": " + message, "", null, null, null, false);
+        return new TestResult(name, verdict, message, name + ": " + message, "", null, null, null, /* known= */ false);
     }
 
     public TestResult withName(String name) {
@@ -63,7 +63,8 @@ public record TestResult(
 
     /** Marks this failure as expected. */
     public TestResult asKnown() {
-        return new TestResult(name, verdict, message, signature, detail, counterexample, location, html, true);
+        return new TestResult(
+                name, verdict, message, signature, detail, counterexample, location, html, /* known= */ true);
     }
 
     public boolean isNewFailure() {

@@ -92,7 +92,9 @@ public final class LineProbes {
                 number = String.valueOf(file.group(1));
             } else if (loc.matches() && number.equals(loc.group(1)) && !"0".equals(loc.group(2))) {
                 int next = start + Integer.parseInt(String.valueOf(loc.group(2))) - 1;
-                pendingLine = next == now ? pendingLine : next;
+                if (next != now) {
+                    pendingLine = next;
+                }
                 now = next;
             } else if (pendingLine >= 0 && INSTRUCTION.matcher(line).matches()) {
                 marked.append(call(pendingLine));

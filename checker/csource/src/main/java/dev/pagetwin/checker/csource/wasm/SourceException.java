@@ -14,7 +14,7 @@ public final class SourceException extends Exception {
     }
 
     public SourceException(List<String> lines) {
-        this(lines, false);
+        this(lines, /* limit= */ false);
     }
 
     public SourceException(List<String> lines, boolean limit) {

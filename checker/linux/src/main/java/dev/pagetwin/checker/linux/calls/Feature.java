@@ -115,7 +115,9 @@ public record Feature(String text, String probe, String counter, Predicate<Use> 
     }
 
     public Feature {
-        probe = probe.startsWith("setup") ? probe : "setup; " + probe;
+        if (!probe.startsWith("setup")) {
+            probe = "setup; " + probe;
+        }
     }
 
     private static Feature of(String text, String probe, Predicate<Use> needed) {

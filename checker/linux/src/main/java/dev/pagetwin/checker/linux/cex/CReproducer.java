@@ -140,7 +140,7 @@ public final class CReproducer {
                 || cex.ops().stream().anyMatch(Ptrace.Peek.class::isInstance)) {
             throw new Untranslatable("it could expose another owner's data or tags");
         }
-        Capabilities kernel = new Capabilities("", 4096, Map.of(), true);
+        Capabilities kernel = new Capabilities("", 4096, Map.of(), /* countsSlabs= */ true);
         Program program = Translator.translate(cex, kernel);
         List<String> broken = cex.divergence().broken();
         boolean leaks = broken.stream().anyMatch(StepReplay.LEAKS::contains);
@@ -163,7 +163,7 @@ public final class CReproducer {
                         Expectations.of(program),
                         counters,
                         blindSpot,
-                        false,
+                        /* dies= */ false,
                         List.of()),
                 notes);
     }

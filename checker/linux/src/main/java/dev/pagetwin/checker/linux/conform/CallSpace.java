@@ -53,7 +53,7 @@ public record CallSpace(String name, Program start, List<Call> calls, int depth)
     /** A model that does not run out of frames or slots. A freed slot belongs to no page, so the slot cache is off. */
     Bounds bounds() {
         Profile.Device device = asynchronous() ? Profile.Device.ASYNC : Profile.Device.SYNC;
-        Profile profile = new Profile(Profile.SaveAt.WRITEBACK, false, device);
+        Profile profile = new Profile(Profile.SaveAt.WRITEBACK, /* slotCache= */ false, device);
         int ample = 2 * PROCESSES * pages();
         return new Bounds(PROCESSES, pages(), ample, ample, 1, 2, 2, profile)
                 .withOffsets(pages())

@@ -63,21 +63,23 @@ record CallSteps(Call call, boolean pmd) {
         Va va = Va.of(call.va());
         int len = call.len();
         return switch (call.type()) {
-            case LOAD, LDG, PTRACE_PEEK -> fault(now, va, false);
-            case POPULATE_READ -> eachPage(now, (next, page) -> fault(next, page, false));
+            case LOAD, LDG, PTRACE_PEEK -> fault(now, va, /* write= */ false);
+            case POPULATE_READ -> eachPage(now, (next, page) -> fault(next, page, /* write= */ false));
             case STORE ->
                 eachPage(
                         now,
-                        (next, page) -> fault(next, page, true).attempt(Store.class, mm, page, call.get(Arg.DATA)));
+                        (next, page) -> fault(next, page, /* write= */ true)
+                                .attempt(Store.class, mm, page, call.get(Arg.DATA)));
             case STG ->
                 eachPage(
                         now,
-                        (next, page) -> fault(next, page, true).attempt(Stg.class, mm, page, 0, call.get(Arg.TAG)));
+                        (next, page) -> fault(next, page, /* write= */ true)
+                                .attempt(Stg.class, mm, page, 0, call.get(Arg.TAG)));
             case PTRACE_POKE ->
-                fault(now, va, true)
+                fault(now, va, /* write= */ true)
                         .attempt(Ptrace.Poke.class, mm, va, 0, call.get(Arg.TAG))
                         .attempt(Ptrace.Finish.class, mm);
-            case PIN -> fault(now, va, true).attempt(Pin.class, mm, va, true);
+            case PIN -> fault(now, va, /* write= */ true).attempt(Pin.class, mm, va, true);
             case UNPIN -> now.repeat(Unpin.class, mm);
             case MMAP -> mmap(now.attempt(Munmap.class, mm, va, len).repeat(Zap.class, mm), va);
             case MUNMAP -> now.attempt(Munmap.class, mm, va, len).repeat(Zap.class, mm);
@@ -121,14 +123,14 @@ record CallSteps(Call call, boolean pmd) {
                                 (next, folio) ->
                                         next.or(FolioSteps.migrate(next, folio).take(Migrate.Finish.class, folio)));
             case SOFT_OFFLINE ->
-                fault(now, va, false)
+                fault(now, va, /* write= */ false)
                         .forEach(
                                 this::folios,
                                 (next, folio) -> FolioSteps.migrate(next, folio)
                                         .attempt(SoftOffline.class, folio)
                                         .attempt(Migrate.Finish.class, folio));
             case COLLAPSE ->
-                now.or(eachPage(now, (next, page) -> fault(next, page, false))
+                now.or(eachPage(now, (next, page) -> fault(next, page, /* write= */ false))
                         .take(Collapse.class, mm, va)
                         .take(Collapse.Copy.class, mm)
                         .take(Collapse.Install.class, mm));

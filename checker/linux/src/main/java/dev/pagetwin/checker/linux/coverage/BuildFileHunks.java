@@ -43,7 +43,8 @@ final class BuildFileHunks {
         }
         if (RUST_OR_DEVICE_TREE.matcher(change.path()).matches()
                 && !change.after().isEmpty()) {
-            return HunkProbes.ofDeletion(change, hunk, new Site(Math.max(1, hunk.newStart()), Probe.FILE, false));
+            return HunkProbes.ofDeletion(
+                    change, hunk, new Site(Math.max(1, hunk.newStart()), Probe.FILE, /* folded= */ false));
         }
         if (!MAKEFILE.matcher(change.path()).matches()) {
             return HunkProbes.withoutCode(change, hunk);
@@ -52,10 +53,10 @@ final class BuildFileHunks {
         for (int line = hunk.newFirst(); line <= hunk.newLast(); line++) {
             Probe probe = makefileLine(after.get(line - 1), oldWords(hunk));
             if (!probe.equals(Probe.NO_CODE)) {
-                sites.add(new Site(line, probe, false));
+                sites.add(new Site(line, probe, /* folded= */ false));
             }
         }
-        return new HunkProbes(change, hunk, sites, false);
+        return new HunkProbes(change, hunk, sites, /* deletion= */ false);
     }
 
     /** A line counts by the objects that it adds, else by those that it names. Compiler flags count by the directory. */

@@ -43,7 +43,7 @@ public record ChangedLine(String path, int number, String function, Status statu
     }
 
     ChangedLine asDeleted() {
-        return new ChangedLine(path, number, function, status, reason, true);
+        return new ChangedLine(path, number, function, status, reason, /* deleted= */ true);
     }
 
     /** The path, marked if the line is one of the base. */

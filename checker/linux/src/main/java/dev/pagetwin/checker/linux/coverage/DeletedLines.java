@@ -86,7 +86,7 @@ public final class DeletedLines {
                 i < ordered.size() && !missed.isEmpty() && !context.stop().requested();
                 i++) {
             context.progress().at("running the deleted lines on the base", i, ordered.size());
-            base.run(List.of(), ordered.get(i), false);
+            base.run(List.of(), ordered.get(i), /* profile= */ false);
             executed.or(base.coverage());
             if (missed.intersects(executed)) {
                 missed = missed(executed);

@@ -18,11 +18,12 @@ record HunkProbes(Series.FileChange file, Series.Hunk hunk, List<Site> sites, bo
     record Site(int line, Probe probe, boolean folded) {}
 
     static HunkProbes withoutCode(Series.FileChange file, Series.Hunk hunk) {
-        return new HunkProbes(file, hunk, List.of(), false);
+        return new HunkProbes(file, hunk, List.of(), /* deletion= */ false);
     }
 
     static HunkProbes ofDeletion(Series.FileChange file, Series.Hunk hunk, Site around) {
-        return new HunkProbes(file, hunk, around.probe.equals(Probe.NO_CODE) ? List.of() : List.of(around), true);
+        return new HunkProbes(
+                file, hunk, around.probe.equals(Probe.NO_CODE) ? List.of() : List.of(around), /* deletion= */ true);
     }
 
     String path() {

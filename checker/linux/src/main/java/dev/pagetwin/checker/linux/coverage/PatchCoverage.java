@@ -194,7 +194,7 @@ public final class PatchCoverage {
         String function =
                 tree.functionAt(path, site.line()).map(SourceFunction::name).orElse("");
         Status ifReached = site.folded() ? Status.FOLDED : Status.RAN;
-        ChangedLine line = new ChangedLine(path, site.line(), function, ifReached, Reason.NONE, false);
+        ChangedLine line = new ChangedLine(path, site.line(), function, ifReached, Reason.NONE, /* deleted= */ false);
         if (!site.probe().built()) {
             return line.notRun(whyAbsent(path, site));
         }

@@ -72,7 +72,10 @@ final class Probes {
         }
         boolean introducesNext = unit.is(Kind.LABEL) || unit.words().equals(List.of("else"));
         return neighbour(
-                file, introducesNext && index + 1 < file.units().size() ? index + 1 : index, unit.first(), false);
+                file,
+                introducesNext && index + 1 < file.units().size() ? index + 1 : index,
+                unit.first(),
+                /* deletion= */ false);
     }
 
     /** A directive counts by the code that it lets in. */
@@ -164,7 +167,7 @@ final class Probes {
                 return unit(file, i);
             }
             if (unit.depth() > 0) {
-                return neighbour(file, emptiedBranch(file.units(), i), line, true);
+                return neighbour(file, emptiedBranch(file.units(), i), line, /* deletion= */ true);
             }
             if (unit.is(Kind.SIGNATURE)) {
                 break;

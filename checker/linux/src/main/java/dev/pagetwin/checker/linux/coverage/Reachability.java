@@ -72,7 +72,7 @@ final class Reachability {
         boolean reaches(SourceFunction function) {
             Set<Integer> code = table.instructions(function);
             return code.isEmpty()
-                    ? used(function.name(), tree.file(function.path()), function.local(), false)
+                    ? used(function.name(), tree.file(function.path()), function.local(), /* referenced= */ false)
                     : reaches(code);
         }
 
@@ -126,7 +126,8 @@ final class Reachability {
                     .flatMap(path -> tree.file(path).functions().stream())
                     .filter(function -> function.name().equals(node.name))
                     .findFirst()
-                    .map(function -> used(node.name, tree.file(function.path()), function.local(), true))
+                    .map(function ->
+                            used(node.name, tree.file(function.path()), function.local(), /* referenced= */ true))
                     .orElse(true);
         }
 
@@ -177,7 +178,7 @@ final class Reachability {
             boolean local = file.path().endsWith(".c") && user.words().contains("static");
             return file.functionAt(user.first())
                     .map(this::reaches)
-                    .orElseGet(() -> user.name().isEmpty() || used(user.name(), file, local, true));
+                    .orElseGet(() -> user.name().isEmpty() || used(user.name(), file, local, /* referenced= */ true));
         }
     }
 

@@ -99,7 +99,7 @@ final class SourceHunks {
             sites.removeIf(site -> site.probe().equals(Probe.OPTIMISED) && onlyIndented(hunk, site.line()));
         }
         if (!sites.isEmpty()) {
-            return new HunkProbes(change, hunk, sites, false);
+            return new HunkProbes(change, hunk, sites, /* deletion= */ false);
         }
         Site around = site(hunk.newFirst(), built ? aroundDeletion(hunk) : probes.unbuiltFile(after.path()));
         return HunkProbes.ofDeletion(change, hunk, new Site(deletionLine(hunk), around.probe(), around.folded()));
@@ -150,7 +150,9 @@ final class SourceHunks {
 
     private Site site(int line, Probe probe) {
         Probe condition = probe.equals(Probe.OPTIMISED) ? probes.folded(after, line) : Probe.NO_CODE;
-        return condition.built() ? new Site(line, condition, true) : new Site(line, probe, false);
+        return condition.built()
+                ? new Site(line, condition, /* folded= */ true)
+                : new Site(line, probe, /* folded= */ false);
     }
 
     /** The line before a deletion, unless that is the condition of its block, which runs whether or not the block does. */

@@ -28,10 +28,10 @@ final class CallTree {
     static CallTree of(List<List<String>> patched, List<List<String>> base) {
         CallTree root = new CallTree("");
         for (List<String> stack : patched) {
-            root.nodeOf(stack, false).patchedCount++;
+            root.nodeOf(stack, /* onBase= */ false).patchedCount++;
         }
         for (List<String> stack : base) {
-            root.nodeOf(stack, true).baseCount++;
+            root.nodeOf(stack, /* onBase= */ true).baseCount++;
         }
         root.callees.sort(Comparator.comparing(CallTree::isElsewhere));
         return root;
@@ -88,7 +88,7 @@ final class CallTree {
      */
     @Nullable
     String firstDifference(Set<String> changedFunctions) {
-        return firstDifference(changedFunctions, false);
+        return firstDifference(changedFunctions, /* belowChange= */ false);
     }
 
     private @Nullable String firstDifference(Set<String> changedFunctions, boolean belowChange) {

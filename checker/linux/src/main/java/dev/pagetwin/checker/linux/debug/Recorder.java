@@ -83,8 +83,9 @@ public final class Recorder {
     public Set<Integer> functions(List<Program> programs) {
         Program last = last(programs);
         BitSet executed = new BitSet();
-        if (runEarlier(runner, programs) && runner.vm().runTo(last, 0, false).end() == Trace.End.PAUSED) {
-            runner.vm().run(last, false).addCoverageTo(executed);
+        if (runEarlier(runner, programs)
+                && runner.vm().runTo(last, 0, /* profile= */ false).end() == Trace.End.PAUSED) {
+            runner.vm().run(last, /* profile= */ false).addCoverageTo(executed);
         }
         return names.keySet().stream().filter(executed::get).collect(Collectors.toSet());
     }
@@ -93,7 +94,7 @@ public final class Recorder {
     static boolean runEarlier(Runner runner, List<Program> programs) {
         runner.reset(programs.get(0).setup());
         for (Program earlier : programs.subList(0, programs.size() - 1)) {
-            if (runner.next(earlier, false).crashed()) {
+            if (runner.next(earlier, /* profile= */ false).crashed()) {
                 return false;
             }
         }

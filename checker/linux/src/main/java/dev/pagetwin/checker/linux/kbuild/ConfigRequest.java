@@ -50,7 +50,7 @@ record ConfigRequest(String origin, Map<String, String> user, boolean full, Debu
      */
     static ConfigRequest read(@Nullable Path file, DebugOptions debug) {
         if (file == null) {
-            return new ConfigRequest("default config", Map.of(), false, debug, List.of());
+            return new ConfigRequest("default config", Map.of(), /* full= */ false, debug, List.of());
         }
         try {
             String text = file.equals(ANDROID) ? KernelConfig.android() : new String(Files.readAllBytes(file), UTF_8);

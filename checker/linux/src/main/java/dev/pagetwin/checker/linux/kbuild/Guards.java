@@ -154,8 +154,8 @@ public final class Guards {
             String text = tree.apply(directory + "Kbuild") + "\n" + tree.apply(directory + "Makefile");
             List<String> lines =
                     text.replace("\\\n", " ").lines().map(String::strip).toList();
-            guards.add(ofEntry(lines, object.substring(directory.length()), true));
-            guards.add(ofEntry(lines, part + "/", false));
+            guards.add(ofEntry(lines, object.substring(directory.length()), /* mayBePart= */ true));
+            guards.add(ofEntry(lines, part + "/", /* mayBePart= */ false));
             directory += part + "/";
         }
         return new Formula.All(guards);
@@ -184,7 +184,7 @@ public final class Guards {
                 list = String.valueOf(rule.group("list"));
                 List<Formula> conditions = new ArrayList<>(open);
                 conditions.add(optionsIn(String.valueOf(rule.group("condition")), true));
-                conditions.add(mayBePart ? ofEntry(makefile, list + ".o", false) : Formula.TRUE);
+                conditions.add(mayBePart ? ofEntry(makefile, list + ".o", /* mayBePart= */ false) : Formula.TRUE);
                 rules.add(new Formula.All(conditions));
             } else if (rule.matches() && list.equals(rule.group("list")) && ":=".equals(rule.group("operator"))) {
                 // The option replaces the list, as CONFIG_MMU does that with nommu.o.

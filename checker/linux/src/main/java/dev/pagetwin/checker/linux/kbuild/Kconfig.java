@@ -133,11 +133,11 @@ public final class Kconfig {
         }
         if (keyword.equals("select")) {
             properties("CONFIG_" + value)
-                    .add(new Property(false, List.of(name.replace("CONFIG_", ""), condition), List.of()));
+                    .add(new Property(/* prompt= */ false, List.of(name.replace("CONFIG_", ""), condition), List.of()));
         } else if (keyword.startsWith("def")) {
-            properties(name).add(new Property(false, List.of(value, condition), dependencies));
+            properties(name).add(new Property(/* prompt= */ false, List.of(value, condition), dependencies));
         } else if (!value.isEmpty() && List.of("bool", "tristate", "prompt").contains(keyword)) {
-            properties(name).add(new Property(true, List.of(condition), dependencies));
+            properties(name).add(new Property(/* prompt= */ true, List.of(condition), dependencies));
         }
     }
 
@@ -244,9 +244,9 @@ public final class Kconfig {
             return Optional.empty();
         }
         Optional<Set<String>> forPrompt =
-                anyProperty(option, true).solve(literal -> switchesFor(literal, known, allowed));
+                anyProperty(option, /* prompt= */ true).solve(literal -> switchesFor(literal, known, allowed));
         if (forPrompt.isEmpty()) {
-            return anyProperty(option, false).solve(literal -> switchesFor(literal, known, allowed));
+            return anyProperty(option, /* prompt= */ false).solve(literal -> switchesFor(literal, known, allowed));
         }
         Set<String> options = new HashSet<>(forPrompt.get());
         options.add(option);

@@ -45,7 +45,7 @@ final class UnsteadyFacts {
     private void runDisturbed(Disturbance disturbance) {
         List<Program> earlier = List.of(disturbance.earlier(program.setup()));
         for (Seen kernel : kernels) {
-            add(kernel, kernel.runner.run(earlier, disturbance.delay(program), false));
+            add(kernel, kernel.runner.run(earlier, disturbance.delay(program), /* profile= */ false));
         }
     }
 

@@ -111,7 +111,7 @@ public final class FeatureProbe {
     private static @Nullable Reason runProbe(Program probe, String event, Runner runner) {
         runner.reset(probe.setup());
         String before = vmstatLine(runner, event);
-        Outcome outcome = runner.next(probe, false);
+        Outcome outcome = runner.next(probe, /* profile= */ false);
         for (int number = 0; number <= probe.calls().size(); number++) {
             Trace.Completion completion = outcome.trace().completion(number);
             Call call = number == 0 ? probe.setup() : probe.calls().get(number - 1);

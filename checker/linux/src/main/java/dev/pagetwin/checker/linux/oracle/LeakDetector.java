@@ -98,7 +98,7 @@ final class LeakDetector {
         Usage before = usageWhenIdle(plainSetup(firstSetup));
         runner.reset(firstSetup);
         for (Program program : programs) {
-            Reading reading = runner.next(program, false).crashed() ? null : readAfter(program.setup());
+            Reading reading = runner.next(program, /* profile= */ false).crashed() ? null : readAfter(program.setup());
             if (reading == null || reading.crash() != null) {
                 suspects.add(program);
                 break;
@@ -157,7 +157,7 @@ final class LeakDetector {
         }
         for (Program program : programs) {
             history.add(program);
-            Outcome outcome = runner.next(program, false);
+            Outcome outcome = runner.next(program, /* profile= */ false);
             if (outcome.crashed()) {
                 return new Reading(Usage.NONE, outcome.failure(), history);
             }

@@ -64,7 +64,7 @@ public record Outcome(
 
     /** The first failure of a call's results, even if a broken rule or a wrong PTE came before it; or null. */
     public @Nullable Failure observed(int pageSize) {
-        return new CallJudge(program, trace, pageSize, new HashMap<>(), false)
+        return new CallJudge(program, trace, pageSize, new HashMap<>(), /* checksPageTables= */ false)
                 .judge()
                 .failure();
     }

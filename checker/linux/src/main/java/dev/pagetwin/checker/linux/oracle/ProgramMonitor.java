@@ -116,14 +116,14 @@ public final class ProgramMonitor {
     private long runOnce(int delay) {
         long limit = instructions + budget;
         output.setLength(0);
-        Trace.Completion end = judge(runner.vm().execute(delay), false);
+        Trace.Completion end = judge(runner.vm().execute(delay), /* last= */ false);
         while (end == null && passes()) {
             if (instructions > limit) {
                 unfinished = String.format(Locale.ROOT, "%,d instructions", budget);
             } else if (output.length() > MAX_OUTPUT) {
                 unfinished = (MAX_OUTPUT >> 20) + " MB of output";
             } else {
-                end = judge(runner.vm().proceed(), false);
+                end = judge(runner.vm().proceed(), /* last= */ false);
             }
         }
         if (end != null && end.seen().result() < 0) {
@@ -132,7 +132,7 @@ public final class ProgramMonitor {
         if (passes()) {
             Trace settling = runner.vm().settle();
             settlingConsole = settling.console();
-            judge(settling, true);
+            judge(settling, /* last= */ true);
         }
         return end == null ? -1 : end.seen().result();
     }

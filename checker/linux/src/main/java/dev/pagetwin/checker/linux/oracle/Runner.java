@@ -202,11 +202,11 @@ public final class Runner implements AutoCloseable {
             return known;
         }
         reset(program.setup());
-        Outcome before = earlier == null ? null : next(earlier, false);
+        Outcome before = earlier == null ? null : next(earlier, /* profile= */ false);
         if (before != null && (before.crashed() || crashOutsideCalls(vm().settle()) != null)) {
             return before;
         }
-        Outcome outcome = resume(program, false);
+        Outcome outcome = resume(program, /* unchecked= */ false);
         if (outcome.paused()) {
             vm().save();
             paused = earlier == null ? outcome : null;
@@ -222,7 +222,7 @@ public final class Runner implements AutoCloseable {
      * @throws GuestException if QEMU fails
      */
     public Outcome resume(Program program, boolean unchecked) {
-        Trace trace = vm().runTo(program, program.calls().size(), false);
+        Trace trace = vm().runTo(program, program.calls().size(), /* profile= */ false);
         return judge(unchecked ? program.unchecked() : program, trace);
     }
 
@@ -233,7 +233,7 @@ public final class Runner implements AutoCloseable {
      * @throws GuestException if QEMU fails
      */
     public Outcome profile(Program program) {
-        Trace trace = vm().runTo(program, program.calls().size(), true);
+        Trace trace = vm().runTo(program, program.calls().size(), /* profile= */ true);
         return judge(program.unchecked(), trace);
     }
 
@@ -268,7 +268,7 @@ public final class Runner implements AutoCloseable {
      * @throws GuestException if QEMU fails
      */
     public Outcome run(Program program) {
-        return run(List.of(), program, false);
+        return run(List.of(), program, /* profile= */ false);
     }
 
     /**
@@ -283,7 +283,7 @@ public final class Runner implements AutoCloseable {
         } else {
             reset(program.setup());
             for (Program before : earlier) {
-                Outcome outcome = next(before, false);
+                Outcome outcome = next(before, /* profile= */ false);
                 if (outcome.crashed()) {
                     return outcome;
                 }
@@ -317,7 +317,7 @@ public final class Runner implements AutoCloseable {
     public Outcome check(List<Program> earlier, Program program, int readings) {
         List<Program> programs =
                 Stream.concat(earlier.stream(), Stream.of(program)).toList();
-        Outcome outcome = run(earlier, program, false);
+        Outcome outcome = run(earlier, program, /* profile= */ false);
         if (outcome.crashed()) {
             return outcome;
         }
@@ -349,7 +349,7 @@ public final class Runner implements AutoCloseable {
         reset(programs.get(0).setup());
         BitSet executed = (BitSet) vm().bootTrace().coverage().clone();
         for (Program program : programs) {
-            Outcome outcome = next(program, false);
+            Outcome outcome = next(program, /* profile= */ false);
             executed.or(outcome.trace().coverage());
             if (outcome.crashed()) {
                 return executed;
@@ -422,7 +422,7 @@ public final class Runner implements AutoCloseable {
     /** Applies a setup that undoes the last program's settings, lets the kernel settle, and reads its counters. */
     Reading readCounters(Call plainSetup) {
         cost += READING_COST;
-        Outcome undone = next(new Program(plainSetup, List.of()), false);
+        Outcome undone = next(new Program(plainSetup, List.of()), /* profile= */ false);
         if (undone.crashed()) {
             return new Reading(Usage.NONE, undone.failure());
         }

@@ -78,7 +78,8 @@ final class StateAbstraction {
                 // The two pages are one folio of order 1, or two of order 0.
                 machine = machine.withFolio(Pfn.of(i), Folio.of(2 - mapping.blockFolios()));
             }
-            machine = machine.withPte(MM, Va.of(i), new Pte.Present(Pfn.of(i), Prot.RO, false, false));
+            machine = machine.withPte(
+                    MM, Va.of(i), new Pte.Present(Pfn.of(i), Prot.RO, /* tagged= */ false, /* dirty= */ false));
         }
         return machine.withMm(MM, machine.mm(MM).withLeaf(Va.of(0), new Leaf(1)));
     }
@@ -96,7 +97,9 @@ final class StateAbstraction {
         } else if (frame.is(Flag.PINNED)) {
             Mm mm = machine.mm(MM);
             machine = machine.withMm(
-                    MM, mm.withPins(mm.pins().with(Va.of(id.index()), new PinnedPage(id, false, false))));
+                    MM,
+                    mm.withPins(mm.pins()
+                            .with(Va.of(id.index()), new PinnedPage(id, /* write= */ false, /* placed= */ false))));
         }
     }
 
@@ -136,7 +139,7 @@ final class StateAbstraction {
         if (bits != null && bits.user()) {
             prot = bits.writable() ? Prot.RW : Prot.RO;
         }
-        return new Pte.Present(page, prot, bits != null && bits.tagged(), false);
+        return new Pte.Present(page, prot, bits != null && bits.tagged(), /* dirty= */ false);
     }
 
     private SlotId slot(long entry) {

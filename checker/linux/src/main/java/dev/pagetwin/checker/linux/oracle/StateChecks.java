@@ -171,7 +171,8 @@ public record StateChecks(
     }
 
     private static List<HardwareEvent> blocks(GuestState guest) {
-        HardwareEvent.Translation contiguous = new HardwareEvent.Translation(Pfn.of(0), true, false, false, false);
+        HardwareEvent.Translation contiguous = new HardwareEvent.Translation(
+                Pfn.of(0), /* contiguous= */ true, /* writable= */ false, /* writes= */ false, /* tagged= */ false);
         return guest.mappings().stream()
                 .filter(mapping -> mapping.blockFolios() > 0 && !mapping.pmd())
                 .<HardwareEvent>map(mapping -> new HardwareEvent.BlockAfterStep(

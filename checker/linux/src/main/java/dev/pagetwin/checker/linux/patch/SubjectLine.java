@@ -24,7 +24,7 @@ record SubjectLine(String text, String title, Revision revision, int number, int
     }
 
     static SubjectLine untagged(String name) {
-        return new SubjectLine(name, name, new Revision(false, 1, false), 1, 0);
+        return new SubjectLine(name, name, new Revision(/* rfc= */ false, 1, /* resend= */ false), 1, 0);
     }
 
     static SubjectLine of(String text) {

@@ -197,7 +197,7 @@ final class MainFunction {
 
     private void checkAccess(Call call, Mismatch wrong) throws NoShortForm {
         if (wrong.page() > 0) {
-            addCall(call.with(Arg.LEN, wrong.page()), true);
+            addCall(call.with(Arg.LEN, wrong.page()), /* succeeds= */ true);
         }
         Call last = call.with(Arg.VA, call.va() + wrong.page()).with(Arg.LEN, 1);
         Fault[] faults = Fault.values();
@@ -207,7 +207,7 @@ final class MainFunction {
             expect(expression(read.with(Arg.GRANULE, wrong.granule())), tags ? "tag" : "data", wrong.allowed());
         } else if (INSTRUCTIONS.contains(call.type())) {
             add("caught = 0;");
-            addCall(last, true);
+            addCall(last, /* succeeds= */ true);
             conclude(
                     "caught",
                     "signal",

@@ -149,8 +149,12 @@ final class DeclarationBuilder {
         if (symbol == '(' || symbol == '[' || symbol == '{') {
             depth++;
         } else if (symbol == ')' || symbol == ']' || symbol == '}') {
-            attributeDepth = depth == attributeDepth ? OUTSIDE : attributeDepth;
-            asmDepth = depth == asmDepth ? OUTSIDE : asmDepth;
+            if (depth == attributeDepth) {
+                attributeDepth = OUTSIDE;
+            }
+            if (depth == asmDepth) {
+                asmDepth = OUTSIDE;
+            }
             depth--;
         }
         return depth == 0 && (symbol == ';' || symbol == '}' && isFunctionDefinition());

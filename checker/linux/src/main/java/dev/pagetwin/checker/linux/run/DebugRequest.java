@@ -14,7 +14,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param gdb null for no stop
  */
 public record DebugRequest(boolean trace, DebugRequest.@Nullable Gdb gdb) {
-    public static final DebugRequest NONE = new DebugRequest(false, null);
+    public static final DebugRequest NONE = new DebugRequest(/* trace= */ false, null);
 
     /** The help of {@code --trace}. */
     public static final String TRACE = "Show the mm functions that each call enters, and where base and patch diverge.";

@@ -18,7 +18,7 @@ import java.util.Map;
 public record ExploreRequest(int depth, List<String> states) {
     /** @throws BadInput if a value does not exist, or no kernel could have a state. */
     public ExploreRequest {
-        startsIn(states, new StartStates(new Capabilities("", 4096, Map.of(), true)), "");
+        startsIn(states, new StartStates(new Capabilities("", 4096, Map.of(), /* countsSlabs= */ true)), "");
     }
 
     List<StartState> starts(StartStates valid, Dice dice) {

@@ -186,8 +186,8 @@ final class KernelSearch {
                 ? index.redundant(names(inputs), this::isChanged)
                 : Set.of();
         List<String> changedFiles = tree == null ? List.of() : tree.kernels.changedFiles();
-        SearchPlan plan =
-                new SearchPlan(new Corpus(kernels, false), starts, seedTransitions(tree, index), inputs, dice);
+        SearchPlan plan = new SearchPlan(
+                new Corpus(kernels, /* indexing= */ false), starts, seedTransitions(tree, index), inputs, dice);
         List<Scheduler.Share> shares = new ArrayList<>(plan.forCheck(chosen, redundant, changedFiles));
         if (tree != null && !tree.firstTransitions.isEmpty()) {
             shares.add(plan.forGiven(seedTransitions(tree, null)));
@@ -245,9 +245,15 @@ final class KernelSearch {
     /** Makes every call in every state. With a patch, failures are injected into the calls that reach it. */
     void explore(ExploreRequest request, SearchReport.Policy policy) {
         List<StartState> starts = request.starts(valid, new Dice(seed));
-        SearchPlan plan = new SearchPlan(new Corpus(kernels, false), starts, List.of(), List.of(), new Dice(seed));
+        SearchPlan plan = new SearchPlan(
+                new Corpus(kernels, /* indexing= */ false), starts, List.of(), List.of(), new Dice(seed));
         Search search = open(plan, plan.forExplore(request.depth()));
-        finish(search, SearchBudget.UNLIMITED, new Triage(run, true, executed -> false), request.depth(), policy);
+        finish(
+                search,
+                SearchBudget.UNLIMITED,
+                new Triage(run, /* failFast= */ true, executed -> false),
+                request.depth(),
+                policy);
     }
 
     /** Runs a search to its end, and reports it. */
@@ -304,7 +310,7 @@ final class KernelSearch {
         // The index needs VMs of its own, since the run's VMs of the base report the code that this patch changes.
         try (VmPool vms = new VmPool(ofBase.vm())) {
             IndexBuilder builder = new IndexBuilder(functions, context.progress(), context.stop());
-            Corpus baseCorpus = new Corpus(new Kernels(ofBase.kernel(), Patch.NONE, vms, null), true);
+            Corpus baseCorpus = new Corpus(new Kernels(ofBase.kernel(), Patch.NONE, vms, null), /* indexing= */ true);
             Dice dice = new Dice(SearchSettings.DEFAULT_SEED);
             List<StartState> starts = baseCorpus.valid().covering(dice.split());
             run.releaseVms();

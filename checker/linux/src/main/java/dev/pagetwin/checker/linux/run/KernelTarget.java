@@ -75,7 +75,11 @@ public record KernelTarget(
     public RunResult replay(List<Path> files, DebugRequest debug, RunContext context) {
         List<KernelInput> inputs = files.stream().map(KernelInputs::read).toList();
         debug.check(inputs);
-        return run(context, run -> new KernelReplay(run).replay(inputs, false, new Debugger(run, debug, null)), "")
+        return run(
+                        context,
+                        run -> new KernelReplay(run)
+                                .replay(inputs, /* strict= */ false, new Debugger(run, debug, null)),
+                        "")
                 .listed();
     }
 

@@ -62,7 +62,7 @@ final class KnobSurvey {
     private final Set<Setting> taken = new HashSet<>();
 
     /** The present activity, for the report of a failure. */
-    private String doing = "listing the files of the guest";
+    private String activity = "listing the files of the guest";
 
     /**
      * @param images the patched kernel, with these values
@@ -95,9 +95,9 @@ final class KnobSurvey {
         } catch (Runner.Crash crash) {
             return TestResult.of("knobs", Verdict.FAIL, crash.failure().text())
                     .withSignature("knobs: " + crash.failure().title())
-                    .withDetail("while " + doing + "\n" + crash.failure().detail());
+                    .withDetail("while " + activity + "\n" + crash.failure().detail());
         } catch (GuestException e) {
-            return TestResult.of("knobs", Verdict.INCONCLUSIVE, e.getMessage() + ", while " + doing);
+            return TestResult.of("knobs", Verdict.INCONCLUSIVE, e.getMessage() + ", while " + activity);
         }
     }
 
@@ -109,7 +109,7 @@ final class KnobSurvey {
     }
 
     private String read(Runner runner, String path) {
-        doing = "reading " + Output.oneLine(path);
+        activity = "reading " + Output.oneLine(path);
         Trace trace = runner.read(path);
         trace.addCoverageTo(executed);
         return trace.text().strip();
@@ -134,7 +134,7 @@ final class KnobSurvey {
 
     private void write(List<Setting> settings) {
         KnobValues values = new KnobValues(settings, List.of());
-        doing = "booting with" + values.options();
+        activity = "booting with" + values.options();
         try (Runner runner = new Runner(images.apply(values))) {
             Map<Integer, ?> refused = runner.vm().bootTrace().refusedSettings();
             IntStream.range(0, settings.size())

@@ -62,7 +62,7 @@ public record LinuxTarget(Request request, Setup setup, SearchSettings search, L
                     patch,
                     config,
                     DebugOptions.LOCKDEP,
-                    false,
+                    /* addLockdep= */ false,
                     append,
                     settings,
                     words + " --lockdep",
@@ -70,7 +70,7 @@ public record LinuxTarget(Request request, Setup setup, SearchSettings search, L
                     lcov,
                     verbose,
                     failFast,
-                    false);
+                    /* noFunctionalChange= */ false);
         }
     }
 
@@ -92,7 +92,11 @@ public record LinuxTarget(Request request, Setup setup, SearchSettings search, L
 
     @Override
     public RunResult check(UserTests tests, RunContext context) {
-        return run(tests, true, context, (run, compiled) -> run.check(compiled).written(context, request.verbose()));
+        return run(
+                tests,
+                /* selftests= */ true,
+                context,
+                (run, compiled) -> run.check(compiled).written(context, request.verbose()));
     }
 
     @Override
@@ -128,7 +132,7 @@ public record LinuxTarget(Request request, Setup setup, SearchSettings search, L
     }
 
     private RunResult run(RunContext context, Function<LinuxRun, RunResult> command) {
-        return run(UserTests.NONE, false, context, (run, noTests) -> command.apply(run));
+        return run(UserTests.NONE, /* selftests= */ false, context, (run, noTests) -> command.apply(run));
     }
 
     private RunResult run(

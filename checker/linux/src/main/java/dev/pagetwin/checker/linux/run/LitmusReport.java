@@ -157,7 +157,7 @@ record LitmusReport(
     private List<String> withhold(List<String> tableLines) {
         String text = String.join("\n", tableLines) + "\n";
         Path file = run.target().privateDirectory().resolve("outcomes-" + Digest.of(text) + ".txt");
-        if (tableLines.isEmpty() || !run.failures().write(file, text, true)) {
+        if (tableLines.isEmpty() || !run.failures().write(file, text, /* withheld= */ true)) {
             return List.of();
         }
         return List.of("  A run has a possible security bug, so the outcomes are in", "  " + file);

@@ -65,7 +65,7 @@ final class LitmusRun {
         this.run = run;
         this.built = built;
         this.debugger = debugger;
-        this.triage = new Triage(run, true, executed -> false);
+        this.triage = new Triage(run, /* failFast= */ true, executed -> false);
         this.test = written.withCases(runnable);
         this.skipped = skipCounts.entrySet().stream()
                 .map(skip -> Phrases.count(skip.getValue(), "case") + " skipped: " + skip.getKey())
@@ -153,7 +153,7 @@ final class LitmusRun {
         Runner base = run.base();
         VmConfig baseVm = run.target().base();
         try (Engine engine = engine(run.target().vm(), run.runner(), baseVm, base)) {
-            Sweep tested = new Sweep(run.runner(), run.features(), engine, new Watcher(false), true);
+            Sweep tested = new Sweep(run.runner(), run.features(), engine, new Watcher(false), /* checksLeaks= */ true);
             OverallProgress.stage(run.context(), base == null ? share : share / 2);
             tested.run(test.cases(), exhaustive);
             if (base == null || baseVm == null || triage.endedEarly()) {
@@ -168,7 +168,7 @@ final class LitmusRun {
     /** Runs the test on the base, and confirms its differences from the {@code tested} kernel. */
     private Sweep sweepBase(VmConfig vm, Runner base, Sweep tested, boolean exhaustive) {
         try (Engine engine = cached(vm, engine(vm, base, null, null))) {
-            Sweep unpatched = new Sweep(base, run.features(), engine, new Watcher(true), false);
+            Sweep unpatched = new Sweep(base, run.features(), engine, new Watcher(true), /* checksLeaks= */ false);
             unpatched.run(test.cases(), exhaustive);
             if (!exhaustive) {
                 unpatched.lookFor(tested);

@@ -40,7 +40,7 @@ final class LockOrder {
         for (int i = 0; i < programs.size() && !run.context().stop().requested(); i++) {
             run.context().progress().at("checking lock order", i, programs.size());
             Program program = programs.get(i);
-            Outcome outcome = runner.next(program, false);
+            Outcome outcome = runner.next(program, /* profile= */ false);
             if (!outcome.crashed()) {
                 sinceBoot.add(program);
                 continue;
@@ -48,12 +48,14 @@ final class LockOrder {
             List<Program> earlier = neededBefore(program, sinceBoot);
             // With fewer programs, lockdep may close the cycle at other locks.
             Bug bug = bugs.add(
-                    earlier, program, runner.run(earlier, program, false).failures());
+                    earlier,
+                    program,
+                    runner.run(earlier, program, /* profile= */ false).failures());
             if (bug != null && !bug.known()) {
                 break;
             }
             // Lockdep turns itself off after a report, so the row goes on without this program.
-            runner.run(sinceBoot, new Program(PLAIN, List.of()), false);
+            runner.run(sinceBoot, new Program(PLAIN, List.of()), /* profile= */ false);
         }
         bugs.all().forEach(bug -> run.report(bug, "lockdep"));
     }
@@ -74,7 +76,7 @@ final class LockOrder {
     /** Mostly one earlier program has taken the locks in the other order. Shrinking the whole row would cost far more. */
     private List<Program> neededBefore(Program failing, List<Program> earlier) {
         for (Program program : earlier) {
-            if (runner.run(List.of(program), failing, false).crashed()) {
+            if (runner.run(List.of(program), failing, /* profile= */ false).crashed()) {
                 return List.of(program);
             }
         }

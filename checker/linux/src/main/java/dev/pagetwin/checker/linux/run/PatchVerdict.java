@@ -77,7 +77,7 @@ final class PatchVerdict {
                 test.counterexample(),
                 null,
                 test.html(),
-                false);
+                /* known= */ false);
     }
 
     /**

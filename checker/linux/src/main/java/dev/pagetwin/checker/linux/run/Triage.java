@@ -229,7 +229,8 @@ final class Triage implements Scheduler.Listener {
     @Override
     public void progress(long spent, long budget) {
         Duration time = context.budget().time();
-        String doing = "searching, " + Phrases.count(spent, "step") + (failed ? ", a failure is saved" : "");
-        context.progress().at(doing, time == null ? spent : elapsedMillis(), time == null ? budget : time.toMillis());
+        String activity = "searching, " + Phrases.count(spent, "step") + (failed ? ", a failure is saved" : "");
+        context.progress()
+                .at(activity, time == null ? spent : elapsedMillis(), time == null ? budget : time.toMillis());
     }
 }

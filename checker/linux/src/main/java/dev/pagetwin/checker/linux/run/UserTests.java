@@ -33,7 +33,8 @@ public record UserTests(
         DebugRequest debug,
         List<UserProgram> programs,
         List<CompiledProgram> compiled) {
-    public static final UserTests NONE = new UserTests(List.of(), false, DebugRequest.NONE, List.of(), List.of());
+    public static final UserTests NONE =
+            new UserTests(List.of(), /* exhaustive= */ false, DebugRequest.NONE, List.of(), List.of());
 
     /** The message of a PASS of {@code run}. */
     static final String PASSED = "no new failure";
@@ -82,7 +83,7 @@ public record UserTests(
         if (litmus.isEmpty()) {
             throw new BadInput("--trace: has no effect without a litmus test");
         }
-        return with(exhaustive, true);
+        return with(exhaustive, /* trace= */ true);
     }
 
     /** These tests with {@code --exhaustive} and {@code --trace} as given, even if they have no effect on them. */

@@ -52,7 +52,7 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
             if (batch.isEmpty()) {
                 runner.reset(programs.get(i).setup());
             }
-            Outcome outcome = runner.next(programs.get(i), false);
+            Outcome outcome = runner.next(programs.get(i), /* profile= */ false);
             outcomes.add(outcome);
             worker.result().statistics().addChecks(outcome);
             worker.report(batch, outcome, null);

@@ -16,11 +16,11 @@ import java.util.stream.Stream;
  * @param differs whether the base has another result or other page states
  */
 public record Reach(int path, int context, List<Integer> sites, boolean differs) {
-    public static final Reach NONE = new Reach(0, 0, List.of(), false);
+    public static final Reach NONE = new Reach(0, 0, List.of(), /* differs= */ false);
 
     public static Reach of(Patch patch, Code executed, List<Trace.Branch> branches) {
         List<Integer> sites = sites(executed.within(patch.changed()), branches).toList();
-        return new Reach(hash(sites), executed.within(patch.functions()).path(), sites, false);
+        return new Reach(hash(sites), executed.within(patch.functions()).path(), sites, /* differs= */ false);
     }
 
     /**

@@ -143,7 +143,7 @@ public final class Subject {
     public int latency(Call setup) {
         Program timed = new Program(setup.with(Arg.PAGES, TIMED.setup().get(Arg.PAGES)), TIMED.calls());
         runner.reset(setup);
-        Trace trace = runner.vm().run(timed, true);
+        Trace trace = runner.vm().run(timed, /* profile= */ true);
         int[] times = IntStream.iterate(1, call -> call < timed.calls().size(), call -> call + 2)
                 .map(trace::interrupt)
                 .filter(time -> time >= 0)

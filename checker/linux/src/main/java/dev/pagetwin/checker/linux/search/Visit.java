@@ -269,7 +269,7 @@ public final class Visit {
                     bare.move(),
                     bare.program(),
                     bare.ranPatch() && !bare.idle()
-                            ? onBase(bare.reach(), was.outcome().trace(), false)
+                            ? onBase(bare.reach(), was.outcome().trace(), /* differs= */ false)
                             : bare.reach(),
                     bare.steps(),
                     now.outcome().paused() ? Result.COMPARED : Result.ABANDONED,

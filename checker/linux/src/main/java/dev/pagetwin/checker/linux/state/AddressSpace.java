@@ -152,7 +152,9 @@ public final class AddressSpace {
     private Call likeFirst(Call changes) {
         Call mmap = mapping.mmap();
         for (Arg arg : CallType.MMAP.args()) {
-            mmap = changes.has(arg) ? mmap.with(arg, mmap.get(arg) == changes.get(arg) ? 0 : changes.get(arg)) : mmap;
+            if (changes.has(arg)) {
+                mmap = mmap.with(arg, mmap.get(arg) == changes.get(arg) ? 0 : changes.get(arg));
+            }
         }
         return mmap;
     }

@@ -106,7 +106,7 @@ public record Alphabet(List<Move> all, List<Move> builders) {
                 mapping.setup().with(Arg.UNCHECKED, true),
                 kernel.pmdOrder(),
                 Mapping.mapsFile(mapping.mmap()),
-                true,
+                /* fewValues= */ true,
                 mapping.mmap().has(Arg.WIDE));
         if (start.is("guest=tagging")) {
             conditions.add(Condition.GUEST);

@@ -79,7 +79,7 @@ public record Race(Program path, List<Call> calls, List<Call> observation, List<
         List<Call> others = List.of(
                 calls.get(1).with(Arg.RACE, 1).with(Arg.RESUME_FLUSH, 0),
                 calls.get(0).with(Arg.RACE, 0).with(Arg.DELAY, 0));
-        Race race = new Race(path, others, observation, readBack, true);
+        Race race = new Race(path, others, observation, readBack, /* unchecked= */ true);
         return race.observed().defined().equals(race.observed()) ? race : null;
     }
 

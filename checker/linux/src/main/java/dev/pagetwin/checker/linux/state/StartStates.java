@@ -159,7 +159,9 @@ public final class StartStates {
                     free.removeIf(fixed::get);
                     // The later dimension gives way, so that a state keeps its backing and its folio if it can.
                     free.sort(Comparator.reverseOrder());
-                    tightest = tightest == null || free.size() < tightest.size() ? free : tightest;
+                    if (tightest == null || free.size() < tightest.size()) {
+                        tightest = free;
+                    }
                 }
             }
         }

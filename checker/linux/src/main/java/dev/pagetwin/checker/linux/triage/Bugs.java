@@ -52,7 +52,9 @@ public final class Bugs {
         for (Failure failure : failures) {
             if (bug == null || bug.known()) {
                 Bug next = add(new Finding(before, program, failure));
-                bug = next == null ? bug : next;
+                if (next != null) {
+                    bug = next;
+                }
             }
             if (failure.crashed()) {
                 // A crash that follows a wrong value was judged with it.
@@ -80,7 +82,7 @@ public final class Bugs {
             return seenAgain(alike.get(0));
         }
         Runnable discard = listener.save(raw);
-        Judgement judgement = judge.judge(raw, true);
+        Judgement judgement = judge.judge(raw, /* shrink= */ true);
         Bug bug = merged(judgement.finding().signature(), judgement);
         if (bug.known() || bug.count() > 1) {
             discard.run();

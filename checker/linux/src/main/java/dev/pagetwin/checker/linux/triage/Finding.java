@@ -60,11 +60,12 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
     @Nullable
     Finding crashOnlyOn(Runner tested, Runner base) {
         boolean followed = failure.crashed() && !failure.source().inKernel();
-        Finding same = followed ? in(base.run(earlier, program, false)) : null;
+        Finding same = followed ? in(base.run(earlier, program, /* profile= */ false)) : null;
         if (same == null || same.failure.crashed()) {
             return null;
         }
-        List<Failure> failures = tested.run(earlier, program, false).failures();
+        List<Failure> failures =
+                tested.run(earlier, program, /* profile= */ false).failures();
         return failures.size() < 2 ? null : new Finding(earlier, program, failures.get(1));
     }
 
@@ -85,7 +86,7 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
         // Only what shows after the calls needs the kernel to settle.
         return failure.call() == 0 && leakReadings > 0
                 ? runner.check(earlier, program, leakReadings)
-                : runner.run(earlier, program, false);
+                : runner.run(earlier, program, /* profile= */ false);
     }
 
     /** This failure as an outcome of these programs has it, or null. */

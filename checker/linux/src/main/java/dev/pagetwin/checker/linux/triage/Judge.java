@@ -144,7 +144,7 @@ public final class Judge {
                 return new Known(judgement.finding(), Rule.BOUNDED_CACHE);
             }
             // The smaller program only fills the cache, from which the whole one leaks.
-            judgement = blame(found, false);
+            judgement = blame(found, /* shrink= */ false);
         }
         // Work that was cut short may have stopped before it showed the bug to be a known one.
         return judgement instanceof New && stop.requested()

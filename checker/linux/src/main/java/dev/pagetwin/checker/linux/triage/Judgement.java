@@ -15,7 +15,7 @@ public sealed interface Judgement {
      */
     record New(Finding finding, boolean baseCleared) implements Judgement {
         public New(Finding finding) {
-            this(finding, true);
+            this(finding, /* baseCleared= */ true);
         }
     }
 

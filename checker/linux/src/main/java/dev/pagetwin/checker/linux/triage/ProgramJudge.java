@@ -54,7 +54,7 @@ public record ProgramJudge(Execution run, @Nullable Execution onBase, List<Probl
 
     /** Runs the program, and finds whose fault each of its problems is. {@code base} is null without a patch. */
     public static ProgramJudge of(Kernel tested, @Nullable Kernel base) {
-        Execution run = tested.run(0, true);
+        Execution run = tested.run(0, /* leaks= */ true);
         // A failure of a program that ran to its end may have needed the repetitions of the leak check.
         boolean leaks = ended(run) && !run.failures().isEmpty();
         Runs patched = new Runs(tested, leaks, new ArrayList<>(List.of(run)));

@@ -21,9 +21,10 @@ public record Regressions(Runner tested, Runner base, Capabilities kernel, Stop 
 
     /** The first regression in a program, or null. The later calls are left out, since they may show a bug of the base. */
     public @Nullable Finding in(List<Program> earlier, Program program) {
-        Outcome ours = tested.run(earlier, program, false);
-        Failure failure =
-                Regression.possible(ours, 1) ? Regression.between(base.run(earlier, program, false), ours) : null;
+        Outcome ours = tested.run(earlier, program, /* profile= */ false);
+        Failure failure = Regression.possible(ours, 1)
+                ? Regression.between(base.run(earlier, program, /* profile= */ false), ours)
+                : null;
         return failure == null ? null : new Finding(earlier, program, failure).cut();
     }
 
@@ -62,7 +63,7 @@ public record Regressions(Runner tested, Runner base, Capabilities kernel, Stop 
     }
 
     private Noise.Sighting onBase(Finding variant) {
-        Outcome outcome = base.run(variant.earlier(), variant.program(), false);
+        Outcome outcome = base.run(variant.earlier(), variant.program(), /* profile= */ false);
         return Noise.Sighting.of(Regression.shownBy(outcome, variant.failure()));
     }
 }

@@ -58,7 +58,7 @@ public final class Timing {
         List<Finding> found = new ArrayList<>();
         for (int i = 0; i < finding.earlier().size(); i++) {
             Finding part = finding.through(i);
-            collect(part, runner.run(part.earlier(), part.program(), false), found);
+            collect(part, runner.run(part.earlier(), part.program(), /* profile= */ false), found);
         }
         Outcome exact = runner.check(finding.earlier(), finding.program(), Runner.LEAK_READINGS);
         boolean reachesCode =
@@ -192,8 +192,9 @@ public final class Timing {
 
     private static boolean injects(Runner runner, Finding finding, int index, int nth) {
         Program program = finding.program().with(index, call -> call.with(Arg.FAIL_NTH, nth));
-        Trace.Completion done =
-                runner.run(finding.earlier(), program, false).trace().completion(index + 1);
+        Trace.Completion done = runner.run(finding.earlier(), program, /* profile= */ false)
+                .trace()
+                .completion(index + 1);
         // A call that has crashed the kernel has not said.
         return done == null || done.injected();
     }
@@ -215,7 +216,8 @@ public final class Timing {
         }
         Program undisturbed =
                 finding.program().with(index, unused -> call.with(Arg.RACE, 0).with(Arg.KILL, 0));
-        Trace trace = runner.run(finding.earlier(), undisturbed.defined(), true).trace();
+        Trace trace = runner.run(finding.earlier(), undisturbed.defined(), /* profile= */ true)
+                .trace();
         Trace.Completion alone = trace.completion(index + 1);
         int recorded = call.get(Arg.DELAY);
         long duration = Math.max(2L * recorded, alone == null ? 0 : alone.end() - alone.start());

@@ -10,7 +10,8 @@ import java.util.regex.Pattern;
  * @param cmaMegabytes the size of the CMA area; 0 if there is none
  */
 public record MemoryOptions(boolean initOnAlloc, int cmaMegabytes, boolean mglru, boolean hardwareKasan) {
-    private static final MemoryOptions NONE = new MemoryOptions(false, 0, false, false);
+    private static final MemoryOptions NONE =
+            new MemoryOptions(/* initOnAlloc= */ false, 0, /* mglru= */ false, /* hardwareKasan= */ false);
 
     /** The kernel says what it has turned on at the level KERN_INFO. The sysctl takes effect just before init starts. */
     private static final String VERBOSE_BOOT = "loglevel=7 sysctl.kernel.printk=5 ";

@@ -174,7 +174,7 @@ public final class MmuTrace {
         boolean dirty = !bit(bits, READ_ONLY_BIT);
         return new Descriptor(
                 frame,
-                false,
+                /* table= */ false,
                 bit(bits, CONTIGUOUS_BIT),
                 memoryType == TAGGED,
                 bit(bits, USER_BIT),
@@ -197,7 +197,7 @@ public final class MmuTrace {
         boolean lastLevelOnly = op2 >= 4;
         int asid = everyAsid ? Invalidated.ANY : (int) (operand >>> ADDRESS_BITS);
         if (everyAddress) {
-            return new Invalidated(asid, 0, Long.MAX_VALUE, Invalidated.ANY, false, local, cpu);
+            return new Invalidated(asid, 0, Long.MAX_VALUE, Invalidated.ANY, /* lastLevel= */ false, local, cpu);
         }
         TlbiOperand pages = range ? TlbiOperand.ofRange(operand, pageBits) : TlbiOperand.ofAddress(operand, pageBits);
         return new Invalidated(

@@ -322,7 +322,8 @@ public final class Protocol {
     }
 
     static byte[] request(Request type, int argument) {
-        return request(type, 0, false, false, argument, "").array();
+        return request(type, 0, /* races= */ false, /* profile= */ false, argument, "")
+                .array();
     }
 
     static byte[] hooks(Hooks hooks) {
@@ -337,7 +338,8 @@ public final class Protocol {
     }
 
     static byte[] read(String path) {
-        return request(Request.READ, 0, false, false, 0, path).array();
+        return request(Request.READ, 0, /* races= */ false, /* profile= */ false, 0, path)
+                .array();
     }
 
     /**

@@ -70,7 +70,7 @@ final class QemuVm implements Vm {
     static Guest initialState(VmConfig config) {
         Guest guest = Guest.boot(config);
         for (byte[] request : List.of(
-                Protocol.run(EMPTY, false, Protocol.NO_CALL),
+                Protocol.run(EMPTY, /* profile= */ false, Protocol.NO_CALL),
                 Protocol.request(Request.SETTLE, 0),
                 Protocol.request(Request.SCRIBBLE, guest.lacking() == null ? 0 : 1))) {
             if (guest.alive()) {
@@ -93,7 +93,7 @@ final class QemuVm implements Vm {
 
     /** Runs the warm-up program, and returns to the initial state. */
     private Sample sample() {
-        Trace run = run(EMPTY, false);
+        Trace run = run(EMPTY, /* profile= */ false);
         Trace settled = guest.alive() ? settle() : run;
         reset();
         return new Sample(String.valueOf(run.completion(0)), run.instructions(), settled.instructions(), settled.end());
@@ -152,7 +152,7 @@ final class QemuVm implements Vm {
     @Override
     public Trace run(Program program, Hooks hooks) {
         guest.install(hooks);
-        return run(program, false);
+        return run(program, /* profile= */ false);
     }
 
     /**

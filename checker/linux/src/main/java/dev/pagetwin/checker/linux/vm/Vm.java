@@ -69,7 +69,7 @@ public interface Vm extends AutoCloseable {
 
     /** Runs a whole program with hooks. A VM that runs no kernel code has no use for them. */
     default Trace run(Program program, Hooks hooks) {
-        return run(program, false);
+        return run(program, /* profile= */ false);
     }
 
     /**

@@ -63,7 +63,8 @@ class CallTableTest {
                 .filter(line -> line.startsWith("  needs "))
                 .forEach(line -> Feature.named(line.split("needs |\\|")[1].strip()));
         for (Feature feature : CallTable.features()) {
-            Program probe = Program.parse(new Capabilities("", 4096, Map.of(), true).resolve(feature.probe()));
+            Program probe = Program.parse(
+                    new Capabilities("", 4096, Map.of(), /* countsSlabs= */ true).resolve(feature.probe()));
             assertThat(probe.defined()).as(feature.text()).isEqualTo(probe);
         }
     }

@@ -85,7 +85,7 @@ class NeededOptionsTest {
         var needed = new NeededOptions(
                 tree,
                 new Series("test", Overlay.NONE, List.of(), List.of(change)),
-                new ConfigRequest("test", user, false, DebugOptions.NONE, List.of()),
+                new ConfigRequest("test", user, /* full= */ false, DebugOptions.NONE, List.of()),
                 List.of());
         return String.join(" ", needed.choose(NeededOptionsTest::resolve)).replace("CONFIG_", "");
     }

@@ -31,7 +31,7 @@ class SweepTest {
 
     private Sweep sweep(Litmus test, String bugs, int threads, boolean exhaustive) {
         FakeKernel kernel = FakeKernel.parse(bugs);
-        Capabilities features = new Capabilities("0.0", FakeVm.PAGE_SIZE, Map.of(), true);
+        Capabilities features = new Capabilities("0.0", FakeVm.PAGE_SIZE, Map.of(), /* countsSlabs= */ true);
         Sweep.Listener listener = new Sweep.Listener() {
             @Override
             public void take(JobResult result) {
@@ -51,7 +51,7 @@ class SweepTest {
         };
         // With one thread, an engine needs no closing and stays usable for lookFor.
         Engine engine = new Engine.Threads(new Kernels(features, Patch.NONE, kernel, null), threads, listener);
-        Sweep sweep = new Sweep(new Runner(kernel), features, engine, listener, true);
+        Sweep sweep = new Sweep(new Runner(kernel), features, engine, listener, /* checksLeaks= */ true);
         sweep.run(test.cases(), exhaustive);
         if (threads > 1) {
             engine.close();
@@ -62,7 +62,9 @@ class SweepTest {
     private OutcomeTable table(String text, String patched, String base) {
         Litmus test = LitmusTest.parse(text);
         return new OutcomeTable(
-                test, sweep(test, patched, 1, false), base == null ? null : sweep(test, base, 1, false));
+                test,
+                sweep(test, patched, 1, /* exhaustive= */ false),
+                base == null ? null : sweep(test, base, 1, /* exhaustive= */ false));
     }
 
     @ParameterizedTest
@@ -89,10 +91,10 @@ class SweepTest {
     void onlyAnExhaustiveSweepClaimsEveryInstruction() {
         Litmus test = LitmusTest.parse("fork child=B; munmap kill=yes delay=*");
         String bug = "warning bug on munmap delay=12345";
-        assertThat(sweep(test, bug, 1, false).extent())
+        assertThat(sweep(test, bug, 1, /* exhaustive= */ false).extent())
                 .anyMatch(line -> line.contains("only some shared accesses") && line.contains("--exhaustive"));
         assertThat(failures).isEmpty();
-        assertThat(sweep(test, bug, 1, true).extent()).contains("swept every instruction");
+        assertThat(sweep(test, bug, 1, /* exhaustive= */ true).extent()).contains("swept every instruction");
         assertThat(failures).containsExactly("WARNING in bug");
     }
 
@@ -158,8 +160,8 @@ class SweepTest {
     @Test
     void theTableDoesNotDependOnTheThreads() {
         Litmus test = LitmusTest.parse(RACE);
-        Sweep oneWorker = sweep(test, "", 1, false);
-        Sweep threeWorkers = sweep(test, "", 3, false);
+        Sweep oneWorker = sweep(test, "", 1, /* exhaustive= */ false);
+        Sweep threeWorkers = sweep(test, "", 3, /* exhaustive= */ false);
         assertThat(new OutcomeTable(test, threeWorkers, null).lines())
                 .isEqualTo(new OutcomeTable(test, oneWorker, null).lines());
         assertThat(threeWorkers.extent()).isEqualTo(oneWorker.extent());

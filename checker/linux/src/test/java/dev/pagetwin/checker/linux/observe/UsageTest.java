@@ -59,9 +59,9 @@ class UsageTest {
             /proc/meminfo, Committed_AS: 8 kB, committed memory, uncharges of committed memory
             /sys/kernel/mm/hugepages/hugepages-64kB/resv_hugepages, 18446744073709551608, releases of hugetlb reservations, hugetlb reservations
             """)
-    void aChargeMustNotDriftEitherWay(String path, String text, String forth, String back) {
-        assertThat(drift(usage(Map.of(path, text)), usage(Map.of()))).isEqualTo(Map.of(forth, 8L));
-        assertThat(drift(usage(Map.of()), usage(Map.of(path, text)))).isEqualTo(Map.of(back, 8L));
+    void aChargeMustNotDriftEitherWay(String path, String text, String forward, String backward) {
+        assertThat(drift(usage(Map.of(path, text)), usage(Map.of()))).isEqualTo(Map.of(forward, 8L));
+        assertThat(drift(usage(Map.of()), usage(Map.of(path, text)))).isEqualTo(Map.of(backward, 8L));
     }
 
     @Test

@@ -258,7 +258,9 @@ class CallEffectsTest {
         for (String name : (writes + " " + reads).split(" ")) {
             boolean stores = List.of(writes.split(" ")).contains(name);
             Program longer = then(program, name + " granule=77" + (stores ? " data=" + data++ : ""), "read");
-            program = features(version).lacks(longer) == null ? longer : program;
+            if (features(version).lacks(longer) == null) {
+                program = longer;
+            }
         }
         pass(version, program);
     }

@@ -10,7 +10,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class ProgramMonitorTest {
     private static Execution run(String kernel, long budget) {
-        return ProgramMonitor.run(new Runner(FakeKernel.parse(kernel)), 0, true, budget, unused -> true);
+        return ProgramMonitor.run(new Runner(FakeKernel.parse(kernel)), 0, /* leaks= */ true, budget, unused -> true);
     }
 
     @Test
@@ -25,7 +25,8 @@ class ProgramMonitorTest {
     @Test
     void stopsAtItsBudgetOrOnRequest() {
         assertThat(run("", 500).unfinished()).isEqualTo("500 instructions");
-        assertThatThrownBy(() -> ProgramMonitor.run(new Runner(FakeKernel.CORRECT), 0, true, 5000, done -> done == 0))
+        assertThatThrownBy(() -> ProgramMonitor.run(
+                        new Runner(FakeKernel.CORRECT), 0, /* leaks= */ true, 5000, done -> done == 0))
                 .hasMessage("interrupted");
     }
 

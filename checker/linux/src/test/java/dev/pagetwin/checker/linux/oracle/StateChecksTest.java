@@ -24,7 +24,7 @@ class StateChecksTest {
     private static final long ENTRY = 1L << 48 | 12;
     private static final Mapping READ_ONLY = pte(0xc3, 0);
     private static final Mapping WRITABLE = pte(0x43, 0);
-    private static final Mapping SWAPPED = new Mapping(0, 0x1000, 0xc040, 0, ENTRY, false, 0);
+    private static final Mapping SWAPPED = new Mapping(0, 0x1000, 0xc040, 0, ENTRY, /* exclusive= */ false, 0);
 
     private static final Map<String, List<Object>> WRONG = Map.ofEntries(
             wrong("ExposedTagsAreValid", frame(1, 1, ANONYMOUS), pte(0xc7, 0)),
@@ -38,27 +38,27 @@ class StateChecksTest {
             wrong("RefcountMatchesReferences", frame(1, 1), READ_ONLY),
             wrong("ContpteBlockIsOneFolio", frame(1, 2), pte(0xc3, 2)),
             wrong("PmdMapsOneFolio", frame(1, 2), pte(0xc1, 2)),
-            wrong("ShmemSlotHasOneUser", new Slot(ENTRY, Use.SHMEM, 1, false), SWAPPED),
+            wrong("ShmemSlotHasOneUser", new Slot(ENTRY, Use.SHMEM, 1, /* savedTags= */ false), SWAPPED),
             wrong(
                     "SlotHasOnePage",
                     new Frame(PFN, 1 << ANONYMOUS.ordinal(), 0, 1, ENTRY),
                     new Frame(PFN + 1, 1 << ANONYMOUS.ordinal(), 0, 1, ENTRY),
-                    new Slot(ENTRY, Use.CACHED, 0, false)),
-            wrong("SwapEntrySlotIsInUse", new Slot(ENTRY, Use.CACHED, 0, false), SWAPPED),
+                    new Slot(ENTRY, Use.CACHED, 0, /* savedTags= */ false)),
+            wrong("SwapEntrySlotIsInUse", new Slot(ENTRY, Use.CACHED, 0, /* savedTags= */ false), SWAPPED),
             wrong(
                     "CachedSlotIsInUse",
                     new Frame(PFN, 1 << ANONYMOUS.ordinal(), 0, 1, ENTRY),
-                    new Slot(ENTRY, Use.FREE, 0, false)),
-            wrong("SlotInUseIsReferenced", new Slot(ENTRY, Use.COUNTED, 1, false)),
-            wrong("SwapCountMatchesEntries", new Slot(ENTRY, Use.COUNTED, 2, false), SWAPPED),
-            wrong("NoLeakedTagStorage", new Slot(ENTRY, Use.FREE, 0, true)));
+                    new Slot(ENTRY, Use.FREE, 0, /* savedTags= */ false)),
+            wrong("SlotInUseIsReferenced", new Slot(ENTRY, Use.COUNTED, 1, /* savedTags= */ false)),
+            wrong("SwapCountMatchesEntries", new Slot(ENTRY, Use.COUNTED, 2, /* savedTags= */ false), SWAPPED),
+            wrong("NoLeakedTagStorage", new Slot(ENTRY, Use.FREE, 0, /* savedTags= */ true)));
 
     private static Map.Entry<String, List<Object>> wrong(String invariant, Object... parts) {
         return Map.entry(invariant, List.of(parts));
     }
 
     private static Mapping pte(long descriptor, int blockFolios) {
-        return new Mapping(0, 0x1000, descriptor, PFN, GuestState.NO_SLOT, false, blockFolios);
+        return new Mapping(0, 0x1000, descriptor, PFN, GuestState.NO_SLOT, /* exclusive= */ false, blockFolios);
     }
 
     private static Frame frame(long mapcount, long references, Flag... flags) {
@@ -113,15 +113,16 @@ class StateChecksTest {
                 List.of(frame(1, 2), pte(0xc1, 1)),
                 List.of(frame(0, 0, Flag.OWNERLESS)),
                 List.of(frame(1, 1, ANONYMOUS), pte(0x8c6 /* PROT_NONE and tagged */, 0)),
-                List.of(new Slot(ENTRY, Use.CACHED, 0, true)),
-                List.of(new Slot(ENTRY, Use.SHMEM, 1, true)),
-                List.of(new Slot(ENTRY, Use.COUNTED, 2, true), SWAPPED, SWAPPED));
+                List.of(new Slot(ENTRY, Use.CACHED, 0, /* savedTags= */ true)),
+                List.of(new Slot(ENTRY, Use.SHMEM, 1, /* savedTags= */ true)),
+                List.of(new Slot(ENTRY, Use.COUNTED, 2, /* savedTags= */ true), SWAPPED, SWAPPED));
         assertThat(right).allSatisfy(parts -> assertThat(check(parts).failure()).isNull());
     }
 
     @Test
     void countsOnlyInvariantsWhoseStateWasRead() {
-        assertThat(check(List.of(new Slot(ENTRY, Use.SHMEM, 1, false))).reached())
+        assertThat(check(List.of(new Slot(ENTRY, Use.SHMEM, 1, /* savedTags= */ false)))
+                        .reached())
                 .containsOnlyKeys(
                         "SwapEntrySlotIsInUse",
                         "SlotInUseIsReferenced",

@@ -18,7 +18,8 @@ class KnobSurveyTest {
             0);
 
     private static Knob parameter(String name, String... words) {
-        return new Knob(Knob.Kind.BOOT_PARAMETER, name, "a.c", 1, true, Set.of(), List.of(words), Set.of(), "");
+        return new Knob(
+                Knob.Kind.BOOT_PARAMETER, name, "a.c", 1, /* writable= */ true, Set.of(), List.of(words), Set.of(), "");
     }
 
     private List<List<String>> searches(Stream<Knob> knobs) {

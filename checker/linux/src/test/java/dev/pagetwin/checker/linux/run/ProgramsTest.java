@@ -133,7 +133,8 @@ class ProgramsTest {
 
     private static List<String> describeBase(String patched, String base) {
         return new ProgramReport(
-                        new CompiledProgram("a.c", new byte[0], false), ProgramJudge.of(kernel(patched), kernel(base)))
+                        new CompiledProgram("a.c", new byte[0], /* inBase= */ false),
+                        ProgramJudge.of(kernel(patched), kernel(base)))
                 .describeBase();
     }
 

@@ -37,7 +37,8 @@ import java.util.stream.Stream;
 
 /** One search of fake kernels, with the real strategies, scheduler and judge. It ends at the first new bug. */
 public final class FakeSearch implements Scheduler.Listener {
-    public static final Capabilities FEATURES = new Capabilities("fake", FakeVm.PAGE_SIZE, Map.of(), true);
+    public static final Capabilities FEATURES =
+            new Capabilities("fake", FakeVm.PAGE_SIZE, Map.of(), /* countsSlabs= */ true);
 
     /** A search budget, in steps. A search that ends at its first bug needs a small part of it. */
     public static final long AMPLE = 150_000;
@@ -63,7 +64,7 @@ public final class FakeSearch implements Scheduler.Listener {
         kernels.patch().changed().addTo(changedCode);
         Runner base = kernels.compared() ? new Runner(kernels.base()) : null;
         Judge judge = new Judge(new Runner(kernels.tested()), FEATURES, base, changedCode, List.of(), Stop.NEVER);
-        this.corpus = new Corpus(kernels, false);
+        this.corpus = new Corpus(kernels, /* indexing= */ false);
         this.bugs = new Bugs(judge, new Bugs.Listener() {});
         this.engine = new Engine.Threads(kernels, 1, Stop.NEVER);
     }
@@ -154,7 +155,7 @@ public final class FakeSearch implements Scheduler.Listener {
     private Share simplified(Share share) {
         Source source = switch (share.strategy()) {
             case REPLAY -> new SavedPrograms(inputs, Set.of(), dice.split());
-            case SLOW_PATHS -> new SlowPaths(corpus, List.of(), true);
+            case SLOW_PATHS -> new SlowPaths(corpus, List.of(), /* asked= */ true);
             default -> share.source();
         };
         return new Share(share.strategy(), share.weight(), source);

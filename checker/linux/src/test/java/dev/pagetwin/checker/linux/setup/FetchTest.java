@@ -62,7 +62,7 @@ class FetchTest {
 
     @Test
     void everySourceIsSignedByTheKeysOfTheMirror() {
-        Mirror mirror = new Mirror("http://m/debian/", Path.of("/k.gpg"), false);
+        Mirror mirror = new Mirror("http://m/debian/", Path.of("/k.gpg"), /* expired= */ false);
         Mirror.Sites sites = mirror.sites(Path.of("unused"));
         assertThat(Suite.BOOKWORM.lines(sites, mirror.keyring(), "arm64"))
                 .containsExactly(

@@ -42,8 +42,8 @@ class ToolsTest {
     }
 
     private Setup setup() {
-        Mirror empty = new Mirror("file:" + temp.resolve("mirror"), Mirror.KEYRING, false);
-        return new Setup(cache, empty, messages::add, doing -> {}, Stop.NEVER);
+        Mirror empty = new Mirror("file:" + temp.resolve("mirror"), Mirror.KEYRING, /* expired= */ false);
+        return new Setup(cache, empty, messages::add, activity -> {}, Stop.NEVER);
     }
 
     private static Path installed(String program) {
@@ -269,8 +269,8 @@ class ToolsTest {
 
     /** Asks for the toolchain of the cache that is its argument. */
     public static void main(String[] arguments) {
-        Mirror empty = new Mirror("file:/nonexistent", Mirror.KEYRING, false);
-        new Setup(KernelCache.at(Path.of(arguments[0])), empty, System.err::println, doing -> {}, Stop.NEVER)
+        Mirror empty = new Mirror("file:/nonexistent", Mirror.KEYRING, /* expired= */ false);
+        new Setup(KernelCache.at(Path.of(arguments[0])), empty, System.err::println, activity -> {}, Stop.NEVER)
                 .toolchain();
     }
 

@@ -24,7 +24,7 @@ class TranslatorTest {
     private static final Path FILES = Path.of(System.getProperty("pagetwin.root", ".."), "counterexamples");
 
     private static Capabilities kernel(int pageSize) {
-        Capabilities complete = new Capabilities("test", pageSize, Map.of(), true);
+        Capabilities complete = new Capabilities("test", pageSize, Map.of(), /* countsSlabs= */ true);
         return pageSize == 4096 ? complete : FakeSearch.without(complete, Feature.THP, "too large");
     }
 

@@ -77,9 +77,12 @@ class BugsTest implements Bugs.Listener {
     @Test
     void anUnconfirmedFailureDoesNotAbsorbANewOne() {
         Finding finding = finding("warning f on mlock", LOCKS);
-        Bug blamed = new Bug(finding.signature(), new Judgement.New(finding), 1, false);
+        Bug blamed = new Bug(finding.signature(), new Judgement.New(finding), 1, /* harmsBase= */ false);
         Bug unconfirmed = new Bug(
-                finding.signature(), new Judgement.Unconfirmed(finding, Judgement.Reason.INTERRUPTED), 1, false);
+                finding.signature(),
+                new Judgement.Unconfirmed(finding, Judgement.Reason.INTERRUPTED),
+                1,
+                /* harmsBase= */ false);
         assertThat(unconfirmed.covers(blamed)).isFalse();
         assertThat(unconfirmed.covers(unconfirmed)).isTrue();
         assertThat(blamed.covers(unconfirmed)).isTrue();

@@ -19,7 +19,8 @@ class CounterDriftTest {
     }
 
     private static Judgement judgement(String patched, String base) {
-        return JudgeTest.judge(patched, base, Stop.NEVER).judge(JudgeTest.finding(patched, PROGRAM), false);
+        return JudgeTest.judge(patched, base, Stop.NEVER)
+                .judge(JudgeTest.finding(patched, PROGRAM), /* shrink= */ false);
     }
 
     @Test
@@ -89,14 +90,15 @@ class CounterDriftTest {
     void aGrowthThatStopsIsACacheUnlessItNeedsTheInjectedFailure(String call, String expected) {
         String patched = "cache 64 new objects on " + call;
         Finding timed = JudgeTest.finding(patched, Program.parse("setup; mmap; munmap fail-nth=2"));
-        Judgement judgement = JudgeTest.judge(patched, "", Stop.NEVER).judge(timed, false);
+        Judgement judgement = JudgeTest.judge(patched, "", Stop.NEVER).judge(timed, /* shrink= */ false);
         assertThat(judgement.getClass().getSimpleName()).isEqualTo(expected);
     }
 
     @Test
     void aProgramThatCannotBeRepeatedOftenDoesNotMakeACacheALeak() {
         String patched = "cache 64 new objects on mmap; late-warning 100 f on munmap";
-        Judgement judgement = JudgeTest.judge(patched, "", Stop.NEVER).judge(JudgeTest.finding(patched, PROGRAM), true);
+        Judgement judgement =
+                JudgeTest.judge(patched, "", Stop.NEVER).judge(JudgeTest.finding(patched, PROGRAM), /* shrink= */ true);
         assertThat(judgement).isEqualTo(new Judgement.Known(judgement.finding(), Judgement.Rule.BOUNDED_CACHE));
     }
 

@@ -19,13 +19,13 @@ class JudgeProgressTest {
     void showsHowFarAStallIsShrunk() {
         Runner patched = new Runner(FakeKernel.parse("stall bug on munlock"));
         Runner base = new Runner(FakeKernel.parse(""));
-        Capabilities features = new Capabilities("0.0", FakeVm.PAGE_SIZE, Map.of(), true);
+        Capabilities features = new Capabilities("0.0", FakeVm.PAGE_SIZE, Map.of(), /* countsSlabs= */ true);
         Judge judge = new Judge(patched, features, base, new BitSet(), List.of(), Stop.NEVER);
         List<String> shown = new ArrayList<>();
         judge.watch(shown::add);
         Program program = Program.parse("setup; mmap; load; munlock; load");
 
-        judge.judge(new Finding(program, patched.run(program).failure()), true);
+        judge.judge(new Finding(program, patched.run(program).failure()), /* shrink= */ true);
 
         assertThat(shown)
                 .startsWith("shrinking, 4 calls left", "shrinking, 3 calls left")

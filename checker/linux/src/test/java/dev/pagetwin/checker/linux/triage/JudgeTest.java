@@ -30,7 +30,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Each rule and each reason, and beside it the nearest case in which the patch is to blame. */
 class JudgeTest {
-    static final Capabilities ALL_FEATURES = new Capabilities("fake", FakeVm.PAGE_SIZE, Map.of(), true);
+    static final Capabilities ALL_FEATURES =
+            new Capabilities("fake", FakeVm.PAGE_SIZE, Map.of(), /* countsSlabs= */ true);
 
     private static final Program PROGRAM = Program.parse("""
             setup pages=4
@@ -61,7 +62,7 @@ class JudgeTest {
     }
 
     private static Judgement judgement(String patched, String base, String... baseline) {
-        return judge(patched, base, Stop.NEVER, baseline).judge(finding(patched, PROGRAM), true);
+        return judge(patched, base, Stop.NEVER, baseline).judge(finding(patched, PROGRAM), /* shrink= */ true);
     }
 
     private static Rule rule(Judgement judgement) {
@@ -131,7 +132,7 @@ class JudgeTest {
         String base = "leak 50 pages on mlock fail-nth=2";
         String patched = base + "; shift 1; leak pages on munlock";
         Program program = PROGRAM.with(2, mlock -> mlock.with(Arg.FAIL_NTH, 3));
-        assertThat(judge(patched, base, Stop.NEVER).judge(finding(patched, program), true))
+        assertThat(judge(patched, base, Stop.NEVER).judge(finding(patched, program), /* shrink= */ true))
                 .isInstanceOf(New.class);
     }
 
@@ -140,8 +141,9 @@ class JudgeTest {
     void aLaterFailureOfTheBaseIsNoExcuse(String base) {
         String patched = "lost-data on load";
         Finding raw = finding(patched, PROGRAM);
-        assertThat(judge(patched, base, Stop.NEVER).judge(raw, false)).isInstanceOf(New.class);
-        assertThat(reason(judge(patched, base, Stop.NEVER, "lost data").judge(raw, false)))
+        assertThat(judge(patched, base, Stop.NEVER).judge(raw, /* shrink= */ false))
+                .isInstanceOf(New.class);
+        assertThat(reason(judge(patched, base, Stop.NEVER, "lost data").judge(raw, /* shrink= */ false)))
                 .isEqualTo(Reason.BASE_FAILS_LATER);
     }
 
@@ -156,7 +158,7 @@ class JudgeTest {
                 instructionsOf(changed),
                 List.of(Signature.parse(listed)),
                 Stop.NEVER);
-        Judgement judgement = judge.judge(finding(patched, PROGRAM), true);
+        Judgement judgement = judge.judge(finding(patched, PROGRAM), /* shrink= */ true);
         assertThat(judgement)
                 .isEqualTo(known ? new Known(judgement.finding(), Rule.NO_CHANGED_CODE) : new New(judgement.finding()));
     }
@@ -184,7 +186,8 @@ class JudgeTest {
                 instructionsOf(CallType.MREMAP),
                 listed,
                 Stop.NEVER);
-        assertThat(judge.judge(finding(patched, PROGRAM), true)).isInstanceOf(known ? Known.class : New.class);
+        assertThat(judge.judge(finding(patched, PROGRAM), /* shrink= */ true))
+                .isInstanceOf(known ? Known.class : New.class);
     }
 
     private static BitSet instructionsOf(CallType changed) {
@@ -228,9 +231,9 @@ class JudgeTest {
     @Test
     void aRenamedCrashDoesNotMakeItsNewNameKnown() {
         Judge judge = judge("warning g on mlock; warning g on fork", "warning f on mlock", Stop.NEVER);
-        assertThat(rule(judge.judge(finding("warning g on mlock", PROGRAM), true)))
+        assertThat(rule(judge.judge(finding("warning g on mlock", PROGRAM), /* shrink= */ true)))
                 .isEqualTo(Rule.BASE_FAILS_TOO);
-        assertThat(judge.judge(finding("warning g on fork", Program.parse("setup; fork child=B")), true))
+        assertThat(judge.judge(finding("warning g on fork", Program.parse("setup; fork child=B")), /* shrink= */ true))
                 .isInstanceOf(New.class);
     }
 
@@ -242,10 +245,11 @@ class JudgeTest {
         Finding raw = new Finding(
                 List.of(PROGRAM),
                 forks,
-                runner(base).run(List.of(PROGRAM), forks, false).failure());
-        assertThat(rule(judge(base, base + "; shift 1", Stop.NEVER).judge(raw, true)))
+                runner(base).run(List.of(PROGRAM), forks, /* profile= */ false).failure());
+        assertThat(rule(judge(base, base + "; shift 1", Stop.NEVER).judge(raw, /* shrink= */ true)))
                 .isEqualTo(Rule.OTHER_TIMING);
-        assertThat(judge(base, "shift 1", Stop.NEVER).judge(raw, true)).isInstanceOf(New.class);
+        assertThat(judge(base, "shift 1", Stop.NEVER).judge(raw, /* shrink= */ true))
+                .isInstanceOf(New.class);
     }
 
     @Test
@@ -283,7 +287,7 @@ class JudgeTest {
         String patched = "wrong-result on setup swap=loop zswap=yes mglru=yes readahead=none, munlock";
         Program program =
                 new Program(Call.parse("setup pages=4 swap=loop zswap=yes mglru=yes readahead=none"), PROGRAM.calls());
-        assertThat(judge(patched, "", Stop.NEVER, "wrong result").judge(finding(patched, program), true))
+        assertThat(judge(patched, "", Stop.NEVER, "wrong result").judge(finding(patched, program), /* shrink= */ true))
                 .isInstanceOf(New.class);
     }
 
@@ -295,7 +299,8 @@ class JudgeTest {
         Judge judge = judge(patched, base, Stop.NEVER);
         assertThat(judge.alreadyKnown(finding(base, Program.parse("setup; fork child=B"))))
                 .isNotNull();
-        assertThat(reason(judge.judge(finding(patched, PROGRAM), true))).isEqualTo(Reason.NEW_PATH_TO_KNOWN_CRASH);
+        assertThat(reason(judge.judge(finding(patched, PROGRAM), /* shrink= */ true)))
+                .isEqualTo(Reason.NEW_PATH_TO_KNOWN_CRASH);
     }
 
     @ParameterizedTest(name = "{0}")
@@ -323,8 +328,8 @@ class JudgeTest {
         Judge judge = judge(patched, base, Stop.NEVER);
         assertThat(judge.alreadyKnown(finding(base, Program.parse("setup; mmap; store data=1; fork child=B; read"))))
                 .isNotNull();
-        Judgement judgement = judge.judge(finding(patched, PROGRAM), true);
-        assertThat(judgement).isEqualTo(new New(judgement.finding(), true));
+        Judgement judgement = judge.judge(finding(patched, PROGRAM), /* shrink= */ true);
+        assertThat(judgement).isEqualTo(new New(judgement.finding(), /* baseCleared= */ true));
     }
 
     @Test
@@ -338,7 +343,8 @@ class JudgeTest {
         String patched = "warning f on mlock";
         Judge judge = judge(patched, base, Stop.NEVER);
         judge.failsOnBase(finding(base, Program.parse("setup; mmap; mlock; kswapd")));
-        assertThat(reason(judge.judge(finding(patched, PROGRAM), true))).isEqualTo(Reason.BASE_FAILS_NEARBY);
+        assertThat(reason(judge.judge(finding(patched, PROGRAM), /* shrink= */ true)))
+                .isEqualTo(Reason.BASE_FAILS_NEARBY);
     }
 
     @Tag("slow")
@@ -346,8 +352,9 @@ class JudgeTest {
     void theBaseIsNotClearedIfThereAreTooManyNearbyPrograms() {
         String patched = "warning f on mlock";
         Program program = Program.parse("setup; mmap" + "; load".repeat(100) + "; mlock");
-        Judgement judgement = judge(patched, "", Stop.NEVER, "WARNING in f").judge(finding(patched, program), false);
-        assertThat(judgement).isEqualTo(new New(judgement.finding(), false));
+        Judgement judgement =
+                judge(patched, "", Stop.NEVER, "WARNING in f").judge(finding(patched, program), /* shrink= */ false);
+        assertThat(judgement).isEqualTo(new New(judgement.finding(), /* baseCleared= */ false));
     }
 
     /** On the base, munlock hides the bug. On the patched kernel it does not. */
@@ -366,7 +373,9 @@ class JudgeTest {
                 List.of(),
                 Stop.NEVER);
         Program program = Program.parse("setup; mmap; munlock; mlock");
-        assertThat(judge.judge(finding(bug, program), true).getClass().getSimpleName())
+        assertThat(judge.judge(finding(bug, program), /* shrink= */ true)
+                        .getClass()
+                        .getSimpleName())
                 .isEqualTo(expected);
     }
 
@@ -395,11 +404,13 @@ class JudgeTest {
     @Test
     void aFailureThatDoesNotRepeatIsUnconfirmedUnlessTheBaselineListsIt() {
         Finding raw = finding("warning f on mlock", PROGRAM);
-        assertThat(reason(judge("", "", Stop.NEVER).judge(raw, true))).isEqualTo(Reason.DOES_NOT_REPEAT);
-        assertThat(rule(judge("", "", Stop.NEVER, "WARNING in f").judge(raw, true)))
+        assertThat(reason(judge("", "", Stop.NEVER).judge(raw, /* shrink= */ true)))
+                .isEqualTo(Reason.DOES_NOT_REPEAT);
+        assertThat(rule(judge("", "", Stop.NEVER, "WARNING in f").judge(raw, /* shrink= */ true)))
                 .isEqualTo(Rule.KNOWN_AND_UNREPEATABLE);
-        assertThat(reason(judge("", null, Stop.NEVER).judge(raw, true))).isEqualTo(Reason.DOES_NOT_REPEAT);
-        assertThat(rule(judge("", null, Stop.NEVER, "WARNING in f").judge(raw, true)))
+        assertThat(reason(judge("", null, Stop.NEVER).judge(raw, /* shrink= */ true)))
+                .isEqualTo(Reason.DOES_NOT_REPEAT);
+        assertThat(rule(judge("", null, Stop.NEVER, "WARNING in f").judge(raw, /* shrink= */ true)))
                 .isEqualTo(Rule.BASELINE);
     }
 
@@ -409,7 +420,7 @@ class JudgeTest {
             nullValues = "none")
     void anInterruptedJudgeBlamesNobody(String base) {
         String patched = "warning f on mlock";
-        assertThat(reason(judge(patched, base, () -> true).judge(finding(patched, PROGRAM), true)))
+        assertThat(reason(judge(patched, base, () -> true).judge(finding(patched, PROGRAM), /* shrink= */ true)))
                 .isEqualTo(Reason.INTERRUPTED);
     }
 
@@ -420,7 +431,8 @@ class JudgeTest {
     void shrinksOnlyIfAskedTo(String base) {
         String patched = "warning f on mlock";
         Finding raw = finding(patched, PROGRAM);
-        assertThat(judge(patched, base, Stop.NEVER).judge(raw, false)).isEqualTo(new New(raw));
+        assertThat(judge(patched, base, Stop.NEVER).judge(raw, /* shrink= */ false))
+                .isEqualTo(new New(raw));
     }
 
     @Test
@@ -457,14 +469,14 @@ class JudgeTest {
         String patched = "wrong-data on madvise.pageout race=1, read";
         Judge judge = judge(patched, base, Stop.NEVER);
         judge.failsOnBase(finding(base, Program.parse("setup; mmap; fork child=B; read")));
-        Judgement judgement = judge.judge(finding(patched, PROGRAM), true);
-        assertThat(judgement).isEqualTo(new New(judgement.finding(), false));
+        Judgement judgement = judge.judge(finding(patched, PROGRAM), /* shrink= */ true);
+        assertThat(judgement).isEqualTo(new New(judgement.finding(), /* baseCleared= */ false));
     }
 
     @Test
     void aRaceWithAListedTitleFailsPrivately() {
         Judgement judgement = judgement("wrong-data on madvise.pageout race=1, read", "", "wrong data");
-        assertThat(judgement).isEqualTo(new New(judgement.finding(), false));
+        assertThat(judgement).isEqualTo(new New(judgement.finding(), /* baseCleared= */ false));
     }
 
     @Test
@@ -475,7 +487,8 @@ class JudgeTest {
         first.alreadyKnown(finding(base, Program.parse("setup; fork child=B")));
         Judge further = judge(patched, base, Stop.NEVER);
         further.learn(first.baseFailures());
-        assertThat(reason(further.judge(finding(patched, PROGRAM), true))).isEqualTo(Reason.NEW_PATH_TO_KNOWN_CRASH);
+        assertThat(reason(further.judge(finding(patched, PROGRAM), /* shrink= */ true)))
+                .isEqualTo(Reason.NEW_PATH_TO_KNOWN_CRASH);
     }
 
     @ParameterizedTest
@@ -485,7 +498,7 @@ class JudgeTest {
         String patched = "wrong-data on mlock, munlock, load, read";
         Program program = Program.parse(
                 "setup pages=2; mmap len=2; store len=2 data=7; mlock; munlock; load va=" + pageOfBase + "; read");
-        Judgement judgement = judge(patched, base, Stop.NEVER).judge(finding(patched, program), false);
+        Judgement judgement = judge(patched, base, Stop.NEVER).judge(finding(patched, program), /* shrink= */ false);
         assertThat(judgement.getClass().getSimpleName()).isEqualTo(expected);
     }
 
@@ -495,7 +508,7 @@ class JudgeTest {
         String base = "lost-data on " + part + ", read";
         String patched = base + "; wrong-data on madvise.cold len=4, read";
         Program program = Program.parse("setup pages=4; mmap len=4; store len=4 data=7; madvise.cold len=4; read");
-        assertThat(reason(judge(patched, base, Stop.NEVER).judge(finding(patched, program), false)))
+        assertThat(reason(judge(patched, base, Stop.NEVER).judge(finding(patched, program), /* shrink= */ false)))
                 .isEqualTo(Reason.BASE_FAILS_NEARBY);
     }
 }

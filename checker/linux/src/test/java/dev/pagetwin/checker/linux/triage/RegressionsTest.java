@@ -26,7 +26,7 @@ class RegressionsTest {
     private static Judgement judgement(String patched, String base) {
         Judge judge = JudgeTest.judge(patched, base, Stop.NEVER);
         Finding finding = regression(patched, base, PROGRAM);
-        return finding == null ? null : judge.judge(finding, true);
+        return finding == null ? null : judge.judge(finding, /* shrink= */ true);
     }
 
     @ParameterizedTest

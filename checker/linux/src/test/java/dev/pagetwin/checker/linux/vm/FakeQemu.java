@@ -51,7 +51,9 @@ public final class FakeQemu {
                 snapshots[argument] = clock * Protocol.MAX_CALLS + nextCall;
             }
             case RESTORE -> {
-                clock = fault.equals("inexact-restore") ? clock : snapshots[argument] / Protocol.MAX_CALLS;
+                if (!fault.equals("inexact-restore")) {
+                    clock = snapshots[argument] / Protocol.MAX_CALLS;
+                }
                 nextCall = (int) (snapshots[argument] % Protocol.MAX_CALLS);
             }
             default -> finish(Protocol.Message.READY);

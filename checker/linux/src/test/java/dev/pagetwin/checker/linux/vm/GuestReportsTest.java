@@ -32,17 +32,22 @@ class GuestReportsTest {
         assumeTrue(cpus == 1 || stock.oneCpuBecause() == null, "this QEMU does not repeat two CPUs");
         try (Vm vm = stock.boot(race(cpus, 0).setup())) {
             for (int delay : new int[] {3000, 9000}) {
-                assertThat(run(vm, race(cpus, delay), true).interrupt(2)).isBetween(delay - 1000, delay + 1000);
+                assertThat(run(vm, race(cpus, delay), /* profile= */ true).interrupt(2))
+                        .isBetween(delay - 1000, delay + 1000);
             }
-            assertThat(run(vm, race(cpus, 3000), false).interrupt(2)).isEqualTo(Trace.NO_INTERRUPT);
-            assertThat(run(vm, Program.parse("setup; mmap"), true).interrupt(1)).isEqualTo(Trace.NO_INTERRUPT);
+            assertThat(run(vm, race(cpus, 3000), /* profile= */ false).interrupt(2))
+                    .isEqualTo(Trace.NO_INTERRUPT);
+            assertThat(run(vm, Program.parse("setup; mmap"), /* profile= */ true)
+                            .interrupt(1))
+                    .isEqualTo(Trace.NO_INTERRUPT);
         }
     }
 
     private static Map<String, Long> thpStatistics(Vm vm, String setup) {
         Program program = Program.parse("setup pages=16 " + setup + "; mmap len=16; store; observe view=system");
-        Map<String, Long> counters = new HashMap<>(
-                Behaviour.of(program, run(vm, program, false), 1, Map.of()).counters());
+        Map<String, Long> counters =
+                new HashMap<>(Behaviour.of(program, run(vm, program, /* profile= */ false), 1, Map.of())
+                        .counters());
         assertThat(counters).containsKey("pgfault in vmstat");
         counters.keySet().removeIf(name -> !name.contains(" in hugepages-"));
         return counters;

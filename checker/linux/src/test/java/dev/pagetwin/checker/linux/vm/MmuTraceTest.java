@@ -18,20 +18,20 @@ class MmuTraceTest {
     @Test
     void aTlbiHasItsScope() {
         assertThat(MmuTrace.tlbi(0xd508831f /* vmalle1is */, 0, 12, 1))
-                .isEqualTo(new Invalidated(ANY, 0, ALL, ANY, false, false, 1));
+                .isEqualTo(new Invalidated(ANY, 0, ALL, ANY, /* lastLevel= */ false, /* local= */ false, 1));
         assertThat(MmuTrace.tlbi(0xd5088740 /* aside1 */, ASID, 12, 0))
-                .isEqualTo(new Invalidated(5, 0, ALL, ANY, false, true, 0));
+                .isEqualTo(new Invalidated(5, 0, ALL, ANY, /* lastLevel= */ false, /* local= */ true, 0));
         assertThat(MmuTrace.tlbi(0xd50881e0 /* vaale1os */, ASID | 9, 12, 0))
-                .isEqualTo(new Invalidated(ANY, 9, 10, ANY, true, false, 0));
+                .isEqualTo(new Invalidated(ANY, 9, 10, ANY, /* lastLevel= */ true, /* local= */ false, 0));
     }
 
     @Test
     void anAddressCountsPagesOf4KAndARangeThoseOfTheGranule() {
         assertThat(MmuTrace.tlbi(VALE1IS, ASID | 0b1010L << 44 | 8, 14, 0))
-                .isEqualTo(new Invalidated(5, 2, 3, 2048, true, false, 0));
+                .isEqualTo(new Invalidated(5, 2, 3, 2048, /* lastLevel= */ true, /* local= */ false, 0));
         long range = ASID | 0b10L << 46 | 1L << 44 | 2L << 39 | 3L << 37 | 8;
         assertThat(MmuTrace.tlbi(RVAE1IS, range, 14, 0))
-                .isEqualTo(new Invalidated(5, 8, 8 + 3 * 64, 1, false, false, 0));
+                .isEqualTo(new Invalidated(5, 8, 8 + 3 * 64, 1, /* lastLevel= */ false, /* local= */ false, 0));
         assertThat(MmuTrace.tlbi(RVAE1IS, range, 12, 0).end())
                 .as("another granule")
                 .isZero();
@@ -39,16 +39,30 @@ class MmuTraceTest {
 
     @Test
     void aBarrierHasItsDomainAndType() {
-        assertThat(MmuTrace.dsb(0xd5033a9f /* ishst */, 0)).isEqualTo(new Barrier(false, false, 0));
-        assertThat(MmuTrace.dsb(0xd503379f /* nsh */, 0)).isEqualTo(new Barrier(true, true, 0));
-        assertThat(MmuTrace.dsb(0xd5033f9f /* sy */, 1)).isEqualTo(new Barrier(true, false, 1));
+        assertThat(MmuTrace.dsb(0xd5033a9f /* ishst */, 0))
+                .isEqualTo(new Barrier(/* full= */ false, /* local= */ false, 0));
+        assertThat(MmuTrace.dsb(0xd503379f /* nsh */, 0))
+                .isEqualTo(new Barrier(/* full= */ true, /* local= */ true, 0));
+        assertThat(MmuTrace.dsb(0xd5033f9f /* sy */, 1))
+                .isEqualTo(new Barrier(/* full= */ true, /* local= */ false, 1));
     }
 
     @Test
     void aDescriptorDependsOnItsLevel() {
         assertThat(MmuTrace.descriptor(0x0078000043201fc7L, 12, 12))
                 .isEqualTo(new Descriptor(
-                        0x43201, false, true, true, true, false, true, false, false, true, false, 0x804 | 0x300 | 1));
+                        0x43201,
+                        /* table= */ false,
+                        /* contiguous= */ true,
+                        /* tagged= */ true,
+                        /* user= */ true,
+                        /* executable= */ false,
+                        /* writable= */ true,
+                        /* dirty= */ false,
+                        /* softwareDirty= */ false,
+                        /* young= */ true,
+                        /* special= */ false,
+                        0x804 | 0x300 | 1));
         assertThat(MmuTrace.descriptor(0x43201003L, 12, 21).table()).isTrue();
         assertThat(MmuTrace.descriptor(0x43200001L, 12, 21).table()).isFalse();
         assertThat(MmuTrace.descriptor(0x43200001L, 12, 12)).isNull();

@@ -34,9 +34,9 @@ class QemuVmTest {
         FakeCache.fill(cache);
         return new Setup(
                         KernelCache.at(cache),
-                        new Mirror(null, Mirror.KEYRING, false),
+                        new Mirror(null, Mirror.KEYRING, /* expired= */ false),
                         line -> {},
-                        doing -> {},
+                        activity -> {},
                         Stop.NEVER)
                 .withoutSandbox()
                 .prepare(List.of("6.12"), null)
@@ -51,7 +51,7 @@ class QemuVmTest {
 
     /** Advances it by 4. */
     private static long clock(Vm vm) {
-        return vm.run(SHORT, false).completion(0).start();
+        return vm.run(SHORT, /* profile= */ false).completion(0).start();
     }
 
     @ParameterizedTest
@@ -84,7 +84,7 @@ class QemuVmTest {
     void aCrashCostsNoBoot(String fault, Trace.End end) throws IOException {
         try (Vm vm = boot(fault)) {
             long initial = clock(vm);
-            assertThat(vm.run(FAILING, false).end()).isEqualTo(end);
+            assertThat(vm.run(FAILING, /* profile= */ false).end()).isEqualTo(end);
             assertThatThrownBy(vm::settle).isInstanceOf(GuestException.class);
             vm.reset();
             assertThat(clock(vm)).isEqualTo(initial);
@@ -95,7 +95,8 @@ class QemuVmTest {
     @Test
     void aResetWithoutAPanicIsNoVerdict() throws IOException {
         try (Vm vm = boot("reset")) {
-            assertThatThrownBy(() -> vm.run(FAILING, false)).hasMessage("the guest reset itself without a panic");
+            assertThatThrownBy(() -> vm.run(FAILING, /* profile= */ false))
+                    .hasMessage("the guest reset itself without a panic");
         }
     }
 
@@ -103,12 +104,12 @@ class QemuVmTest {
     @CsvSource({"none", "no-snapshots"})
     void aPausedProgramHasSeveralContinuations(String fault) throws IOException {
         try (Vm vm = boot(fault)) {
-            Trace prefix = vm.runTo(SHORT, 2, false);
+            Trace prefix = vm.runTo(SHORT, 2, /* profile= */ false);
             assertThat(prefix.end()).isEqualTo(Trace.End.PAUSED);
             vm.save();
-            assertThat(vm.run(SHORT, false).instructions()).isEqualTo(4);
+            assertThat(vm.run(SHORT, /* profile= */ false).instructions()).isEqualTo(4);
             vm.restore();
-            Trace longer = vm.run(Program.parse("setup; mmap; store; fork child=B; load mm=B"), false);
+            Trace longer = vm.run(Program.parse("setup; mmap; store; fork child=B; load mm=B"), /* profile= */ false);
             assertThat(longer.instructions()).isEqualTo(5);
             assertThat(longer.completion(0)).isEqualTo(prefix.completion(0));
             assertThat(longer.end()).isEqualTo(Trace.End.DONE);
@@ -120,12 +121,12 @@ class QemuVmTest {
     void onlyAContinuationFollowsAPause() throws IOException {
         Program race = Program.parse("setup; mmap; store race=1; load");
         try (Vm vm = boot("none")) {
-            assertThatIllegalArgumentException().isThrownBy(() -> vm.runTo(race, 2, false));
-            assertThatIllegalArgumentException().isThrownBy(() -> vm.runTo(SHORT, 4, false));
-            vm.runTo(SHORT, 1, false);
-            assertThatIllegalArgumentException().isThrownBy(() -> vm.runTo(SHORT, 1, false));
+            assertThatIllegalArgumentException().isThrownBy(() -> vm.runTo(race, 2, /* profile= */ false));
+            assertThatIllegalArgumentException().isThrownBy(() -> vm.runTo(SHORT, 4, /* profile= */ false));
+            vm.runTo(SHORT, 1, /* profile= */ false);
+            assertThatIllegalArgumentException().isThrownBy(() -> vm.runTo(SHORT, 1, /* profile= */ false));
             for (Program other : List.of(race, Program.parse("setup; munmap"), Program.parse("setup pages=2; mmap"))) {
-                assertThatIllegalArgumentException().isThrownBy(() -> vm.run(other, false));
+                assertThatIllegalArgumentException().isThrownBy(() -> vm.run(other, /* profile= */ false));
             }
             assertThatIllegalStateException().isThrownBy(vm::settle);
         }

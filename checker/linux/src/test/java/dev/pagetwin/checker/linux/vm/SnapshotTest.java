@@ -56,7 +56,8 @@ public class SnapshotTest {
     public static Setup setup() {
         String directory = System.getProperty("pagetwin.kernel.cache", "");
         KernelCache cache = directory.isEmpty() ? KernelCache.standard() : KernelCache.at(Path.of(directory));
-        return new Setup(cache, new Mirror(null, Mirror.KEYRING, false), line -> {}, doing -> {}, Stop.NEVER);
+        return new Setup(
+                cache, new Mirror(null, Mirror.KEYRING, /* expired= */ false), line -> {}, activity -> {}, Stop.NEVER);
     }
 
     private static List<Object> contents(Trace trace) {
@@ -75,8 +76,8 @@ public class SnapshotTest {
                 + "; thp order=4; mmap len=16; store data=3; mprotect prot=ro");
         try (Vm watched = QemuVm.boot(stock());
                 Vm plain = QemuVm.boot(stock().withParameters(VmConfig.NO_MONITORS))) {
-            Trace withWatch = watched.run(program, false);
-            Trace without = plain.run(program, false);
+            Trace withWatch = watched.run(program, /* profile= */ false);
+            Trace without = plain.run(program, /* profile= */ false);
             for (int call = 0; call <= program.calls().size(); call++) {
                 assertThat(withWatch.completion(call).seen())
                         .isEqualTo(without.completion(call).seen());
@@ -96,7 +97,7 @@ public class SnapshotTest {
                             .breaches())
                     .isNotEmpty();
             watched.reset();
-            assertThat(watched.run(program, false).mmu().events())
+            assertThat(watched.run(program, /* profile= */ false).mmu().events())
                     .isEqualTo(withWatch.mmu().events());
         }
     }
@@ -116,8 +117,8 @@ public class SnapshotTest {
                     .containsExactly(true, false);
             for (Program original : List.of(RACE, OTHER, guest, RACE)) {
                 Program program = new Program(original.setup().with(Arg.CPUS, cpus), original.calls());
-                Trace ours = fast.run(program, true);
-                Trace theirs = slow.run(program, true);
+                Trace ours = fast.run(program, /* profile= */ true);
+                Trace theirs = slow.run(program, /* profile= */ true);
                 assertThat(contents(ours)).isEqualTo(contents(theirs));
                 assertThat(ours.mmu().events())
                         .isNotEmpty()
@@ -134,7 +135,7 @@ public class SnapshotTest {
         BitSet allInstructions = new BitSet();
         allInstructions.set(0, Protocol.TEXT_INSTRUCTIONS);
         try (Vm vm = QemuVm.boot(stock().withChangedCode(allInstructions))) {
-            Trace trace = vm.run(RACE, false);
+            Trace trace = vm.run(RACE, /* profile= */ false);
             // A branch ends its block, so the next instruction starts one if the branch is not taken.
             Map<Boolean, List<Boolean>> nextRan = trace.branches().stream()
                     .collect(Collectors.partitioningBy(
@@ -153,7 +154,9 @@ public class SnapshotTest {
         thread.start();
         thread.join();
         try (Vm vm = booted.get()) {
-            assertThat(vm.run(RACE, false).completion(RACE.calls().size())).isNotNull();
+            assertThat(vm.run(RACE, /* profile= */ false)
+                            .completion(RACE.calls().size()))
+                    .isNotNull();
         }
     }
 
@@ -167,22 +170,22 @@ public class SnapshotTest {
         try (Vm vm = QemuVm.boot(config);
                 Vm booting = new QemuVm(config, QemuVm.initialState(config), "a test")) {
             assertThat(vm.slowBecause()).isNull();
-            Trace first = booting.run(race, true);
+            Trace first = booting.run(race, /* profile= */ true);
             assertThat(first.completion(race.calls().size())).isNotNull();
             List<Object> expected = contents(first);
-            assertThat(contents(vm.run(race, true))).isEqualTo(expected);
-            assertThat(contents(vm.run(race, true))).isNotEqualTo(expected);
+            assertThat(contents(vm.run(race, /* profile= */ true))).isEqualTo(expected);
+            assertThat(contents(vm.run(race, /* profile= */ true))).isNotEqualTo(expected);
 
-            assertThat(vm.run(OUT_OF_MEMORY, false).end()).isEqualTo(end);
+            assertThat(vm.run(OUT_OF_MEMORY, /* profile= */ false).end()).isEqualTo(end);
             vm.reset();
-            assertThat(contents(vm.run(race, true))).isEqualTo(expected);
+            assertThat(contents(vm.run(race, /* profile= */ true))).isEqualTo(expected);
 
             vm.reset();
-            vm.runTo(race, 3, true);
+            vm.runTo(race, 3, /* profile= */ true);
             vm.save();
-            vm.run(new Program(race.setup(), OTHER.calls()), true);
+            vm.run(new Program(race.setup(), OTHER.calls()), /* profile= */ true);
             vm.restore();
-            assertThat(contents(vm.run(race, true))).isEqualTo(expected);
+            assertThat(contents(vm.run(race, /* profile= */ true))).isEqualTo(expected);
 
             // The kernel reseeds from RNDR every minute.
             for (int i = 0; i < 12; i++) {
@@ -200,19 +203,19 @@ public class SnapshotTest {
     @ValueSource(strings = {"", VmConfig.NO_FAST_PATHS})
     void memoryThatWasIdleSinceASavedPointIsRestored(String parameters) {
         try (Vm vm = QemuVm.boot(stock().withParameters(parameters))) {
-            List<Object> expected = contents(vm.run(RACE, true));
+            List<Object> expected = contents(vm.run(RACE, /* profile= */ true));
             vm.reset();
             for (int point : List.of(3, 4)) {
-                vm.runTo(RACE, point, true);
+                vm.runTo(RACE, point, /* profile= */ true);
                 vm.save();
                 restoreOften(vm);
             }
-            assertThat(contents(vm.run(RACE, true))).isEqualTo(expected);
+            assertThat(contents(vm.run(RACE, /* profile= */ true))).isEqualTo(expected);
             vm.restore();
-            assertThat(contents(vm.run(RACE, true))).isEqualTo(expected);
+            assertThat(contents(vm.run(RACE, /* profile= */ true))).isEqualTo(expected);
             restoreOften(vm);
             vm.reset();
-            assertThat(contents(vm.run(RACE, true))).isEqualTo(expected);
+            assertThat(contents(vm.run(RACE, /* profile= */ true))).isEqualTo(expected);
         }
     }
 
@@ -235,11 +238,11 @@ public class SnapshotTest {
                 new VmHost(host.sandbox(), host.qemu(), host.qemuVersion(), plugin), stock.image(), stock.initramfs());
         try (Vm vm = config.boot(RACE.setup())) {
             assertThat(vm.slowBecause()).startsWith("QEMU lacks the symbol tlb_missing");
-            vm.runTo(RACE, 3, false);
+            vm.runTo(RACE, 3, /* profile= */ false);
             vm.save();
-            List<Object> expected = contents(vm.run(RACE, false));
+            List<Object> expected = contents(vm.run(RACE, /* profile= */ false));
             vm.restore();
-            assertThat(contents(vm.run(RACE, false))).isEqualTo(expected);
+            assertThat(contents(vm.run(RACE, /* profile= */ false))).isEqualTo(expected);
         }
     }
 }

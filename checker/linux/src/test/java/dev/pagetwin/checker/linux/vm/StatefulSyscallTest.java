@@ -123,7 +123,7 @@ class StatefulSyscallTest {
                 return;
             }
             calls.add(call);
-            Trace trace = vm.runTo(new Program(SETUP, calls), calls.size(), false);
+            Trace trace = vm.runTo(new Program(SETUP, calls), calls.size(), /* profile= */ false);
             assertThat(trace.end()).as(trace.console()).isEqualTo(Trace.End.PAUSED);
             try {
                 oracle = oracle.after(

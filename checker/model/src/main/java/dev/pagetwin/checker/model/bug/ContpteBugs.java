@@ -71,7 +71,7 @@ final class ContpteBugs {
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected void flushBlock(int mm, int first) {
-                            flushed(mm, first, block(), false);
+                            flushed(mm, first, block(), /* devices= */ false);
                         }
                     }),
             contpte("convert-zeroes-tags", "tiny-large", "NoLostTags")

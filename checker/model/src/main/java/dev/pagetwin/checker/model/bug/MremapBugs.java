@@ -57,7 +57,10 @@ final class MremapBugs {
                     long pte = k.mms.pte(mm, to);
                     if (PteCodec.isPresent(pte)) {
                         boolean tagged = PteCodec.isTagged(pte);
-                        k.mms.setPte(mm, to, PteCodec.present(PteCodec.pfn(pte), PteCodec.prot(pte), tagged, false));
+                        k.mms.setPte(
+                                mm,
+                                to,
+                                PteCodec.present(PteCodec.pfn(pte), PteCodec.prot(pte), tagged, /* dirty= */ false));
                     }
                 }
             }),
@@ -68,7 +71,10 @@ final class MremapBugs {
                     long pte = k.mms.pte(mm, to);
                     if (PteCodec.isPresent(pte)) {
                         boolean dirty = PteCodec.isDirty(pte);
-                        k.mms.setPte(mm, to, PteCodec.present(PteCodec.pfn(pte), PteCodec.prot(pte), false, dirty));
+                        k.mms.setPte(
+                                mm,
+                                to,
+                                PteCodec.present(PteCodec.pfn(pte), PteCodec.prot(pte), /* tagged= */ false, dirty));
                     }
                 }
             }));

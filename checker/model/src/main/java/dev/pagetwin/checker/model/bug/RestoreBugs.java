@@ -56,7 +56,7 @@ final class RestoreBugs {
                 @Override
                 protected void restore(int slot, int pfn, boolean bypass) {
                     if (!bypass) {
-                        super.restore(slot, pfn, false);
+                        super.restore(slot, pfn, /* bypass= */ false);
                     }
                 }
             }),

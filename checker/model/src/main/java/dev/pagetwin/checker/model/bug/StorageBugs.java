@@ -120,7 +120,7 @@ final class StorageBugs {
                         @Override
                         protected long waiting(long pte) {
                             return PteCodec.waiting(PteCodec.present(
-                                    PteCodec.pfn(pte), PteCodec.prot(pte), false, PteCodec.isDirty(pte)));
+                                    PteCodec.pfn(pte), PteCodec.prot(pte), /* tagged= */ false, PteCodec.isDirty(pte)));
                         }
                     }),
             storage("tagstorage-mprotect-clears-vm-mte", "medium-storage", "PteWithoutStorageIsProtNone")

@@ -29,7 +29,7 @@ final class ZeroPageBugs {
                     .in(ZeroPage.class, k -> new ZeroPage(k) {
                         @Override
                         protected void allocZeroed(int pfn, boolean mte) {
-                            super.allocZeroed(pfn, false);
+                            super.allocZeroed(pfn, /* mte= */ false);
                             if (mte) {
                                 k.frames.setTagged(pfn);
                             }

@@ -95,7 +95,9 @@ public final class Counterexamples {
             try {
                 return Parser.parse(found);
             } catch (CexException e) {
-                failure = bare ? failure : e;
+                if (!bare) {
+                    failure = e;
+                }
                 bare = true;
             }
         }

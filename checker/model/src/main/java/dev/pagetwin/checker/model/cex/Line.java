@@ -17,7 +17,9 @@ record Line(String file, String text, List<Piece> pieces) {
     CexException error(int at, String found, String expected) {
         Piece piece = pieces.get(0);
         for (Piece later : pieces) {
-            piece = later.at() <= at ? later : piece;
+            if (later.at() <= at) {
+                piece = later;
+            }
         }
         int column = piece.before() + text.codePointCount(piece.at(), at) + 1;
         return new CexException(file, piece.number(), column, found, expected);

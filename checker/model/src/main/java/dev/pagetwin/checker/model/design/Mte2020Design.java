@@ -41,7 +41,8 @@ public record Mte2020Design(String name, Supplier<ArchHooks> hooks, Paths paths)
 
     @Override
     public Profile profile(Profile profile) {
-        return new Profile(SaveAt.WRITEBACK, profile.slotCache(), profile.device(), false, profile.claim());
+        return new Profile(
+                SaveAt.WRITEBACK, profile.slotCache(), profile.device(), /* scrub= */ false, profile.claim());
     }
 
     /** A swap cache page may be tagged before it is mapped, which is extra state. */

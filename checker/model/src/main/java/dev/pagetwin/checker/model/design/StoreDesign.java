@@ -25,31 +25,40 @@ import java.util.function.Function;
  */
 public record StoreDesign(String name, boolean atUnmap, Function<Profile, ArchHooks> hooks) implements Design {
     /** Keeps saved tags in a dedicated slab cache. */
-    public static final Design SLAB = new StoreDesign("mte-slab", true, profile -> switch (profile.save()) {
-        case WRITEBACK -> new MteSlab();
-        case UNMAP -> new MteSaveAtUnmap(profile.scrub(), SlabTagStore::new);
-    });
+    public static final Design SLAB = new StoreDesign(
+            "mte-slab",
+            /* atUnmap= */ true,
+            profile -> switch (profile.save()) {
+                case WRITEBACK -> new MteSlab();
+                case UNMAP -> new MteSaveAtUnmap(profile.scrub(), SlabTagStore::new);
+            });
 
     /** Compresses saved tags. */
-    public static final Design COMPRESSED = new StoreDesign("mte-compressed", true, profile -> switch (profile.save()) {
-        case WRITEBACK -> new MteCompressed();
-        case UNMAP -> new MteSaveAtUnmap(profile.scrub(), CompressedTagStore::new);
-    });
+    public static final Design COMPRESSED = new StoreDesign(
+            "mte-compressed",
+            /* atUnmap= */ true,
+            profile -> switch (profile.save()) {
+                case WRITEBACK -> new MteCompressed();
+                case UNMAP -> new MteSaveAtUnmap(profile.scrub(), CompressedTagStore::new);
+            });
 
     /** Keeps one page's saved tags in memory and spills the rest to a file. */
-    public static final Design SPILLED = new StoreDesign("mte-spilled", false, profile -> new MteSpilled());
+    public static final Design SPILLED =
+            new StoreDesign("mte-spilled", /* atUnmap= */ false, profile -> new MteSpilled());
 
     /** Writes tags to swap with the data. */
-    public static final Design WITH_DATA = new StoreDesign("mte-with-data", false, profile -> new MteWithData());
+    public static final Design WITH_DATA =
+            new StoreDesign("mte-with-data", /* atUnmap= */ false, profile -> new MteWithData());
 
     /** Keeps a page with one tag throughout without an allocation. */
-    public static final Design INLINE = new StoreDesign("mte-inline", false, profile -> new MteInline());
+    public static final Design INLINE = new StoreDesign("mte-inline", /* atUnmap= */ false, profile -> new MteInline());
 
     @Override
     public Profile profile(Profile profile) {
         return atUnmap || profile.save() == SaveAt.WRITEBACK
                 ? profile
-                : new Profile(SaveAt.WRITEBACK, profile.slotCache(), profile.device(), false, profile.claim());
+                : new Profile(
+                        SaveAt.WRITEBACK, profile.slotCache(), profile.device(), /* scrub= */ false, profile.claim());
     }
 
     @Override

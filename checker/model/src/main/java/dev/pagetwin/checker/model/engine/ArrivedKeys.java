@@ -129,10 +129,14 @@ final class ArrivedKeys {
         long[] run = new long[(size - duplicates.cardinality()) * width];
         int n = 0;
         for (int slot = 0; slot < capacity; slot++) {
-            n = isWrapped(slot) ? n : insert(run, n, slot, duplicates);
+            if (!isWrapped(slot)) {
+                n = insert(run, n, slot, duplicates);
+            }
         }
         for (int slot = 0; numbers[slot] != 0; slot++) {
-            n = isWrapped(slot) ? insert(run, n, slot, duplicates) : n;
+            if (isWrapped(slot)) {
+                n = insert(run, n, slot, duplicates);
+            }
         }
         return run;
     }

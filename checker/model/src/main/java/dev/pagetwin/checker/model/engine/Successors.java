@@ -113,7 +113,9 @@ final class Successors {
             int room = n + (n >> 3);
             keys = new long[room * width];
             origins = new long[room];
-            offsets = carries ? new int[room] : offsets;
+            if (carries) {
+                offsets = new int[room];
+            }
         }
         for (int i = 0; i < n; i++) {
             int to = next[Hash.partition(Hash.at(found, i * width, width), partitionBits)]++;

@@ -33,7 +33,7 @@ final class Tracer {
         if (inState) {
             loadPicked();
         }
-        return violation(inState ? expander.violation() : picker.property, trace, false);
+        return violation(inState ? expander.violation() : picker.property, trace, /* ofProgress= */ false);
     }
 
     /** The violation of progress by the state at this position of a level. */
@@ -41,7 +41,7 @@ final class Tracer {
         ShortestTrace trace = replay(ordinals(level, position));
         loadPicked();
         expander.expand(picker);
-        return violation(picker.stall, trace, true);
+        return violation(picker.stall, trace, /* ofProgress= */ true);
     }
 
     private static SearchResult.Violation violation(
@@ -130,7 +130,9 @@ final class Tracer {
 
         @Override
         public void broken(int byAction, String broken) {
-            property = wanted == 0 ? broken : property;
+            if (wanted == 0) {
+                property = broken;
+            }
             take(byAction, new long[0]);
         }
 

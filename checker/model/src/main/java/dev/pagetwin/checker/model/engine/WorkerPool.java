@@ -43,7 +43,9 @@ public final class WorkerPool implements AutoCloseable {
             try {
                 running.get();
             } catch (ExecutionException e) {
-                failure = failure == null ? e.getCause() : failure;
+                if (failure == null) {
+                    failure = e.getCause();
+                }
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 throw new IllegalStateException("interrupted", e);

@@ -45,11 +45,12 @@ record Marks(String name, String sentence, boolean monitor, List<Mark> marks) {
             List<Mark> marks = recording.frames().stream()
                     .map(frame -> mark(invariant, frame.impl()))
                     .toList();
-            rows.add(new Marks(invariant.name(), invariant.sentence(), false, marks));
+            rows.add(new Marks(invariant.name(), invariant.sentence(), /* monitor= */ false, marks));
         }
         for (int i = 0; i < Monitors.ALL.size(); i++) {
             Monitor monitor = Monitors.ALL.get(i);
-            rows.add(new Marks(monitor.name(), monitor.sentence(), true, watched(i, monitor.name(), recording)));
+            rows.add(new Marks(
+                    monitor.name(), monitor.sentence(), /* monitor= */ true, watched(i, monitor.name(), recording)));
         }
         return rows;
     }

@@ -158,7 +158,7 @@ public record CheckReport(
     /** The operations that never ran, and that the design's choices or its presets may have made impossible. */
     List<String> neverPossible() {
         return replayed.onTarget()
-                ? neverReached(presets, coverage, false).stream()
+                ? neverReached(presets, coverage, /* ofDesign= */ false).stream()
                         .filter(name -> coverage.operations().containsKey(name)
                                 && !neverReached().contains(name))
                         .toList()

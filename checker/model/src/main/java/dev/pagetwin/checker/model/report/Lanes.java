@@ -37,9 +37,9 @@ public final class Lanes {
     /** The timelines of all objects that changed. Reference counts are included only on a mismatch. */
     public static List<Lane> of(RecordedRun recording) {
         Lanes lanes = new Lanes(recording);
-        lanes.follow(frame -> held(frame, Cells::of), false);
-        lanes.follow(Lanes::savedTags, false);
-        lanes.follow(frame -> held(frame, Cells::counters), true);
+        lanes.follow(frame -> held(frame, Cells::of), /* onlySplit= */ false);
+        lanes.follow(Lanes::savedTags, /* onlySplit= */ false);
+        lanes.follow(frame -> held(frame, Cells::counters), /* onlySplit= */ true);
         return List.copyOf(lanes.lanes);
     }
 

@@ -104,7 +104,12 @@ public final class Answers {
     /** Finds user-visible failures by random testing. Exhaustive search stops earlier, at the first state mismatch. */
     private Answer hunted(SeededBug hole) {
         Hunt.Detected caught = new Hunt(SEED, stop).bug(hole, hole.compare(), Limit.ofSteps(STEPS), Progress.NONE);
-        return new Answer(hole.design(), Presets.get(hole.preset()), caught.steps(), false, caught.counterexample());
+        return new Answer(
+                hole.design(),
+                Presets.get(hole.preset()),
+                caught.steps(),
+                /* complete= */ false,
+                caught.counterexample());
     }
 
     private static Question question(Design design, String name) {
@@ -118,7 +123,7 @@ public final class Answers {
             throw new IllegalArgumentException("a question without a design");
         }
         if (stop.requested()) {
-            return new Answer(design, preset, 0, false, null);
+            return new Answer(design, preset, 0, /* complete= */ false, null);
         }
         ExplorationResult explored = explorer.apply(question);
         List<Op> failing = explored.failing();

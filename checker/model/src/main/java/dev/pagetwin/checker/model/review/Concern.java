@@ -20,16 +20,16 @@ public record Concern(
         boolean asPosted) {
     /** A question that uncovers a bug. */
     Concern(String question, SeededBug hole) {
-        this(question, hole.property(), hole.preset(), hole, false);
+        this(question, hole.property(), hole.preset(), hole, /* asPosted= */ false);
     }
 
     /** A question expected to pass on the series as posted. */
     static Concern posted(String question, String property, String preset) {
-        return new Concern(question, property, preset, null, true);
+        return new Concern(question, property, preset, null, /* asPosted= */ true);
     }
 
     /** A question expected to pass once the series' known bugs are fixed. */
     Concern(String question, String property, String preset) {
-        this(question, property, preset, null, false);
+        this(question, property, preset, null, /* asPosted= */ false);
     }
 }

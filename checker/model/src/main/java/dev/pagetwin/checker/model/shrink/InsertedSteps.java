@@ -74,7 +74,9 @@ final class InsertedSteps {
                     taken |= best.offer(candidate);
                 }
             }
-            machine = place < rest.size() ? rest.get(place).apply(machine).machine() : machine;
+            if (place < rest.size()) {
+                machine = rest.get(place).apply(machine).machine();
+            }
         }
         return taken;
     }

@@ -112,7 +112,9 @@ public final class ImpactRun {
         Divergence divergence = null;
         for (Op op : ops) {
             seen.add(twin.machine());
-            divergence = divergence == null ? twin.step(op) : divergence;
+            if (divergence == null) {
+                divergence = twin.step(op);
+            }
         }
         if (divergence == null || divergence.step() != ops.size() || divergence.failure() == FailureClass.CRASH) {
             return null;

@@ -113,7 +113,7 @@ public final class LivenessCheck<S extends Object> {
             return new Stall(
                     broken,
                     new Difference("next steps" + after(visit), "completed", "aborted by " + Thrown.text(e)),
-                    true);
+                    /* proven= */ true);
         }
     }
 
@@ -134,7 +134,9 @@ public final class LivenessCheck<S extends Object> {
             if (seen.add(after)) {
                 Visit<S> next = new Visit<>(after, stepper.machine(after), visit, step);
                 open.add(next);
-                best = next.work < best.work ? next : best;
+                if (next.work < best.work) {
+                    best = next;
+                }
             }
         }
         return best;
@@ -180,7 +182,7 @@ public final class LivenessCheck<S extends Object> {
                 : new Stall(
                         Liveness.TEARDOWN_FREES_ALL,
                         new Difference("memory in use" + after(visit), "none", String.join(", ", left)),
-                        true);
+                        /* proven= */ true);
     }
 
     /** The steps from the checked state to this one, as in " after munmap, zap". */

@@ -188,7 +188,7 @@ public final class StepChecker {
                             abstraction.accounting(spec));
             List<String> broken = brokenPromises(before, allowed, answer, design);
             if (!broken.isEmpty()) {
-                return new Refined(allowed, true, explain(allowed, answer, design, broken, step));
+                return new Refined(allowed, /* differs= */ true, explain(allowed, answer, design, broken, step));
             }
             kernel.checkRep();
             return new Refined(
@@ -200,7 +200,7 @@ public final class StepChecker {
 
             return new Refined(
                     specified,
-                    true,
+                    /* differs= */ true,
                     new Divergence(thrown.failure(), thrown.step(), thrown.differences(), List.of(brokenBy(e))));
         }
     }

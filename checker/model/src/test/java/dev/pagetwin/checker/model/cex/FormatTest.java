@@ -45,7 +45,8 @@ class FormatTest {
         Counterexample cex = sample();
         assertThat(cex.bug()).isEqualTo("swap-in-forgets-restore");
         assertThat(cex.bounds().tags()).isEqualTo(11);
-        assertThat(cex.bounds().profile()).isEqualTo(new Profile(Profile.SaveAt.WRITEBACK, false, Profile.Device.SYNC));
+        assertThat(cex.bounds().profile())
+                .isEqualTo(new Profile(Profile.SaveAt.WRITEBACK, /* slotCache= */ false, Profile.Device.SYNC));
         assertThat(cex.description()).hasSize(3).element(1).isEqualTo("");
         assertThat(cex.steps()).hasSize(11);
         assertThat(cex.steps().get(10).result()).isEqualTo(new Result.Value(10));

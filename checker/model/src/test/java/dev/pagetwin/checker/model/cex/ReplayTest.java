@@ -38,7 +38,7 @@ class ReplayTest {
 
     private static final List<Op> STEPS = List.of(
             new Mmap(MmId.of(0), Va.of(0), 1, Prot.RW, true),
-            new Fault(MmId.of(0), Va.of(0), true, Pfn.of(0)),
+            new Fault(MmId.of(0), Va.of(0), /* write= */ true, Pfn.of(0)),
             new Stg(MmId.of(0), Va.of(0), 0, 1),
             new Ldg(MmId.of(0), Va.of(0), 0));
 

@@ -104,7 +104,9 @@ final class Samples {
                 size(16),
                 size(16),
                 new Profile(one(SaveAt.values()), random.nextBoolean(), one(Device.values())));
-        bounds = random.nextBoolean() ? bounds : bounds.withOffsets(size(1024));
+        if (!random.nextBoolean()) {
+            bounds = bounds.withOffsets(size(1024));
+        }
         bounds = bounds.withOrder(random.nextInt(2));
         if (random.nextInt(3) == 0) {
             bounds = bounds.withProfile(bounds.profile().withClaim(one(Profile.Claim.values())));

@@ -23,7 +23,8 @@ class ConsideredDesignsTest {
     }
 
     static void check(String preset) throws IOException {
-        Question question = Question.all(Objects.requireNonNull(Presets.named(preset)), Mte2020Design.CACHED, false);
+        Question question = Question.all(
+                Objects.requireNonNull(Presets.named(preset)), Mte2020Design.CACHED, /* symmetry= */ false);
         ExplorationResult explored = Exploration.of(question, Options.defaults());
         assertThat(explored.failing()).isNull();
         assertThat(explored.isExhausted()).isTrue();

@@ -145,7 +145,7 @@ class ContpteReachTest {
                         1,
                         new Fork(A, B),
                         new Batch.Fork(A),
-                        new Cow.Copy(A, V1, P2, false),
+                        new Cow.Copy(A, V1, P2, /* busy= */ false),
                         new Cow.Map(A)))
                 .containsExactly("unfold 0");
     }
@@ -177,7 +177,7 @@ class ContpteReachTest {
                         new Migrate.Unmap(A, V0),
                         new Migrate.Unmap(A, V1),
                         new Migrate.Copy(P0, P2),
-                        new Migrate.Move(P0, false),
+                        new Migrate.Move(P0, /* busy= */ false),
                         new Migrate.Remap(A, V0),
                         new Migrate.Remap(A, V1)))
                 .containsExactly("unfold 0", "fold 0");
@@ -191,7 +191,7 @@ class ContpteReachTest {
                         new Migrate.Isolate(P0),
                         new Migrate.Unmap(A, V0),
                         new Migrate.Unmap(A, V1),
-                        new Split(P0, false),
+                        new Split(P0, /* busy= */ false),
                         new Migrate.Remap(A, V0),
                         new Migrate.Remap(A, V1)))
                 .containsExactly("unfold 0");

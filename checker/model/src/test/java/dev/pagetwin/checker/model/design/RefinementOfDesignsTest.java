@@ -45,7 +45,8 @@ class RefinementOfDesignsTest {
 
     private static ExplorationResult explore(Design design, String preset, Compare compare) throws IOException {
         Preset fitting = DesignPresets.forExhaustiveSearch(Presets.get(preset), design);
-        return Exploration.of(Question.all(fitting, design, false).comparing(compare), Options.defaults());
+        return Exploration.of(
+                Question.all(fitting, design, /* symmetry= */ false).comparing(compare), Options.defaults());
     }
 
     private static Divergence search(Design design, String preset, Compare compare, int steps) {
@@ -135,7 +136,8 @@ class RefinementOfDesignsTest {
     @Test
     void aConditionThatNoStateMeetsIsInconclusive() throws Exception {
         ExplorationResult explored = explore(design("WithProperties"), "mprotect+swapoff", Compare.REFINEMENT);
-        assertThat(new ExploreReport("", List.of(), false, List.of(explored), null, null, List.of(), List.of())
+        assertThat(new ExploreReport(
+                                "", List.of(), /* strict= */ false, List.of(explored), null, null, List.of(), List.of())
                         .sentence())
                 .isEqualTo("INCONCLUSIVE: no state of 1 preset meets @Sometimes MoreRecordsThanSlots");
     }

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("slow")
 class TagStorageDesignTest {
     private static @Nullable Integer divergesAfter(Design design, String preset) throws IOException {
-        Question question = Question.all(Objects.requireNonNull(Presets.named(preset)), design, true);
+        Question question = Question.all(Objects.requireNonNull(Presets.named(preset)), design, /* symmetry= */ true);
         ExplorationResult explored = Exploration.of(question, Options.defaults());
         List<?> failing = explored.failing();
         return failing == null ? null : failing.size();

@@ -182,7 +182,7 @@ class SlicesTest {
                 origins[i] = keys[i * width];
                 histogram[Hash.partition(Hash.at(keys, i * width, width), 2)]++;
             }
-            Successors batch = new Successors(width, false);
+            Successors batch = new Successors(width, /* carriesPayload= */ false);
             batch.fill(keys, origins, new int[0], 100, histogram, 2);
             sent.dropFrom(batch);
             Set<Long> kept = new HashSet<>();
@@ -275,7 +275,7 @@ class SlicesTest {
     @Test
     void theFirstStateThatStallsIsFound() throws IOException {
         SeededBug bug = SeededBugs.named("migration-waits-for-swap-fault");
-        Model model = new PairModel(Question.all(Presets.get(bug.preset()), bug.design(), true)
+        Model model = new PairModel(Question.all(Presets.get(bug.preset()), bug.design(), /* symmetry= */ true)
                 .onlyMatching(bug::shownBy)
                 .within(bug.shortest() + 4));
         SearchResult result = sliced(model, 7);

@@ -97,13 +97,13 @@ public final class Pages {
                 "mte",
                 0,
                 "0 steps",
-                new Replayed(0, 0, List.of(), Map.of(), false, Map.of()),
+                new Replayed(0, 0, List.of(), Map.of(), /* onTarget= */ false, Map.of()),
                 List.of("a note"),
                 List.of(),
                 new Coverage(),
                 null,
                 0,
-                false,
+                /* interrupted= */ false,
                 List.of());
         return RunPages.of(report, List.of(), new Throughput());
     }

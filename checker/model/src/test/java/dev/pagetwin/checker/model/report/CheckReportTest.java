@@ -20,12 +20,23 @@ import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
 class CheckReportTest {
-    private static final Replayed HELD = new Replayed(1, 1, List.of(), Map.of("a-bug", true), false, Map.of());
+    private static final Replayed HELD =
+            new Replayed(1, 1, List.of(), Map.of("a-bug", true), /* onTarget= */ false, Map.of());
 
     private static CheckReport report(Coverage coverage, Replayed replayed) {
         List<PresetRow> rows = List.of(new PresetRow("tiny-swap", 1, 37, 1_000_000));
         return new CheckReport(
-                "mte", 0, "37 steps", replayed, List.of(), rows, coverage, null, 1_000_000, false, List.of());
+                "mte",
+                0,
+                "37 steps",
+                replayed,
+                List.of(),
+                rows,
+                coverage,
+                null,
+                1_000_000,
+                /* interrupted= */ false,
+                List.of());
     }
 
     /** Returns coverage in which everything was reached once, except the named operations. */
@@ -66,14 +77,15 @@ class CheckReportTest {
 
     @Test
     void isIncompleteIfABugHasNoCounterexample() {
-        Replayed replayed = new Replayed(0, 0, List.of(), Map.of("a-bug", false), false, Map.of());
+        Replayed replayed = new Replayed(0, 0, List.of(), Map.of("a-bug", false), /* onTarget= */ false, Map.of());
         assertThat(report(everything(), replayed).sentence())
                 .isEqualTo("INCONCLUSIVE: bugs without a counterexample: a-bug");
     }
 
     @Test
     void failsIfACounterexampleDoesNotReproduce() {
-        Replayed replayed = new Replayed(2, 1, List.of("a.cex: wrong"), Map.of("a-bug", true), false, Map.of());
+        Replayed replayed =
+                new Replayed(2, 1, List.of("a.cex: wrong"), Map.of("a-bug", true), /* onTarget= */ false, Map.of());
         CheckReport report = report(everything(), replayed);
         assertThat(report.sentence()).isEqualTo("FAIL: 1 counterexample does not reproduce");
         assertThat(Json.of(CheckJson.of(report)).toString()).contains("a.cex: wrong");

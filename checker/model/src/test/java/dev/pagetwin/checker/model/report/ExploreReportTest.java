@@ -22,7 +22,7 @@ class ExploreReportTest {
     private static final Preset UNMAP = Objects.requireNonNull(Presets.named("tiny-unmap"));
 
     private static ExploreReport report(Preset preset, boolean strict, int depth) throws IOException {
-        Question question = Question.all(preset, null, true).within(depth);
+        Question question = Question.all(preset, null, /* symmetry= */ true).within(depth);
         ExplorationResult row = Exploration.of(question, Options.defaults());
         return new ExploreReport(
                 "the specification alone", List.of(), strict, List.of(row), null, null, List.of(), List.of());
@@ -37,7 +37,7 @@ class ExploreReportTest {
 
     @Test
     void anEnabledOperationThatNeverRunsIsInconclusive() throws IOException {
-        ExploreReport report = report(boastful(), true, Question.ANY);
+        ExploreReport report = report(boastful(), /* strict= */ true, Question.ANY);
         assertThat(report.verdict()).isEqualTo(Verdict.INCONCLUSIVE);
         assertThat(report.sentence())
                 .isEqualTo("INCONCLUSIVE: tiny-boast, enabled but never run: swapoff.finish, swapon");
@@ -46,19 +46,20 @@ class ExploreReportTest {
 
     @Test
     void aBugHuntRequiresNoCoverage() throws IOException {
-        assertThat(report(boastful(), false, Question.ANY).verdict()).isEqualTo(Verdict.PASS);
+        assertThat(report(boastful(), /* strict= */ false, Question.ANY).verdict())
+                .isEqualTo(Verdict.PASS);
     }
 
     @Test
     void depthLimitDoesNotCountAsUnreachableOperations() throws IOException {
-        ExploreReport report = report(boastful(), true, 3);
+        ExploreReport report = report(boastful(), /* strict= */ true, 3);
         assertThat(report.verdict()).isEqualTo(Verdict.INCONCLUSIVE);
         assertThat(report.sentence()).isEqualTo("INCONCLUSIVE: tiny-boast, the depth of 3 steps was reached");
     }
 
     @Test
     void listsCoverageGaps() throws IOException {
-        ExploreReport report = report(UNMAP, true, Question.ANY);
+        ExploreReport report = report(UNMAP, /* strict= */ true, Question.ANY);
         assertThat(report.verdict()).isEqualTo(Verdict.PASS);
         assertThat(report.rejectionsNeverGiven())
                 .contains("fault not-permitted", "munmap out-of-range")
@@ -82,11 +83,11 @@ class ExploreReportTest {
     @Test
     void featuresThatNeverMeetAreInconclusive() throws IOException {
         Preset whole = Presets.get("zap+swapoff");
-        assertThat(report(whole, false, Question.ANY).verdict()).isEqualTo(Verdict.PASS);
+        assertThat(report(whole, /* strict= */ false, Question.ANY).verdict()).isEqualTo(Verdict.PASS);
         Set<String> frozen = new HashSet<>(whole.frozen());
         frozen.add("reclaim.add-to-swap");
-        ExploreReport report =
-                report(new Preset(whole.name(), "nothing in swap", whole.bounds(), frozen), false, Question.ANY);
+        ExploreReport report = report(
+                new Preset(whole.name(), "nothing in swap", whole.bounds(), frozen), /* strict= */ false, Question.ANY);
         assertThat(report.sentence()).isEqualTo("INCONCLUSIVE: zap+swapoff, its features never met on one page");
         assertThat(report.table()).endsWith("\t0\tINCONCLUSIVE: its features never met on one page\n");
     }

@@ -244,10 +244,10 @@ class MinimiserTest {
         Va va = Va.of(3);
         List<Op> ops = new ArrayList<>(List.of(
                 new Mmap(mm, Va.of(1), 3, Prot.RW, true),
-                new Fault(mm, va, true, Pfn.of(5)),
+                new Fault(mm, va, /* write= */ true, Pfn.of(5)),
                 new Stg(mm, va, 201, 13),
                 new Ldg(mm, va, 201)));
-        ops.addAll(1, Collections.nCopies(60, new Fault(mm, Va.of(2), false, null)));
+        ops.addAll(1, Collections.nCopies(60, new Fault(mm, Va.of(2), /* write= */ false, null)));
         assertThat(testCase.minimise(ops, DIVERGENCE).ops())
                 .extracting(OpText::of)
                 .containsExactly(

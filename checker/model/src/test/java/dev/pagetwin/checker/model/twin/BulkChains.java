@@ -126,8 +126,8 @@ abstract class BulkChains {
         Arbitrary<String> designs = Arbitraries.of("mte", "mte-slab", "mte-compressed");
         Arbitrary<Profile> profiles = Arbitraries.frequency(
                 Tuple.of(3, Profile.DEFAULT),
-                Tuple.of(3, new Profile(Profile.SaveAt.WRITEBACK, false, Profile.Device.SYNC)),
-                Tuple.of(1, new Profile(Profile.SaveAt.UNMAP, false, Profile.Device.ASYNC)));
+                Tuple.of(3, new Profile(Profile.SaveAt.WRITEBACK, /* slotCache= */ false, Profile.Device.SYNC)),
+                Tuple.of(1, new Profile(Profile.SaveAt.UNMAP, /* slotCache= */ false, Profile.Device.ASYNC)));
         Arbitrary<Integer> firstTagged =
                 Arbitraries.frequency(Tuple.of(3, MAPPED_PAGES), Tuple.of(1, EDGE + 2), Tuple.of(1, 0));
         Arbitrary<PageSpan> populated = Arbitraries.frequency(
@@ -181,7 +181,7 @@ abstract class BulkChains {
         return Arbitraries.of(
                 new Mmap(mm, va, span.len, Prot.RW, false),
                 new Mlock(mm, va, span.len),
-                new Pin(mm, va, true),
+                new Pin(mm, va, /* write= */ true),
                 new ZeroPage.Fault(mm, va),
                 new Large.Fault(mm, va, 1, Pfn.of(Long.SIZE)),
                 new Swapon(SwapDeviceId.of(0)));

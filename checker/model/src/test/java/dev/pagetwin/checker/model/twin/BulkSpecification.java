@@ -135,7 +135,8 @@ final class BulkSpecification implements BulkCalls {
         MmId id = MmId.of(mm);
         for (int i = 0; i < len; i++) {
             Va at = Va.of(va + i);
-            if (!succeeds(new Fault(id, at, true, Pfn.of(firstPage + i))) || !succeeds(new Store(id, at, value))) {
+            if (!succeeds(new Fault(id, at, /* write= */ true, Pfn.of(firstPage + i)))
+                    || !succeeds(new Store(id, at, value))) {
                 return result;
             }
             if (i > 0) {
@@ -167,7 +168,10 @@ final class BulkSpecification implements BulkCalls {
                 boolean cached = machine.slotOf(page) != null;
                 if (succeeds(cached ? new Reclaim.Isolate(page) : new Reclaim.AddToSwap(page, freeSlot(firstSlot)))) {
                     visit(id, at, machine.slotOf(page));
-                    step(unmapAndWrite(id, at, page) ? new Reclaim.Drop(page, false) : new Reclaim.Putback(page));
+                    step(
+                            unmapAndWrite(id, at, page)
+                                    ? new Reclaim.Drop(page, /* busy= */ false)
+                                    : new Reclaim.Putback(page));
                 }
             }
         }
@@ -199,7 +203,7 @@ final class BulkSpecification implements BulkCalls {
             if (pte(id, at) instanceof Pte.Swap entry) {
                 boolean cached = machine.cachedAt(entry.slot()) != null;
                 boolean mapped = succeeds(new SwapIn.Lookup(id, at))
-                        && (cached || succeeds(new SwapIn.Read(id, freeFrame(firstPage), false)))
+                        && (cached || succeeds(new SwapIn.Read(id, freeFrame(firstPage), /* bypass= */ false)))
                         && succeeds(new SwapIn.Map(id));
                 if (!mapped) {
                     return result;

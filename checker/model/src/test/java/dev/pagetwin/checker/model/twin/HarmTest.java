@@ -32,7 +32,7 @@ class HarmTest {
                         assertThat(Harm.of(m, List.of(), m, accounting))
                                 .as("%s %d %s", preset.name(), seed, op)
                                 .isNull();
-                        assertThat(Harm.risk(before, m, m, accounting, true))
+                        assertThat(Harm.risk(before, m, m, accounting, /* sameResult= */ true))
                                 .as("%s %d %s", preset.name(), seed, op)
                                 .isNull();
                     }

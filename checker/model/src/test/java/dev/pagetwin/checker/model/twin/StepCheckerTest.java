@@ -32,7 +32,8 @@ class StepCheckerTest {
     private static final Preset PRESET = Objects.requireNonNull(Presets.named("tiny-swap"));
     private static final Bounds BOUNDS = PRESET.bounds();
 
-    private static final List<Op> MAPPED = List.of(new Mmap(A, V0, 1, Prot.RW, true), new Fault(A, V0, true, P0));
+    private static final List<Op> MAPPED =
+            List.of(new Mmap(A, V0, 1, Prot.RW, true), new Fault(A, V0, /* write= */ true, P0));
 
     @Test
     void detectsAChangeBetweenSteps() {

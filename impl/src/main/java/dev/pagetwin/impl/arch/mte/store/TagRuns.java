@@ -75,16 +75,20 @@ public class TagRuns {
         runs = kept(runs);
         Arrays.fill(zeroSums, 0);
         Arrays.fill(otherSums, 0);
-        int ofTags = 4;
+        int tagBits = 4;
         for (int i = 0; i < runs - 1; i++) {
             long[] sums = tags[i] == 0 ? zeroSums : otherSums;
             sums[0] += costs[0][lengths[i]];
             sums[1] += costs[1][lengths[i]];
-            ofTags += tags[i] == 0 ? 4 : tags[i + 1] == 0 ? 1 : 5;
+            if (tags[i] == 0) {
+                tagBits += 4;
+            } else {
+                tagBits += tags[i + 1] == 0 ? 1 : 5;
+            }
         }
         zeroParameter = cheapest(zeroSums);
         otherParameter = cheapest(otherSums);
-        bits = HEADER + ofTags + sum(zeroSums, zeroParameter) + sum(otherSums, otherParameter) + 1;
+        bits = HEADER + tagBits + sum(zeroSums, zeroParameter) + sum(otherSums, otherParameter) + 1;
         return bits;
     }
 

@@ -98,7 +98,7 @@ record Shipment(UUID id, String encoded, HashMap<String, Cluster.Job<byte[]>> fi
     private Installed install(Stop stop) throws IOException {
         Origin origin = Codec.decode(encoded, Origin.class);
         KernelCache cache = origin.process().equals(PROCESS) ? KernelCache.at(origin.cache()) : KernelCache.standard();
-        Setup setup = new Setup(cache, origin.mirror(), line -> {}, doing -> {}, stop);
+        Setup setup = new Setup(cache, origin.mirror(), line -> {}, activity -> {}, stop);
         Campaign campaign = origin.campaign();
         List<Path> copies = new ArrayList<>();
         List<VmPool> pools = new ArrayList<>();

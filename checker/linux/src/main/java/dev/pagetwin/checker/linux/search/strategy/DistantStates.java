@@ -30,7 +30,7 @@ final class DistantStates extends VisitSource {
     private int startsUsed;
 
     DistantStates(VisitPlanner planner, List<StartState> starts) {
-        this(planner, starts, false);
+        this(planner, starts, /* endsAtPatch= */ false);
     }
 
     private DistantStates(VisitPlanner planner, List<StartState> starts, boolean endsAtPatch) {
@@ -42,7 +42,7 @@ final class DistantStates extends VisitSource {
 
     /** A source that ends once a call has run the patch. Other strategies need such a call, and the index may have none. */
     static DistantStates untilPatchRuns(VisitPlanner planner, List<StartState> starts) {
-        return new DistantStates(planner, starts, true);
+        return new DistantStates(planner, starts, /* endsAtPatch= */ true);
     }
 
     @Override

@@ -145,9 +145,9 @@ public final class RandomPrograms implements Source {
             for (int call = start.calls + 1; call <= outcome.judged(); call++) {
                 state = state.then(Move.of(outcome.program().calls().get(call - 1), CallTable.Part.GIVEN));
                 Code code = outcome.trace().code(call, call);
-                code = worker.kernels().directed()
-                        ? code.within(worker.kernels().patch().functions())
-                        : code;
+                if (worker.kernels().directed()) {
+                    code = code.within(worker.kernels().patch().functions());
+                }
                 if (!code.isEmpty()) {
                     worker.result().randomCalls().add(new JobResult.RandomCall(state, code));
                 }

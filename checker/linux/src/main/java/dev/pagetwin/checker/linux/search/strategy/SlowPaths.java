@@ -114,7 +114,7 @@ public final class SlowPaths implements Source {
         for (Promise promise : Promise.ALL) {
             for (Program program : promise.programs()) {
                 if (program.uses(Arg.RAM) && kernel.lacks(program) == null) {
-                    hibernations.add(new Run(Path.HIBERNATION, List.of(program), false));
+                    hibernations.add(new Run(Path.HIBERNATION, List.of(program), /* checksLeaks= */ false));
                 }
             }
         }
@@ -122,9 +122,9 @@ public final class SlowPaths implements Source {
                 HIBERNATE.with(Arg.FAIL_NTH, FAILING_TAG_BUFFER), HIBERNATE, HIBERNATE.with(Arg.NO_ROOM, true)));
         StartState manyPages = StartState.parse(kernel.has(Feature.MTHP) ? "folio=contpte" : "default");
         for (StartState state : statesWithTags()) {
-            planHibernation(state, HIBERNATE, false);
+            planHibernation(state, HIBERNATE, /* checksLeaks= */ false);
             if (!checkedForLeaks.isEmpty()) {
-                planHibernation(manyPages, checkedForLeaks.remove(), true);
+                planHibernation(manyPages, checkedForLeaks.remove(), /* checksLeaks= */ true);
             }
         }
     }
@@ -169,7 +169,7 @@ public final class SlowPaths implements Source {
                 programs.add(program);
             }
         }
-        return programs.isEmpty() ? null : new Run(Path.GIGANTIC, programs, false);
+        return programs.isEmpty() ? null : new Run(Path.GIGANTIC, programs, /* checksLeaks= */ false);
     }
 
     private @Nullable Program withGiganticPage(State state) {

@@ -26,11 +26,11 @@ final class TransitionLeakChecks implements Source {
 
     /** A source that takes at most a sixth of the directed search. One leak check of huge pages costs as much as many other jobs. */
     static Source limited(VisitPlanner planner) {
-        return new TransitionLeakChecks(planner, true);
+        return new TransitionLeakChecks(planner, /* limited= */ true);
     }
 
     static Source unlimited(VisitPlanner planner) {
-        return new TransitionLeakChecks(planner, false);
+        return new TransitionLeakChecks(planner, /* limited= */ false);
     }
 
     @Override

@@ -56,7 +56,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** A search is the same on threads, on a cluster, and when it resumes. */
 @Tag("slow")
 class EnginesTest {
-    private static final Mirror MIRROR = new Mirror(null, Mirror.KEYRING, false);
+    private static final Mirror MIRROR = new Mirror(null, Mirror.KEYRING, /* expired= */ false);
     private static final String OLD_BUGS = "warning old on mlock; slow 0 on madvise.free race=1, madvise.cold";
     private static final Kernels KERNELS = FakeSearch.kernels(
             OLD_BUGS + "; count made_up on madvise.cold; branch on fork, madvise.cold; lost-data on migrate, read"

@@ -28,7 +28,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** The programs are only inspected, never run. */
 @Tag("slow")
 class ProgramGeneratorTest {
-    private static final Capabilities KERNEL = new Capabilities("test", 4096, Map.of(), true);
+    private static final Capabilities KERNEL = new Capabilities("test", 4096, Map.of(), /* countsSlabs= */ true);
 
     private static Stream<Program> programs(Capabilities kernel, long seed, int count) {
         Dice dice = new Dice(seed);

@@ -20,7 +20,7 @@ class SlowPathsTest {
     private static FakeSearch search(String bug, String file, CallType changed, long spent) {
         FakeSearch search = FakeSearch.of(bug, "", changed).make(Checks.DIRECTED, "folio=hugetlb-contpte; mprotect");
         search.corpus.total().statistics().add(Counter.STEPS, spent);
-        return search.run(Strategy.SLOW_PATHS, new SlowPaths(search.corpus, List.of(file), false));
+        return search.run(Strategy.SLOW_PATHS, new SlowPaths(search.corpus, List.of(file), /* asked= */ false));
     }
 
     @ParameterizedTest
@@ -49,7 +49,7 @@ class SlowPathsTest {
     @Test
     void aKernelThatDoesNotResumeIsNotAskedAgain() {
         FakeSearch search = FakeSearch.of("wrong-result on hibernate", null);
-        search.run(Strategy.SLOW_PATHS, new SlowPaths(search.corpus, List.of(), true));
+        search.run(Strategy.SLOW_PATHS, new SlowPaths(search.corpus, List.of(), /* asked= */ true));
         assertThat(search.rows().get(0).leftOut().get("hibernations, since the kernel did not resume"))
                 .isPositive();
     }

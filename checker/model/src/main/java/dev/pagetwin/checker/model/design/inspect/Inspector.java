@@ -104,7 +104,10 @@ public final class Inspector {
         Map<Field, Set<Long>> values = new LinkedHashMap<>();
         try {
             SwapWorkload workload = new SwapWorkload(
-                    design, new SwapWorkload.Variant(false, true, SwapWorkload.TagKind.RANDOM, 4), 1, 0);
+                    design,
+                    new SwapWorkload.Variant(/* shmem= */ false, /* swapsIn= */ true, SwapWorkload.TagKind.RANDOM, 4),
+                    1,
+                    0);
             for (int round = 0; round < ROUNDS; round++) {
                 workload.reseed(0);
                 workload.round(0, 0, 1);

@@ -39,8 +39,8 @@ final class SwapWorkload {
             for (TagKind tags : TagKind.values()) {
                 for (int granules : List.of(4, 256)) {
                     for (boolean shmem : List.of(false, true)) {
-                        variants.add(new Variant(shmem, false, tags, granules));
-                        variants.add(new Variant(shmem, true, tags, granules));
+                        variants.add(new Variant(shmem, /* swapsIn= */ false, tags, granules));
+                        variants.add(new Variant(shmem, /* swapsIn= */ true, tags, granules));
                     }
                 }
             }
@@ -93,7 +93,11 @@ final class SwapWorkload {
         Geometry geometry = new Geometry(
                 1, 3 * pages, 1, 2 * pages, variant.granules(), variant.shmem() ? 3 * pages : 0, 0, 1, 1, List.of());
         HangDetector.begin(geometry.slots());
-        this.kernel = new Kernel(geometry, new Tuning(false, true), design, Wiring.paths(design, service -> {}));
+        this.kernel = new Kernel(
+                geometry,
+                new Tuning(/* slotCache= */ false, /* syncDevice= */ true),
+                design,
+                Wiring.paths(design, service -> {}));
     }
 
     /** Starts the sequence of tags again. */
@@ -138,30 +142,30 @@ final class SwapWorkload {
     private boolean swapOut(int va, int slot) {
         HangDetector.begin(kernel.geometry().slots());
         if (variant.shmem()) {
-            kernel.shmem.mmap(MM, va, 1, va, Prot.RW, true);
+            kernel.shmem.mmap(MM, va, 1, va, Prot.RW, /* mte= */ true);
             kernel.shmem.add(va, FRAME);
-            kernel.shmem.fault(MM, va, true);
+            kernel.shmem.fault(MM, va, /* write= */ true);
             storeTags(va);
             kernel.pageout.isolate(FRAME);
             kernel.pageout.unmap(MM, va);
-            kernel.pageout.writepage(FRAME, slot, false);
+            kernel.pageout.writepage(FRAME, slot, /* tagallocFails= */ false);
         } else {
-            kernel.mmap.mmap(MM, va, 1, Prot.RW, true);
-            kernel.fault.fault(MM, va, true, FRAME);
+            kernel.mmap.mmap(MM, va, 1, Prot.RW, /* mte= */ true);
+            kernel.fault.fault(MM, va, /* write= */ true, FRAME);
             storeTags(va);
             kernel.reclaim.addToSwap(FRAME, slot);
-            kernel.reclaim.unmap(MM, va, false, false);
+            kernel.reclaim.unmap(MM, va, /* dupFails= */ false, /* tagallocFails= */ false);
         }
-        kernel.reclaim.writeback(FRAME, false);
+        kernel.reclaim.writeback(FRAME, /* tagallocFails= */ false);
         if (variant.swapsIn() && !variant.shmem()) {
             // A fault that finds the page in the swap cache restores tags that it still has.
             kernel.reclaim.putback(FRAME);
             kernel.swapIn.lookup(MM, va);
             kernel.swapIn.map(MM);
             kernel.reclaim.isolate(FRAME);
-            kernel.reclaim.unmap(MM, va, false, false);
+            kernel.reclaim.unmap(MM, va, /* dupFails= */ false, /* tagallocFails= */ false);
         }
-        if (kernel.reclaim.drop(FRAME, false) == ResultCode.OK) {
+        if (kernel.reclaim.drop(FRAME, /* busy= */ false) == ResultCode.OK) {
             return true;
         }
         kernel.reclaim.putback(FRAME);
@@ -186,11 +190,11 @@ final class SwapWorkload {
     private void swapIn(int va) {
         if (variant.shmem()) {
             kernel.shmem.lookup(MM, va);
-            kernel.swapIn.read(MM, FRAME, false);
+            kernel.swapIn.read(MM, FRAME, /* bypass= */ false);
             kernel.shmem.swapIn(MM);
         } else {
             kernel.swapIn.lookup(MM, va);
-            kernel.swapIn.read(MM, FRAME, false);
+            kernel.swapIn.read(MM, FRAME, /* bypass= */ false);
             kernel.swapIn.map(MM);
             kernel.freeSwap.freeSwap(FRAME);
         }

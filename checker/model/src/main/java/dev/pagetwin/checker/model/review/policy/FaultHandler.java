@@ -134,12 +134,12 @@ class FaultHandler {
 
     /** Migrates the isolated page to a frame that can get tag storage. */
     protected End migrateFaultingPage(MmId mm, Va va, Pfn page) {
-        return move(page, true) ? End.MOVED : End.SIGNAL;
+        return move(page, /* tagged= */ true) ? End.MOVED : End.SIGNAL;
     }
 
     /** Tries to isolate and migrate a page. Returns whether it moved. */
     public boolean leave(Pfn page) {
-        return twin.step(new Migrate.Isolate(page)) instanceof Result.Ok && move(page, false);
+        return twin.step(new Migrate.Isolate(page)) instanceof Result.Ok && move(page, /* tagged= */ false);
     }
 
     /** The rest of {@code migrate_pages} for a page that is isolated. */
@@ -164,7 +164,7 @@ class FaultHandler {
         if (!(twin.step(new Migrate.Copy(page, to)) instanceof Result.Ok)) {
             return false;
         }
-        if (twin.step(new Migrate.Move(page, false)) instanceof Result.Ok) {
+        if (twin.step(new Migrate.Move(page, /* busy= */ false)) instanceof Result.Ok) {
             return true;
         }
         twin.must(new Migrate.Undo(page));

@@ -79,7 +79,7 @@ abstract class Policy {
     }
 
     private final class Watched extends PageAlloc {
-        private boolean begun;
+        private boolean started;
 
         Watched(Core k) {
             super(k);
@@ -88,7 +88,7 @@ abstract class Policy {
         @Override
         public void alloc(@PfnNo int pfn, int order, boolean zero, boolean tagged, boolean zeroTags) {
             super.alloc(pfn, order, zero, tagged, zeroTags);
-            if (begun) {
+            if (started) {
                 list(pfn).remove(pfn);
             }
         }
@@ -96,7 +96,7 @@ abstract class Policy {
         @Override
         public void free(@PfnNo int pfn) {
             super.free(pfn);
-            if (begun) {
+            if (started) {
                 list(pfn).addFirst(pfn);
             }
         }
@@ -115,7 +115,7 @@ abstract class Policy {
         if (k == null) {
             throw new IllegalStateException("the policy is not attached to a kernel");
         }
-        if (k.pages instanceof Watched watched && !watched.begun) {
+        if (k.pages instanceof Watched watched && !watched.started) {
             int frames = k.geometry.frames();
             ordinary = new FreeList(frames);
             cma = new FreeList(frames);
@@ -125,7 +125,7 @@ abstract class Policy {
                     begin(Ids.pfn(i));
                 }
             }
-            watched.begun = true;
+            watched.started = true;
         }
         return k;
     }

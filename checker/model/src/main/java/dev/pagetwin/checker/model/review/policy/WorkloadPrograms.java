@@ -182,12 +182,12 @@ final class WorkloadPrograms {
         twin.must(new Fork(FIRST, mm));
         int tagged = tagged(program, time);
         if (tagged > 0) {
-            twin.must(new Mmap(mm, Va.of(0), tagged, Prot.RW, true));
+            twin.must(new Mmap(mm, Va.of(0), tagged, Prot.RW, /* mte= */ true));
             firstTagged();
         }
         int rest = wanted(program) - tagged;
         if (rest > 0) {
-            twin.must(new Mmap(mm, Va.of(tagged), rest, Prot.RW, false));
+            twin.must(new Mmap(mm, Va.of(tagged), rest, Prot.RW, /* mte= */ false));
         }
     }
 
@@ -213,7 +213,7 @@ final class WorkloadPrograms {
         becameTagged += m().mm(mm).ptes().keys().stream()
                 .filter(va -> va.index() < tagged)
                 .count();
-        twin.must(new Mprotect(mm, Va.of(0), tagged, Prot.RW, true));
+        twin.must(new Mprotect(mm, Va.of(0), tagged, Prot.RW, /* mte= */ true));
         while (m().mm(mm).call() instanceof Protecting) {
             if (!(twin.step(new Mprotect.ChangePte(mm)) instanceof Result.Ok)) {
                 twin.must(new Mprotect.ClearTags(mm));
@@ -254,7 +254,7 @@ final class WorkloadPrograms {
         framesScanned = Math.max(framesScanned, choice.looked());
         askedTagged += tagged ? 1 : 0;
         askedData += tagged ? 0 : 1;
-        if (twin.step(new Fault(mm, va, true, PolicyDesign.frame(choice))) instanceof Result.Ok) {
+        if (twin.step(new Fault(mm, va, /* write= */ true, PolicyDesign.frame(choice))) instanceof Result.Ok) {
             return true;
         }
         refusedTagged += tagged ? 1 : 0;
@@ -299,12 +299,12 @@ final class WorkloadPrograms {
             return;
         }
         if (!longTerm) {
-            twin.must(new Storage.Pin(mm, va, true));
+            twin.must(new Storage.Pin(mm, va, /* write= */ true));
             shortPins.add(new ShortPin(mm, va, until));
-        } else if (refusesLong(twin.step(new Pin(mm, va, true))) && faults.leave(entry.page())) {
+        } else if (refusesLong(twin.step(new Pin(mm, va, /* write= */ true))) && faults.leave(entry.page())) {
             Pte.@Nullable Present again = m().mm(mm).present(va);
             if (again != null && again.prot() == Prot.RW) {
-                twin.step(new Pin(mm, va, true));
+                twin.step(new Pin(mm, va, /* write= */ true));
             }
         }
     }

@@ -65,7 +65,9 @@ class Bits {
 
     /** Replaces the contents with these words and rewinds. */
     void load(long[] from, int start, int count) {
-        words = words.length < count ? new long[count] : words;
+        if (words.length < count) {
+            words = new long[count];
+        }
         System.arraycopy(from, start, words, 0, count);
         length = 64 * count;
         at = 0;

@@ -275,7 +275,9 @@ final class Canonicalizer {
                 } else {
                     contents[i] = slot(i);
                 }
-                least = least == NONE || contents[i] < contents[least] ? i : least;
+                if (least == NONE || contents[i] < contents[least]) {
+                    least = i;
+                }
             }
         }
         return least;

@@ -152,11 +152,11 @@ public record ExplorationResult(
         return neverMet("race ", Set.of());
     }
 
-    private List<String> neverMet(String group, Set<String> but) {
+    private List<String> neverMet(String group, Set<String> excluded) {
         Map<String, Long> counts = new LinkedHashMap<>();
         for (int i = 0; i < CoverageCounters.REJECTIONS; i++) {
             String name = CoverageCounters.NAMES.get(i);
-            if (name.startsWith(group) && !but.contains(name)) {
+            if (name.startsWith(group) && !excluded.contains(name)) {
                 counts.put(name.substring(group.length()), counter(i));
             }
         }

@@ -53,7 +53,9 @@ final class MachineDecoder {
         IdMap<Pfn, Folio> folios = boot.folios();
         IdMap<Pfn, Page> pages = boot.pages();
         for (int i = 0; i < bounds.pages(); i++) {
-            folios = flag() ? folios.with(Pfn.of(i), folio()) : folios;
+            if (flag()) {
+                folios = folios.with(Pfn.of(i), folio());
+            }
             pages = pages.with(Pfn.of(i), page());
         }
         IdMap<SlotId, Slot> slots = IdMap.of(bounds.slotIds(), id -> new Slot(SlotState.values()[nibble()], page()));
@@ -81,15 +83,25 @@ final class MachineDecoder {
         IdMap<Va, Leaf> leaves = emptyMm.leaves();
         for (int i = 0; i < bounds.vas(); i++) {
             Va va = Va.of(i);
-            vmas = flag() ? vmas.with(va, vma()) : vmas;
+            if (flag()) {
+                vmas = vmas.with(va, vma());
+            }
             Pte pte = pte();
-            ptes = pte != null ? ptes.with(va, pte) : ptes;
+            if (pte != null) {
+                ptes = ptes.with(va, pte);
+            }
             boolean hasGhost = flag();
             boolean hasPin = flag();
             boolean hasLeaf = flag();
-            ghost = hasGhost ? ghost.with(va, content()) : ghost;
-            pins = hasPin ? pins.with(va, new PinnedPage(pfn(), flag(), flag())) : pins;
-            leaves = hasLeaf ? leaves.with(va, new Leaf(nibble())) : leaves;
+            if (hasGhost) {
+                ghost = ghost.with(va, content());
+            }
+            if (hasPin) {
+                pins = pins.with(va, new PinnedPage(pfn(), flag(), flag()));
+            }
+            if (hasLeaf) {
+                leaves = leaves.with(va, new Leaf(nibble()));
+            }
         }
         return new Mm(vmas, ptes, ghost, flag() ? call() : null, pins, leaves);
     }

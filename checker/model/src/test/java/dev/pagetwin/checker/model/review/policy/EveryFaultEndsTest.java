@@ -102,14 +102,14 @@ class EveryFaultEndsTest {
             for (int i = 0; i < fates.size(); i++) {
                 for (int frame = 0; fates.get(i) != Fate.EMPTY && frame < block; frame++) {
                     int at = i * block + frame;
-                    twin.must(new Fault(B, Va.of(STORED + at), true, Pfn.of(DATA + at)));
+                    twin.must(new Fault(B, Va.of(STORED + at), /* write= */ true, Pfn.of(DATA + at)));
                     if (fates.get(i).busy > 0) {
-                        twin.must(new Storage.Pin(B, Va.of(STORED + at), true));
+                        twin.must(new Storage.Pin(B, Va.of(STORED + at), /* write= */ true));
                     }
                 }
             }
             if (pinned) {
-                twin.must(new Storage.Pin(A, Va.of(0), true));
+                twin.must(new Storage.Pin(A, Va.of(0), /* write= */ true));
             }
             tagged();
         }
@@ -118,14 +118,14 @@ class EveryFaultEndsTest {
         private void full() {
             map(B, LARGE, DATA / 2);
             for (int i = 1; order == 0 && i < STORED; i++) {
-                twin.must(new Fault(A, Va.of(i), true, Pfn.of(i)));
+                twin.must(new Fault(A, Va.of(i), /* write= */ true, Pfn.of(i)));
             }
         }
 
         private void map(MmId mm, int size, int frame) {
             twin.must(
                     size == 0
-                            ? new Fault(mm, Va.of(0), true, Pfn.of(frame))
+                            ? new Fault(mm, Va.of(0), /* write= */ true, Pfn.of(frame))
                             : new Large.Fault(mm, Va.of(0), size, Pfn.of(frame)));
         }
 
@@ -279,16 +279,16 @@ class EveryFaultEndsTest {
     @ParameterizedTest
     @CsvSource({"true, true, SIGNAL", "true, false, SIGNAL", "false, true, MOVED", "false, false, SIGNAL"})
     void aFaultOnATagStoragePageEndsWithinItsBound(boolean pinned, boolean room, End end) {
-        Case scenario = new Case(1, 0, List.of(Fate.EMPTY), false, true);
+        Case scenario = new Case(1, 0, List.of(Fate.EMPTY), /* pinned= */ false, /* room= */ true);
         PolicyTwin twin = scenario.twin;
         for (int i = 1; !room && i < DATA; i++) {
             boolean ours = i < STORED;
-            twin.must(new Fault(ours ? A : B, Va.of(i % STORED), true, Pfn.of(i)));
+            twin.must(new Fault(ours ? A : B, Va.of(i % STORED), /* write= */ true, Pfn.of(i)));
         }
         Va va = Va.of(STORED + 3);
-        twin.must(new Fault(B, va, true, Pfn.of(DATA + 3)));
+        twin.must(new Fault(B, va, /* write= */ true, Pfn.of(DATA + 3)));
         if (pinned) {
-            twin.must(new Storage.Pin(B, va, true));
+            twin.must(new Storage.Pin(B, va, /* write= */ true));
         }
         twin.must(new Mprotect(B, va, 1, Prot.RW, true));
         twin.must(new Mprotect.ChangePte(B));
@@ -300,7 +300,7 @@ class EveryFaultEndsTest {
 
     @Test
     void aClaimIsTriedThreeTimesAndNoMore() {
-        Case scenario = new Case(1, 0, List.of(Fate.PINNED), false, true);
+        Case scenario = new Case(1, 0, List.of(Fate.PINNED), /* pinned= */ false, /* room= */ true);
         assertThat(scenario.fault(1)).isEqualTo(End.MOVED);
         assertThat(scenario.handler.tries()).isEqualTo(Storage.TRIES).isEqualTo(3);
         assertThat(scenario.twin.machine().mm(B).pins().size())
@@ -311,7 +311,7 @@ class EveryFaultEndsTest {
     @Test
     void anUnboundedRetryNeverEndsUnderALongTermPin() {
         for (boolean pinned : List.of(false, true)) {
-            Case scenario = new Case(1, 0, List.of(Fate.PINNED), pinned, true).replayed();
+            Case scenario = new Case(1, 0, List.of(Fate.PINNED), pinned, /* room= */ true).replayed();
             if (pinned) {
                 assertThat(scenario.fault(1))
                         .as("both are pinned: a signal, as the step itself says")
@@ -325,14 +325,16 @@ class EveryFaultEndsTest {
     @Test
     void anUnboundedRetryEndsIfNoPageIsPinned() {
         for (Fate fate : List.of(Fate.EMPTY, Fate.MOVES, Fate.BUSY_ONCE, Fate.BUSY_TWICE)) {
-            assertThat(new Case(1, 0, List.of(fate), false, true).replayed().fault(1))
+            assertThat(new Case(1, 0, List.of(fate), /* pinned= */ false, /* room= */ true)
+                            .replayed()
+                            .fault(1))
                     .isEqualTo(End.MAPPED);
         }
     }
 
     @Test
     void failuresMatchTheSpecification() {
-        Case scenario = new Case(1, 0, List.of(Fate.PINNED), false, true);
+        Case scenario = new Case(1, 0, List.of(Fate.PINNED), /* pinned= */ false, /* room= */ true);
         scenario.twin.must(new Storage.Reserve(A, Va.of(0)));
         assertThat(scenario.twin.step(new Storage.Fail(A, Why.BUSY))).isInstanceOf(Result.Failed.class);
         assertThat(Why.values()).containsExactly(Why.BUSY, Why.SIGNAL, Why.NOMEM);

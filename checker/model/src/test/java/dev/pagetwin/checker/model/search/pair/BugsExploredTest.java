@@ -58,7 +58,8 @@ class BugsExploredTest {
     void symmetryDoesNotLengthenCounterexamples() throws IOException {
         for (String id : List.of("cow-reuses-shared-page", "free-keeps-flag", "failed-save-leaks-tags")) {
             SeededBug bug = Objects.requireNonNull(SeededBugs.named(id));
-            Question off = Question.all(preset(bug), bug.design(), false).onlyMatching(bug::shownBy);
+            Question off = Question.all(preset(bug), bug.design(), /* symmetry= */ false)
+                    .onlyMatching(bug::shownBy);
             assertThat(Exploration.of(off, Options.defaults()).failing()).as(id).hasSize(bug.shortest());
         }
     }
@@ -67,7 +68,9 @@ class BugsExploredTest {
     void aCounterexampleIsProvenShortestOrShortened() throws IOException {
         SeededBug bug = Objects.requireNonNull(SeededBugs.named("fork-keeps-write"));
         List<Op> failing = Objects.requireNonNull(Exploration.of(
-                        Question.all(preset(bug), bug.design(), true).onlyMatching(bug::shownBy), Options.defaults())
+                        Question.all(preset(bug), bug.design(), /* symmetry= */ true)
+                                .onlyMatching(bug::shownBy),
+                        Options.defaults())
                 .failing());
         Counterexample shortest = Hunt.shortest(bug.design(), Compare.STATE, bug, preset(bug), failing);
         assertThat(shortest.minimal().text()).isEqualTo(bug.shortest() + " steps, shortest possible");
@@ -88,7 +91,7 @@ class BugsExploredTest {
         Set<String> frozen = new HashSet<>(whole.frozen());
         frozen.add("fault page=p0");
         Preset preset = new Preset(whole.name(), "not the simplest frame", whole.bounds(), whole.paths(), frozen);
-        List<Op> failing = Exploration.of(Question.all(preset, bug.design(), false), Options.defaults())
+        List<Op> failing = Exploration.of(Question.all(preset, bug.design(), /* symmetry= */ false), Options.defaults())
                 .failing();
 
         assertThat(Hunt.shortest(bug.design(), Compare.STATE, null, preset, failing)

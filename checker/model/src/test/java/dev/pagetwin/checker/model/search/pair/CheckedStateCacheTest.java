@@ -41,7 +41,13 @@ class CheckedStateCacheTest {
         public long munmap(int mm, int va, int len) {
             long answer = super.munmap(mm, va, len);
             if (answer == ResultCode.OK && !core.calls.is(mm, CallKind.ZAPPING)) {
-                core.mms.tables().changedAll(0, PteCodec.NONE, PteCodec.present(Ids.pfn(0), Prot.RO, false, false), 1);
+                core.mms
+                        .tables()
+                        .changedAll(
+                                0,
+                                PteCodec.NONE,
+                                PteCodec.present(Ids.pfn(0), Prot.RO, /* tagged= */ false, /* dirty= */ false),
+                                1);
             }
             return answer;
         }
@@ -51,8 +57,9 @@ class CheckedStateCacheTest {
     @Test
     void countsAreCheckedOnEveryTransitionIntoAState() throws IOException {
         Design design = Reference.MTE.with(Munmap.class, Miscounting::new);
-        List<Op> failing = Objects.requireNonNull(Exploration.of(Question.all(PRESET, design, true), Options.defaults())
-                .failing());
+        List<Op> failing = Objects.requireNonNull(
+                Exploration.of(Question.all(PRESET, design, /* symmetry= */ true), Options.defaults())
+                        .failing());
         Divergence found = Objects.requireNonNull(
                 Twin.run(PRESET.bounds(), design, Compare.STATE, failing).divergence());
         assertThat(failing).hasSize(2);
@@ -61,7 +68,8 @@ class CheckedStateCacheTest {
 
     @Test
     void resultDoesNotDependOnCacheSizeOrWorkerCount() throws IOException {
-        Question question = Question.all(PRESET, Reference.MTE, true).within(9);
+        Question question =
+                Question.all(PRESET, Reference.MTE, /* symmetry= */ true).within(9);
         String withSmallCache = found(question, 2, 1);
         assertThat(found(question, 1 << 16, 1)).isEqualTo(withSmallCache);
         assertThat(found(question, 1 << 16, 4)).isEqualTo(withSmallCache);

@@ -22,13 +22,21 @@ public class CountsLargeTest extends CountsTest {
     })
     void theReferenceAgreesInLargerPresetsWithoutSymmetry(String name, long states, long transitions, int depth)
             throws IOException {
-        check(explored(name, Designs.reference(), false, Options.defaults()), states, transitions, depth);
+        check(
+                explored(name, Designs.reference(), /* symmetry= */ false, Options.defaults()),
+                states,
+                transitions,
+                depth);
     }
 
     @ParameterizedTest
     @CsvSource({"tiny-pmd-migrate, 54780, 584920, 38", "tiny-large-protect, 134380, 1317046, 42"})
     void contpteAgreesInLargerPresets(String name, long states, long transitions, int depth) throws IOException {
-        check(explored(name, ContpteDesign.MERGED, false, Options.defaults()), states, transitions, depth);
+        check(
+                explored(name, ContpteDesign.MERGED, /* symmetry= */ false, Options.defaults()),
+                states,
+                transitions,
+                depth);
     }
 
     @ParameterizedTest
@@ -51,7 +59,7 @@ public class CountsLargeTest extends CountsTest {
     })
     void theSpecificationAloneHoldsInLargerPresets(String name, long states, long transitions, int depth)
             throws IOException {
-        check(explored(name, null, true, Options.defaults()), states, transitions, depth);
+        check(explored(name, null, /* symmetry= */ true, Options.defaults()), states, transitions, depth);
     }
 
     static Stream<TableRow> largerRows() throws IOException {

@@ -70,7 +70,8 @@ public class CountsTest {
     }
 
     void check(TableRow row) throws IOException {
-        ExplorationResult explored = explored(row.preset(), Designs.reference(), true, Options.defaults());
+        ExplorationResult explored =
+                explored(row.preset(), Designs.reference(), /* symmetry= */ true, Options.defaults());
         check(explored, row.states(), row.transitions(), row.depth());
         assertThat(explored.met()).as("states in which the features meet").isEqualTo(row.met());
     }
@@ -108,14 +109,22 @@ public class CountsTest {
     @Tag("slow")
     void theReferenceAgreesInEveryStateWithoutSymmetry(String name, long states, long transitions, int depth)
             throws IOException {
-        check(explored(name, Designs.reference(), false, Options.defaults()), states, transitions, depth);
+        check(
+                explored(name, Designs.reference(), /* symmetry= */ false, Options.defaults()),
+                states,
+                transitions,
+                depth);
     }
 
     @ParameterizedTest
     @CsvSource({"zap+collapse, 4404, 29556, 17", "migration+thp, 3738, 38094, 17"})
     @Tag("slow")
     void contpteAgreesInEveryState(String name, long states, long transitions, int depth) throws IOException {
-        check(explored(name, ContpteDesign.MERGED, false, Options.defaults()), states, transitions, depth);
+        check(
+                explored(name, ContpteDesign.MERGED, /* symmetry= */ false, Options.defaults()),
+                states,
+                transitions,
+                depth);
     }
 
     @ParameterizedTest
@@ -127,7 +136,11 @@ public class CountsTest {
     })
     @Tag("slow")
     void perPteVariantAgreesInEveryState(String name, long states, long transitions, int depth) throws IOException {
-        check(explored(name, ContpteDesign.PER_PAGE, false, Options.defaults()), states, transitions, depth);
+        check(
+                explored(name, ContpteDesign.PER_PAGE, /* symmetry= */ false, Options.defaults()),
+                states,
+                transitions,
+                depth);
     }
 
     @ParameterizedTest
@@ -152,17 +165,20 @@ public class CountsTest {
     })
     @Tag("slow")
     void theSpecificationAloneHolds(String name, long states, long transitions, int depth) throws IOException {
-        check(explored(name, null, true, Options.defaults()), states, transitions, depth);
+        check(explored(name, null, /* symmetry= */ true, Options.defaults()), states, transitions, depth);
     }
 
     @Test
     @Tag("slow")
     protected void theNumberOfWorkersChangesNoCount() throws IOException {
         Options oneWorker = Options.defaults().withWorkers(1);
-        ExplorationResult single = explored("tiny-unmap", Designs.reference(), true, oneWorker);
+        ExplorationResult single = explored("tiny-unmap", Designs.reference(), /* symmetry= */ true, oneWorker);
         for (int workers : new int[] {2, 5}) {
             ExplorationResult other = explored(
-                    "tiny-unmap", Designs.reference(), true, Options.defaults().withWorkers(workers));
+                    "tiny-unmap",
+                    Designs.reference(),
+                    /* symmetry= */ true,
+                    Options.defaults().withWorkers(workers));
             check(other, 20878, 221642, 29);
             assertThat(other.outcome().levels()).isEqualTo(single.outcome().levels());
             assertThat(other.coverageCounts()).isEqualTo(single.coverageCounts());
@@ -173,8 +189,8 @@ public class CountsTest {
     @Test
     void stopsAtTheDepthLimitAndReportsIt() throws IOException {
         Preset preset = Objects.requireNonNull(Presets.named("tiny-unmap"));
-        ExplorationResult cut =
-                answer(Question.all(preset, Designs.reference(), true).within(5), Options.defaults());
+        ExplorationResult cut = answer(
+                Question.all(preset, Designs.reference(), /* symmetry= */ true).within(5), Options.defaults());
         assertThat(cut.depth()).isEqualTo(5);
         assertThat(cut.isExhausted()).isFalse();
         assertThat(cut.cut()).isEqualTo(cut.outcome().levels().get(5)).isPositive();
@@ -183,7 +199,8 @@ public class CountsTest {
     @Test
     @Tag("slow")
     void reachesEnabledOperationsAndPreconditions() throws IOException {
-        ExplorationResult fork = explored("swap+fork+zap", Designs.reference(), true, Options.defaults());
+        ExplorationResult fork =
+                explored("swap+fork+zap", Designs.reference(), /* symmetry= */ true, Options.defaults());
         assertThat(fork.taken()).containsKeys("fork", "fork.copy-pte").doesNotContainKey("swapoff");
         assertThat(fork.taken().get("fork.copy-pte")).isPositive();
         assertThat(fork.coverageCounts().get("precondition NoLostTags")).isPositive();

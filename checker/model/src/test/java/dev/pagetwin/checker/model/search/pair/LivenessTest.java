@@ -71,7 +71,8 @@ class LivenessTest {
 
     /** Explores by refinement, and returns the failure after a trip through its file. */
     private static Divergence failure(Preset preset, Design design) throws IOException, CexException {
-        ExplorationResult result = explore(Question.all(preset, design, false).comparing(Compare.REFINEMENT));
+        ExplorationResult result =
+                explore(Question.all(preset, design, /* symmetry= */ false).comparing(Compare.REFINEMENT));
         assertThat(result.compare()).isEqualTo(Compare.PROGRESS);
         String text = Counterexamples.print(Hunt.shortest(design, result.compare(), null, preset, result.failing()));
         CexFile file = new CexFile("found", text, Counterexamples.parse("found", text));
@@ -90,7 +91,7 @@ class LivenessTest {
     @Test
     void disabledStepsAndFullMemoryAreNoDeadlock() throws IOException {
         for (Design design : Arrays.asList(Designs.reference(), null)) {
-            ExplorationResult result = explore(Question.all(only(2, 1, BEGUN), design, true));
+            ExplorationResult result = explore(Question.all(only(2, 1, BEGUN), design, /* symmetry= */ true));
             assertThat(result.provesProgress()).isTrue();
             assertThat(result.tested(Liveness.CALLS_FINISH))
                     .isPositive()
@@ -101,8 +102,8 @@ class LivenessTest {
 
     @Test
     void aDepthLimitNeitherFailsNorProves() throws IOException {
-        ExplorationResult result =
-                explore(Question.all(SWAP_OUT, Designs.reference(), true).within(3));
+        ExplorationResult result = explore(Question.all(SWAP_OUT, Designs.reference(), /* symmetry= */ true)
+                .within(3));
         assertThat(result.failing()).isNull();
         assertThat(result.provesProgress()).isFalse();
     }
@@ -182,11 +183,11 @@ class LivenessTest {
                         return ResultCode.failed(Errno.EAGAIN);
                     }
                 });
-        ExplorationResult result = explore(Question.all(only(1, 1, "mmap fault"), design, false));
+        ExplorationResult result = explore(Question.all(only(1, 1, "mmap fault"), design, /* symmetry= */ false));
         assertThat(result.failing()).isNull();
         assertThat(result.progressUndecided()).isPositive();
-        ExploreReport report =
-                new ExploreReport("", List.of(), false, List.of(result), null, null, List.of(), List.of());
+        ExploreReport report = new ExploreReport(
+                "", List.of(), /* strict= */ false, List.of(result), null, null, List.of(), List.of());
         assertThat(report.sentence()).startsWith("INCONCLUSIVE").contains("the progress check gave up");
         assertThat(new Answers(question -> result, Stop.NEVER).other(Review.ALL.get(0), Designs.reference()))
                 .isNotEmpty()
@@ -201,7 +202,7 @@ class LivenessTest {
     @MethodSource("seeded")
     void descentAndSymmetryAgreeWithACheckOfEveryState(SeededBug bug) throws IOException {
         Preset preset = Presets.get(bug.preset());
-        Question reduced = Question.all(preset, bug.design(), true)
+        Question reduced = Question.all(preset, bug.design(), /* symmetry= */ true)
                 .onlyMatching(bug::shownBy)
                 .within(bug.shortest() + 4);
         List<Op> trace = explore(reduced).failing();
@@ -211,7 +212,7 @@ class LivenessTest {
         assertThat(Exploration.of(reduced, Options.defaults().withWorkers(5)).failing())
                 .isEqualTo(trace);
 
-        Question full = Question.all(preset, bug.design(), false)
+        Question full = Question.all(preset, bug.design(), /* symmetry= */ false)
                 .comparing(Compare.PROGRESS)
                 .onlyMatching(bug::shownBy)
                 .within(trace.size());
@@ -223,7 +224,7 @@ class LivenessTest {
     @MethodSource("seeded")
     @Tag("slow")
     void theReferencePassesACheckOfEveryState(SeededBug bug) throws IOException {
-        Question question = Question.all(Presets.get(bug.preset()), Designs.reference(), true);
+        Question question = Question.all(Presets.get(bug.preset()), Designs.reference(), /* symmetry= */ true);
         ExplorationResult full = explore(question.comparing(Compare.PROGRESS));
         assertThat(full.provesProgress()).isTrue();
         assertThat(full.progressSearched())

@@ -53,8 +53,9 @@ class RejectionTest {
     }
 
     private static Divergence found(Design design) throws IOException {
-        List<Op> failing = Objects.requireNonNull(Exploration.of(Question.all(PRESET, design, true), Options.defaults())
-                .failing());
+        List<Op> failing = Objects.requireNonNull(
+                Exploration.of(Question.all(PRESET, design, /* symmetry= */ true), Options.defaults())
+                        .failing());
         assertThat(failing).hasSize(1);
         return Objects.requireNonNull(
                 Twin.run(PRESET.bounds(), design, Compare.STATE, failing).divergence());

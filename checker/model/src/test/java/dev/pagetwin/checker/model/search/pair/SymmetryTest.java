@@ -69,7 +69,8 @@ class SymmetryTest {
         "test-wide, 4"
     })
     void aStateForEachOrbitOfThePair(String name, int depth) {
-        check(Question.all(preset(name), Designs.reference(), false).within(depth));
+        check(Question.all(preset(name), Designs.reference(), /* symmetry= */ false)
+                .within(depth));
     }
 
     @ParameterizedTest
@@ -86,12 +87,18 @@ class SymmetryTest {
         "test-wide, 4"
     })
     void aStateForEachOrbitOfTheSpecification(String name, int depth) {
-        check(Question.all(preset(name), null, false).within(depth));
+        check(Question.all(preset(name), null, /* symmetry= */ false).within(depth));
     }
 
     void check(Question off) {
         Question on = new Question(
-                off.preset(), off.design(), off.compare(), true, off.depth(), Long.MAX_VALUE, off.wanted());
+                off.preset(),
+                off.design(),
+                off.compare(),
+                /* symmetry= */ true,
+                off.depth(),
+                Long.MAX_VALUE,
+                off.wanted());
         NaiveSearch orbitStates = NaiveSearch.of(on);
         List<State> states = read(off, NaiveSearch.of(off).all());
         Set<Integer> distinct = new HashSet<>();
