@@ -7,8 +7,8 @@
 # A time is the median of the measured runs. The last column is the memory that the kernel allocates.
 # First, all four versions run each path over 40 pages, and their final states are compared.
 #
-# full-size.sh growth [GIB [FILE]]: times fork and exit of a process that owns all memory, and swapoff of a quarter
-# of it, from 1 GiB to GIB (default: 64). Prints a table and plots it in FILE (default: growth.svg).
+# full-size.sh growth fresh|aged MIB,... [PATH...]: the CPU time and heap of the reference implementation and of the
+# plain version, in alternating runs, for each size. Suits a busy machine. Takes 6 GB, which is enough for 16384 MiB.
 #
 # full-size.sh where [PATH...]: profiles these paths by method, and measures the machine's memory for comparison.
 set -u
@@ -21,7 +21,10 @@ esac
 classes=$("$(dirname "$0")/classpath.sh") || exit 2
 echo "load before: $(cut -d' ' -f1-3 /proc/loadavg)"
 if [[ "${1:-}" = growth ]]; then
-  java -Xmx10g -XX:+UseSerialGC -cp "$classes" dev.pagetwin.checker.bench.jmh.Growth "${2:-64}" "${3:-growth.svg}"
+  shift
+  # No page fault of the host and no wait for the JIT compiler may count as time, and no dead object as heap.
+  java -Xms6g -Xmx6g -Xmn3g -XX:+UseSerialGC -XX:+AlwaysPreTouch -Xbatch -XX:MarkSweepDeadRatio=0 -cp "$classes" \
+    dev.pagetwin.checker.bench.jmh.Growth "$@"
 elif [[ "${1:-}" = where ]]; then
   shift
   java -Xmx3g -XX:+UseSerialGC -XX:+UnlockDiagnosticVMOptions -XX:+DebugNonSafepoints -cp "$classes" \

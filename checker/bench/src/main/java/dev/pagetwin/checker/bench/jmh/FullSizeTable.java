@@ -30,7 +30,7 @@ public final class FullSizeTable {
      * @throws RunnerException if JMH cannot run the benchmarks
      */
     public static void main(String[] args) throws RunnerException, CommandLineOptionException {
-        System.out.printf(Locale.ROOT, "%,d places are alike after each path%n", compare());
+        System.out.printf(Locale.ROOT, "the implementations agree on %,d addresses%n", compare());
         Options options = new OptionsBuilder()
                 .parent(new CommandLineOptions(args))
                 .include(FullSize.class.getName() + "\\.")
@@ -84,7 +84,7 @@ public final class FullSizeTable {
     }
 
     /** Compares final states after each operation on a small region. Returns the number of addresses compared. */
-    private static int compare() {
+    static int compare() {
         int matching = 0;
         for (String path : Region1G.PATHS) {
             matching += compare(path, false) + compare(path, true);

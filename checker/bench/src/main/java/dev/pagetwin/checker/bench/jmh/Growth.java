@@ -1,110 +1,110 @@
 package dev.pagetwin.checker.bench.jmh;
 
-import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadMXBean;
 import java.lang.ref.Reference;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
+import java.util.function.ToLongFunction;
 
 /**
- * Tabulates and plots the time of fork, exit and swapoff for 1 to 64 GiB of memory, a quarter of it swapped out. Also
- * reports the footprint of the largest model before any page is tagged.
+ * Compares the time and heap of the reference implementation and of {@link PlainKernel} for processes of several sizes.
+ *
+ * <p>JMH measures wall time, which needs a quiet machine. This class alternates between the two implementations, and
+ * reads the thread's CPU time. That leaves out other processes, but also the garbage collector.
  */
 public final class Growth {
-    private static final int GIB = 1 << 18;
+    private static final int PAGES_PER_MIB = 256;
+    private static final int WARM_UP_PAGES = 16 * PAGES_PER_MIB;
+    private static final long WARM_UP_NANOS = 1_500_000_000L;
     private static final int ROUNDS = 5;
-    private static final List<String> PATHS = List.of("fork", "exit", "swapoff");
+    private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
+
+    /** The CPU time of one run of a path, and the live heap after that run. */
+    private record Sample(long nanos, long heapBytes) {}
 
     private Growth() {}
 
-    /**
-     * Arguments: the largest size in GiB, and where to write the plot.
-     *
-     * @throws IOException if the plot cannot be written
-     * @throws IllegalArgumentException if the size is not a number
-     */
-    public static void main(String[] args) throws IOException {
-        int most = Integer.parseInt(args[0]);
-        measure(1, "fork");
-        measure(1, "exit");
-        measure(1, "swapoff");
-        Map<String, List<double[]>> curves = new LinkedHashMap<>();
-        System.out.printf("%5s %12s", "GiB", "pages");
-        PATHS.forEach(path -> System.out.printf(" %10s %8s", path + " ms", "ns/page"));
-        System.out.printf(" %9s%n", "heap MiB");
-        for (int gib = 1; gib <= most; gib *= 2) {
-            System.out.printf(Locale.ROOT, "%5d %,12d", gib, gib * GIB);
-            long heap = 0;
-            for (String path : PATHS) {
-                Measured measured = measure(gib, path);
-                heap = Math.max(heap, measured.heap());
-                double millis = measured.nanos() / 1e6;
-                curves.computeIfAbsent(path, key -> new ArrayList<>()).add(new double[] {gib, millis});
-                int pages = path.equals("swapoff") ? gib * GIB / 4 : gib * GIB;
-                System.out.printf(Locale.ROOT, " %10.1f %8.2f", millis, measured.nanos() / pages);
-            }
-            System.out.printf(Locale.ROOT, " %,9d%n", heap >> 20);
+    /** Takes the layout, the sizes in MiB with commas between them, and the paths. Without paths, it runs all. */
+    public static void main(String[] args) {
+        List<String> paths = args.length > 2 ? List.of(args).subList(2, args.length) : Region1G.PATHS;
+        if (args.length < 2
+                || !args[0].matches("fresh|aged")
+                || !args[1].matches("[1-9]\\d{0,4}(,[1-9]\\d{0,4})*")
+                || !Region1G.PATHS.containsAll(paths)) {
+            System.err.println("growth: found '" + String.join(" ", args)
+                    + "', expected fresh or aged, sizes in MiB such as 256,1024, and any of " + Region1G.PATHS);
+            System.exit(2);
         }
-        curves.forEach((path, points) -> System.out.printf(
+        boolean aged = args[0].equals("aged");
+        System.out.printf(Locale.ROOT, "the implementations agree on %,d addresses%n", FullSizeTable.compare());
+        System.out.println("                       CPU ns per page         plain/packed       heap MiB");
+        System.out.println("path            MiB    packed    plain   median    min    max  packed   plain");
+        for (String path : paths) {
+            warmUp("kernel", path, aged);
+            warmUp("plain", path, aged);
+            for (String mib : args[1].split(",")) {
+                printRow(path, Integer.parseInt(mib), aged);
+            }
+        }
+    }
+
+    /** Repeats a path on a small process, so that the JIT compiler has optimised it before the first measurement. */
+    private static void warmUp(String side, String path, boolean aged) {
+        long end = THREADS.getCurrentThreadCpuTime() + WARM_UP_NANOS;
+        while (THREADS.getCurrentThreadCpuTime() < end) {
+            prepared(side, path, WARM_UP_PAGES, aged).run(path);
+        }
+    }
+
+    private static void printRow(String path, int mib, boolean aged) {
+        int pages = mib * PAGES_PER_MIB;
+        Sample[] packed = new Sample[ROUNDS];
+        Sample[] plain = new Sample[ROUNDS];
+        double[] ratios = new double[ROUNDS];
+        System.out.printf(Locale.ROOT, "%-10s %,8d", path, mib);
+        for (int round = 0; round < ROUNDS; round++) {
+            packed[round] = measure("kernel", path, pages, aged);
+            plain[round] = measure("plain", path, pages, aged);
+            ratios[round] = (double) plain[round].nanos() / packed[round].nanos();
+        }
+        Arrays.sort(ratios);
+        System.out.printf(
                 Locale.ROOT,
-                "%s: from 1 to %d GiB, %.1f times the time%n",
-                path,
-                most,
-                points.get(points.size() - 1)[1] / points.get(0)[1]));
-        int pages = most * GIB;
-        System.out.printf("%nbytes of a kernel of %d GiB, %d of swap, two address spaces of both:%n", most, most / 4);
-        System.out.printf("%-28s %16s %8s%n", "", "in all", "a frame");
-        System.out.print(new PackedSide(pages, pages + pages / 4, pages / 4).footprint());
-        Path to = Path.of(args[1]);
-        Path temporary = to.resolveSibling(to.getFileName() + ".tmp");
-        Files.writeString(temporary, GrowthPlot.svg(curves));
-        Files.move(temporary, to, StandardCopyOption.REPLACE_EXISTING);
+                " %9.1f %8.1f %8.1f %6.1f %6.1f %,7.1f %,7.1f%n",
+                median(packed, Sample::nanos) / pages,
+                median(plain, Sample::nanos) / pages,
+                ratios[ROUNDS / 2],
+                ratios[0],
+                ratios[ROUNDS - 1],
+                median(packed, Sample::heapBytes) / (1 << 20),
+                median(plain, Sample::heapBytes) / (1 << 20));
     }
 
-    private record Measured(double nanos, long heap) {}
-
-    /** Median time over several rounds, each on a fresh model, and the heap in use. */
-    private static Measured measure(int gib, String path) {
-        int pages = gib * GIB;
-        long[] nanos = new long[ROUNDS];
-        long heap = 0;
-        for (int i = 0; i < ROUNDS; i++) {
-            PackedSide side = new PackedSide(pages, pages, Math.max(1, pages / 4));
-            prepare(side, pages, path);
-            System.gc();
-            long begun = System.nanoTime();
-            switch (path) {
-                case "fork" -> side.fork(0, 1);
-                case "exit" -> side.exit(1);
-                case "swapoff" -> side.swapoff(0);
-                default -> throw new IllegalArgumentException(path);
-            }
-            nanos[i] = System.nanoTime() - begun;
-            if (i == 0) {
-                System.gc();
-                heap = Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory();
-                Reference.reachabilityFence(side);
-            }
-        }
-        Arrays.sort(nanos);
-        return new Measured(nanos[ROUNDS / 2], heap);
+    private static double median(Sample[] samples, ToLongFunction<Sample> quantity) {
+        return Arrays.stream(samples).mapToLong(quantity).sorted().toArray()[samples.length / 2];
     }
 
-    private static void prepare(PackedSide side, int pages, String path) {
-        side.mmap(0, 0, pages / 10, true);
-        side.mmap(0, pages / 10, pages - pages / 10, false);
-        side.populate(0, 0, pages, 0, 1);
-        side.tag(0, 0, pages / 10);
-        if (path.equals("exit")) {
-            side.fork(0, 1);
-        } else if (path.equals("swapoff")) {
-            side.swapOut(0, 0, pages / 4, 0);
-        }
+    private static Sample measure(String side, String path, int pages, boolean aged) {
+        long heapBefore = liveHeap();
+        Region1G region = prepared(side, path, pages, aged);
+        long start = THREADS.getCurrentThreadCpuTime();
+        region.run(path);
+        long nanos = THREADS.getCurrentThreadCpuTime() - start;
+        long heapAfter = liveHeap();
+        Reference.reachabilityFence(region);
+        return new Sample(nanos, heapAfter - heapBefore);
+    }
+
+    private static Region1G prepared(String side, String path, int pages, boolean aged) {
+        Region1G region = new Region1G(FullSize.side(side, pages), pages, aged);
+        region.prepare(path);
+        return region;
+    }
+
+    private static long liveHeap() {
+        System.gc();
+        return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
     }
 }

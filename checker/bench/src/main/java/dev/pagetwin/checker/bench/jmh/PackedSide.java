@@ -25,11 +25,6 @@ final class PackedSide implements Side {
         kernel = new Kernel(geometry, new Tuning(false, true), new MteSlab());
     }
 
-    /** Memory footprint, one line per data structure. */
-    String footprint() {
-        return kernel.footprint().table();
-    }
-
     private static void check(long outcome) {
         if (outcome != ResultCode.OK) {
             throw new IllegalStateException("refused or failed: " + outcome);
