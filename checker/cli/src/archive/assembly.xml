@@ -50,21 +50,24 @@
         <include>README.md</include>
         <include>.github/*.md</include>
         <include>checker/**/*.md</include>
+        <include>checker/bench/**/*.toml</include>
         <include>checker/bench/**/*.tsv</include>
-        <include>checker/bench/peers/*</include>
+        <include>checker/bench/peers/*.tla</include>
         <include>checker/docs/**</include>
         <include>checker/example/*.litmus</include>
         <include>checker/example/*.steps</include>
         <include>checker/example/pom.xml</include>
         <include>checker/example/src/**</include>
+        <include>checker/linux/src/main/**</include>
         <include>counterexamples/**</include>
         <include>findings/*.md</include>
         <include>impl/*.md</include>
+        <include>impl/src/main/**</include>
         <include>spec/*.md</include>
+        <include>spec/src/main/**</include>
       </includes>
       <excludes>
         <exclude>**/target/**</exclude>
-        <exclude>checker/bench/peers/run.sh</exclude>
         <exclude>checker/docs/check-series</exclude>
       </excludes>
       <fileMode>0644</fileMode>
@@ -74,7 +77,8 @@
       <directory>${project.basedir}/../..</directory>
       <outputDirectory/>
       <includes>
-        <include>checker/bench/peers/run.sh</include>
+        <include>checker/bench/**/*.py</include>
+        <include>checker/bench/**/*.sh</include>
         <include>checker/docs/check-series</include>
         <include>findings/**</include>
       </includes>

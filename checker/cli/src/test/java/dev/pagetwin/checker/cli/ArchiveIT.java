@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ArchiveIT {
     private static final String VERSION = System.getProperty("pagetwin.version");
     private static final Path CHECKOUT = Path.of(System.getProperty("pagetwin.root"));
-    private static final Pattern LINK = Pattern.compile("]\\(([^):#]+\\.(md|png|svg|tsv))[)#]");
+    private static final Pattern LINK = Pattern.compile("]\\(([^):#]+)[)#]");
     private static final String OPTIONS = " --no-sandbox --fail-fast --strategy=random --steps=4000 --threads=1";
 
     @TempDir
@@ -159,7 +159,7 @@ class ArchiveIT {
     }
 
     @Test
-    void linksToPagesAndPicturesWork() throws IOException {
+    void hasEveryFileThatAPageLinksTo() throws IOException {
         List<Path> pages = Directories.files(installed).stream()
                 .filter(file -> file.toString().endsWith(".md"))
                 .toList();
