@@ -5,7 +5,7 @@
   <groupId>example</groupId>
   <artifactId>own-tags</artifactId>
   <version>1</version>
-  <description>A design of thirty lines, held against the specification: it is wrong, and its test tells where.</description>
+  <description>Example designs, and jqwik tests that find the bugs of one of them.</description>
 
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>

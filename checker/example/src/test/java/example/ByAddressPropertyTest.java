@@ -8,15 +8,15 @@ import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 import net.jqwik.api.state.ActionChain;
 
-/** A property of its own, with some of the operations. The design fails even without fork. */
+/** The property of pagetwin's README. Its seed is fixed so that it prints what the README shows: leave that out in yours. */
 class ByAddressPropertyTest {
-    @Property
-    public void keepsTags(@ForAll("chains") ActionChain<Twin> chain) {
+    @Property(seed = "1")
+    public void followsTheSpecification(@ForAll("chains") ActionChain<Twin> chain) {
         chain.run();
     }
 
     @Provide
     Arbitrary<ActionChain<Twin>> chains() {
-        return LockstepChains.of(ByAddress.class).without("fork");
+        return LockstepChains.of(ByAddress.class, "swap+fork");
     }
 }

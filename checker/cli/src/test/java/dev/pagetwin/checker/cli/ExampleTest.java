@@ -52,7 +52,7 @@ class ExampleTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"ByAddressTest, randomRunsAgree", "ByAddressPropertyTest, keepsTags"})
+    @CsvSource({"ByAddressTest, randomRunsAgree", "ByAddressPropertyTest, followsTheSpecification"})
     @Tag("slow")
     void theDesignFailsAndThePrintedCommandReplaysIt(String test, String property, @TempDir Path temp)
             throws Exception {
@@ -69,6 +69,21 @@ class ExampleTest {
                     .toArray());
             assertThat(replayed.code()).as("%s", replayed).isEqualTo(ExitCode.FAIL);
             assertThat(replayed.words()).contains(failure.replaceFirst("(?s).*?(at step \\d+).*", "$1:"));
+        }
+    }
+
+    @Test
+    void theReadmeShowsThePropertyAndItsShrunkFailure(@TempDir Path temp) throws Exception {
+        String shownSource =
+                Files.readString(ROOT.resolve("README.md")).replaceFirst("(?s).*?```java\n(.*?)```.*", "$1");
+        assertThat(EXAMPLE.resolve("src/test/java/example/ByAddressPropertyTest.java"))
+                .content()
+                .containsIgnoringWhitespaces(shownSource);
+        try (URLClassLoader loader =
+                new URLClassLoader(new URL[] {classes.toUri().toURL()}, ExampleTest.class.getClassLoader())) {
+            Class<?> test = loader.loadClass("example.ByAddressPropertyTest");
+            String failure = Jqwik.run(test, "followsTheSpecification", temp).failure();
+            assertThat(failure + "\n").matches(ReadmeTest.shownInReadme("-Dtest=ByAddressPropertyTest"));
         }
     }
 

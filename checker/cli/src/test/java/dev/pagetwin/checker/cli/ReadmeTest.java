@@ -67,19 +67,31 @@ class ReadmeTest {
         assertThat(compared).hasSizeGreaterThan(3);
     }
 
-    /** What the command prints here, or null if it takes long. */
+    /** What the command prints here, or null if it takes long or writes files. */
     private static String printed(List<String> words) throws IOException {
         if (words.get(0).equals("cat")) {
             return Files.readString(ROOT.resolve(words.get(1)));
         }
         if (!words.get(0).equals("pagetwin")
                 || !SHORT.contains(words.get(1))
+                || words.contains("--out")
                 || words.contains("--linux")
                 || words.contains("--kernel")) {
             return null;
         }
         CliRun result = CliRun.of(words.subList(1, words.size()).toArray());
         return (result.out() + result.err()).replace(ROOT + "/", "");
+    }
+
+    /** The output that the README shows for the command that ends with this text. */
+    static Pattern shownInReadme(String endOfCommand) throws IOException {
+        return BLOCK.matcher(Files.readString(ROOT.resolve("README.md")))
+                .results()
+                .flatMap(block -> COMMAND.matcher(block.group(1)).results())
+                .filter(command -> command.group(1).endsWith(endOfCommand))
+                .map(command -> shown(command.group(2)))
+                .findFirst()
+                .orElseThrow();
     }
 
     /** A line of dots stands for any lines. */
