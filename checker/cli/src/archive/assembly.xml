@@ -58,7 +58,7 @@
         <include>checker/example/*.steps</include>
         <include>checker/example/pom.xml</include>
         <include>checker/example/src/**</include>
-        <include>checker/linux/src/main/**</include>
+        <include>checker/*/src/main/**</include>
         <include>counterexamples/**</include>
         <include>findings/*.md</include>
         <include>impl/*.md</include>
