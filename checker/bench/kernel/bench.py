@@ -212,8 +212,8 @@ def parse(words):
     commands = parser.add_subparsers(required=True)
 
     def command(name, action, text):
-        one = commands.add_parser(name, help=text, description=text)
-        one.set_defaults(action=action)
+        sub = commands.add_parser(name, help=text, description=text)
+        sub.set_defaults(action=action)
         return one
 
     lister = command('list', list_cases, 'Print the name, expected verdict, tags and description of cases.')
@@ -222,14 +222,14 @@ def parse(words):
     drawer = command('draw', draw, 'Draw mutants uniformly, and print them as cases for the table.')
     counter = command('count', count, 'Count the verdicts in a file of results, for each selection of cases.')
     counter.add_argument('results', type=Path, metavar='FILE')
-    for one in patcher, runner, drawer:
-        one.add_argument('tree', type=Path, metavar='TREE', help='a Linux tree; it is not modified')
-    for one in lister, patcher, runner, counter:
-        one.add_argument('cases', nargs='*' if one is lister else '+', metavar='CASES',
+    for sub in patcher, runner, drawer:
+        sub.add_argument('tree', type=Path, metavar='TREE', help='a Linux tree; it is not modified')
+    for sub in lister, patcher, runner, counter:
+        sub.add_argument('cases', nargs='*' if sub is lister else '+', metavar='CASES',
                          help='a name, kind, expected verdict or tag, or a glob of one; A,B selects what matches both')
-        one.add_argument('--table', type=Path, default=HERE / 'cases.toml', metavar='FILE', help='default: cases.toml')
-    for one in patcher, runner:
-        one.add_argument('--old', type=Path, metavar='TREE', help='for reverted fixes: Linux 6.12.107')
+        sub.add_argument('--table', type=Path, default=HERE / 'cases.toml', metavar='FILE', help='default: cases.toml')
+    for sub in patcher, runner:
+        sub.add_argument('--old', type=Path, metavar='TREE', help='for reverted fixes: Linux 6.12.107')
     runner.add_argument('--results', type=Path, metavar='FILE', help='append rows to FILE, and resume from it')
     runner.add_argument('--checkout', action='append', metavar='DIR[:CACHE]',
                         help='the pagetwin to run, and its kernel cache; repeat it to compare. Default: this one')

@@ -51,8 +51,8 @@ def read_verdict(code, output, errors):
     reason = report.get('because', '')
     if code not in VERDICTS or not reason or reason.startswith('INCONCLUSIVE: interrupted'):
         return 'ERROR', f'exit code {code}: {reason or error}'
-    changes = [one['observable'] for one in report.get('exploration', {}).get('behaviourChanges', [])
-               if one['ranPatch']]
+    changes = [change['observable'] for change in report.get('exploration', {}).get('behaviourChanges', [])
+               if change['ranPatch']]
     if changes and code != 1:
         # Rows may be published, so they quote no call of a program.
         return 'CHANGED', re.sub(r' \([^)]* mm=[^)]*\)', '', '; '.join(changes))

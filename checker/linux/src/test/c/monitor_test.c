@@ -11,9 +11,9 @@
 
 static u64 registers[REGISTERS] = { [SP] = LINEAR + RAM_SIZE };
 
-u64 read_register(int which)
+u64 read_register(int reg)
 {
-	return registers[which];
+	return registers[reg];
 }
 
 struct tables tables_of(int ttbr)

@@ -201,7 +201,7 @@ static int has_all_roots(const u64 *roots, int count)
 	return all_roots;
 }
 
-u64 read_register(int which)
+u64 read_register(int reg)
 {
 	return THREAD;
 }

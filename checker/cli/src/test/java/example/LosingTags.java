@@ -1,6 +1,6 @@
 package example;
 
-/** A design of somebody else, which forgets the buffer of a record that is replaced or goes. */
+/** A user's design that leaks the buffer when saved tags are replaced or removed. */
 public class LosingTags extends SlotTags {
     @Override
     protected void free(byte[] tags) {}

@@ -22,7 +22,7 @@ public class SlotTags extends Mte {
         return true;
     }
 
-    /** Gives a record's buffer back, if there is one. */
+    /** Frees the buffer of saved tags, if there is one. */
     protected void free(byte[] tags) {
         if (tags != null) {
             env().freeTagStorage(tags);

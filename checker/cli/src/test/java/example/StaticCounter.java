@@ -2,7 +2,7 @@ package example;
 
 import java.util.function.Consumer;
 
-/** Goes wrong only after earlier runs in the same JVM, and cannot save its state. */
+/** Fails only after earlier runs in the same JVM, and cannot save its state. */
 public class StaticCounter extends SlotTags {
     private static int instances;
     private final int number = ++instances;

@@ -41,11 +41,13 @@ EXPORT(forget) void pt_forget(int mm)
 }
 
 /* Read a descriptor field: 0 user count, 1 first page, 2 last page. */
-EXPORT(look) unsigned long pt_look(int mm, int i, int what)
+EXPORT(look) unsigned long pt_look(int mm, int i, int field)
 {
 	tag_storage_desc_t *store = mms[mm].context.tag_store;
 
-	return !store      ? 0
-	       : what == 0 ? store[i].tag_users
-	                   : (what == 1 ? store[i].start : store[i].end) / PAGE_SIZE;
+	if (!store)
+		return 0;
+	if (field == 0)
+		return store[i].tag_users;
+	return (field == 1 ? store[i].start : store[i].end) / PAGE_SIZE;
 }

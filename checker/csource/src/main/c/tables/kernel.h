@@ -105,7 +105,7 @@ typedef struct {
 /* Imports implemented by the Java host. */
 #define HOST(name) __attribute__((import_module("pt"), import_name(#name)))
 HOST(race) void pt_race(const volatile void *entry);
-HOST(wrong) void pt_wrong(const char *what); /* does not return */
+HOST(wrong) void pt_wrong(const char *message); /* does not return */
 HOST(flushed) void pt_flushed(int mm, unsigned long first, unsigned long pages);
 HOST(sync_tags) void pt_sync_tags(unsigned long pfn, unsigned int pages);
 HOST(folio_head) unsigned long pt_folio_head(unsigned long pfn);

@@ -113,7 +113,7 @@ static inline int memcmp(const void *a, const void *b, size_t n)
 #define HOST(name) __attribute__((import_module("pt"), import_name(#name)))
 HOST(alloc) void *pt_alloc(size_t size, int may_fail);
 HOST(free) void pt_free(const void *block);
-HOST(wrong) void pt_wrong(const char *what); /* does not return */
+HOST(wrong) void pt_wrong(const char *message); /* does not return */
 
 #define WARN(condition, ...)                              \
 	({                                                \
@@ -245,19 +245,19 @@ static inline bool list_empty(const struct list_head *l)
 {
 	return l->next == l;
 }
-static inline void list_add(struct list_head *one, struct list_head *after)
+static inline void list_add(struct list_head *node, struct list_head *after)
 {
-	one->next = after->next;
-	one->prev = after;
-	after->next->prev = one;
-	after->next = one;
+	node->next = after->next;
+	node->prev = after;
+	after->next->prev = node;
+	after->next = node;
 }
-#define list_add_tail(one, head) list_add(one, (head)->prev)
-static inline void list_del(struct list_head *one)
+#define list_add_tail(node, head) list_add(node, (head)->prev)
+static inline void list_del(struct list_head *node)
 {
-	one->next->prev = one->prev;
-	one->prev->next = one->next;
-	one->next = one->prev = NULL;
+	node->next->prev = node->prev;
+	node->prev->next = node->next;
+	node->next = node->prev = NULL;
 }
 #define list_entry(p, type, member) container_of(p, type, member)
 #define list_for_each_entry(p, head, member)                                             \

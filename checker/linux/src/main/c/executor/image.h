@@ -67,18 +67,18 @@ static const struct segment *segment_at(const struct core *core, u32 type, u64 a
 
 	for (int i = 0; core->size >= sizeof(*header) && i < header->segments; i++) {
 		u64 at = header->segments_offset + i * sizeof(struct segment);
-		const struct segment *one = (void *)(core->bytes + at);
+		const struct segment *segment = (void *)(core->bytes + at);
 
-		if (at <= core->size - sizeof(*one) && one->type == type &&
-		    address - one->address < one->size)
-			return one;
+		if (at <= core->size - sizeof(*segment) && segment->type == type &&
+		    address - segment->address < segment->size)
+			return segment;
 	}
 	return NULL;
 }
 
-static int is_in_file(const struct core *core, const struct segment *one)
+static int is_in_file(const struct core *core, const struct segment *segment)
 {
-	return one->offset <= core->size && one->file_size <= core->size - one->offset;
+	return segment->offset <= core->size && segment->file_size <= core->size - segment->offset;
 }
 
 /* Returns whether the page lies in a segment of tags. That must match the one of its data. */

@@ -60,13 +60,13 @@ static int length_of(const char *text)
 	return length;
 }
 
-static int same_text(const char *one, const char *other)
+static int same_text(const char *text, const char *other)
 {
-	while (*one && *one == *other) {
-		one++;
+	while (*text && *text == *other) {
+		text++;
 		other++;
 	}
-	return *one == *other;
+	return *text == *other;
 }
 
 static char *put_number(char *to, u64 value, u64 base)

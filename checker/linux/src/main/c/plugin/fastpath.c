@@ -265,8 +265,8 @@ static struct system_register *find_register(struct cpu *cpu, u32 key)
 		struct cpu *cpu;
 		u32 key;
 		struct system_register *found;
-	} all[KEYS];
-	struct known *known = &all[key % KEYS];
+	} cached[KEYS];
+	struct known *known = &cached[key % KEYS];
 
 	if (known->cpu != cpu || known->key != key)
 		*known = (struct known){ cpu, key, helper_lookup_cp_reg(cpu, key) };
@@ -278,7 +278,7 @@ static u64 read_system_register(struct cpu *cpu, int encoding)
 	return *(u64 *)((u8 *)cpu + find_register(cpu, KEY_BASE | encoding)->offset);
 }
 
-static int read_directly(int which, u64 *value)
+static int read_directly(int reg, u64 *value)
 {
 	static const u16 encodings[REGISTERS] = {
 		[SPSR] = SYS_SPSR_EL1, [TTBR0] = SYS_TTBR0_EL1, [TTBR1] = SYS_TTBR1_EL1,
@@ -287,13 +287,15 @@ static int read_directly(int which, u64 *value)
 	};
 	struct cpu *cpu;
 
-	if (which > SP && !encodings[which])
+	if (reg > SP && !encodings[reg])
 		return 0;
 	cpu = cpu_of(*running);
-	if (encodings[which])
-		*value = read_system_register(cpu, encodings[which]);
+	if (encodings[reg])
+		*value = read_system_register(cpu, encodings[reg]);
+	else if (reg == SP)
+		*value = cpu->sp;
 	else
-		*value = which == SP ? cpu->sp : which == PC ? cpu->pc : cpu->x[which];
+		*value = reg == PC ? cpu->pc : cpu->x[reg];
 	return 1;
 }
 
@@ -313,10 +315,10 @@ static bool fill_tlb(void *object, struct tlb_entry *entry, u64 address, int acc
 	static struct known {
 		u64 page, descriptor, memory_types;
 		struct tlb_entry entry;
-	} all[WALKS] __attribute__((aligned(64)));
+	} cached[WALKS] __attribute__((aligned(64)));
 	u64 page = address >> QEMU_PAGE_BITS;
 	u64 types = read_system_register(cpu_of(object), SYS_MAIR_EL1);
-	struct known *known = &all[page % WALKS];
+	struct known *known = &cached[page % WALKS];
 	bool ordinary =
 		regime == KERNEL_REGIME && address >> 63 && (!size || !(address & (size - 1)));
 

@@ -30,20 +30,20 @@ static void find_registers(void)
 		"pc",      "sp",        "cpsr",   "SPSR_EL1",         "TTBR0_EL1", "TTBR1_EL1",
 		"TCR_EL1", "TPIDR_EL1", "SP_EL0", "ID_AA64MMFR2_EL1", "TPIDR_EL0", "FAR_EL1"
 	};
-	struct array *all = qemu_plugin_get_registers();
+	struct array *descriptors = qemu_plugin_get_registers();
 	u64 found = 0;
 
-	for (unsigned int i = 0; i < all->length; i++) {
-		struct register_descriptor *one =
-			(void *)(all->data + i * g_array_get_element_size(all));
+	for (unsigned int i = 0; i < descriptors->length; i++) {
+		struct register_descriptor *descriptor =
+			(void *)(descriptors->data + i * g_array_get_element_size(descriptors));
 
-		for (int which = 0; which < REGISTERS; which++) {
+		for (int reg = 0; reg < REGISTERS; reg++) {
 			char general[8];
 
-			snprintf(general, sizeof(general), "x%d", which);
-			if (!strcmp(one->name, which < PC ? general : names[which - PC])) {
-				registers[which] = one->handle;
-				found |= 1UL << which;
+			snprintf(general, sizeof(general), "x%d", reg);
+			if (!strcmp(descriptor->name, reg < PC ? general : names[reg - PC])) {
+				registers[reg] = descriptor->handle;
+				found |= 1UL << reg;
 			}
 		}
 	}
@@ -56,18 +56,18 @@ void read_registers_with(register_reader *reader)
 	shortcut = reader;
 }
 
-u64 read_register(int which)
+u64 read_register(int reg)
 {
 	static struct array *bytes;
 	u64 value;
 
-	if (shortcut && shortcut(which, &value))
+	if (shortcut && shortcut(reg, &value))
 		return value;
 	if (!bytes)
 		find_registers();
 	bytes = bytes ? g_byte_array_set_size(bytes, 0) : g_byte_array_new();
-	qemu_plugin_read_register(registers[which], bytes);
-	return which == PSTATE ? *(u32 *)bytes->data : *(u64 *)bytes->data;
+	qemu_plugin_read_register(registers[reg], bytes);
+	return reg == PSTATE ? *(u32 *)bytes->data : *(u64 *)bytes->data;
 }
 
 /* A file of PATTERN_SIZE stale bytes. */

@@ -47,11 +47,11 @@ static inline int is_tlbi(u32 instruction)
 u64 map_memory(int snapshots);
 
 /* A faster way than QEMU's debugger interface. It returns 0 for a register that it cannot read. */
-typedef int register_reader(int which, u64 *value);
+typedef int register_reader(int reg, u64 *value);
 void read_registers_with(register_reader *reader);
 
 /* Reads a register of the CPU whose callback is running. */
-u64 read_register(int which);
+u64 read_register(int reg);
 
 /* NULL unless the address is in RAM. */
 void *physical(u64 address);

@@ -403,12 +403,12 @@ static void change(u64 address, u64 now, int atomic)
 	}
 }
 
-static void report_fill(int type, u64 address, int all)
+static void report_fill(int type, u64 address, int whole_page)
 {
 	struct event event = located(type);
 
 	event.address = address;
-	event.atomic = all;
+	event.atomic = whole_page;
 	record(&event);
 }
 

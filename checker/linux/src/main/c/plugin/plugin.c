@@ -67,9 +67,9 @@ static u64 work;
 static u64 earlier_work;
 /* Running totals, and their values when the latest call began. */
 static struct cost cost, cost_before;
-static int begun_call = NO_CALL;
+static int current_call = NO_CALL;
 /* The pages of the latest call. */
-static struct range begun_range;
+static struct range current_range;
 /* The first call of the step that is under way. */
 static int unfinished_call = NO_CALL;
 static struct block blocks[MAX_BLOCKS];
@@ -81,7 +81,7 @@ static struct request request;
 static struct call calls[MAX_CALLS];
 /* One bit for each instruction of a changed line. */
 static u8 changed_code[TEXT_INSTRUCTIONS / 8];
-/* The last stays empty. */
+/* The user's settings, ended by an empty one. */
 static struct setting settings[MAX_SETTINGS + 1];
 static int booted;
 static int monitoring, footprints, fast_paths;
@@ -91,10 +91,10 @@ static const char *lacking;
 static int repeating;
 /* Whether the latest call hibernates, and has yet to resume. */
 static int hibernating;
-/* How many more times it may take as long as a stall. */
-static int patience;
+/* How many more stall periods the latest call may take. */
+static int grace_periods;
 static int profiled_call;
-/* Whether it has yet to be interrupted, and when a CPU was last at an interrupt vector. */
+/* Whether the profiled call awaits its interrupt, and when a CPU was last at the vector. */
 static int awaits_interrupt;
 static u64 vector_time;
 /* How often the profiled call was in each context. A loop would repeat one many times. */
@@ -175,14 +175,14 @@ static void emit_cost(int call)
 		              cost.interrupts - cost_before.interrupts,
 		              cost.faults - cost_before.faults };
 
-	if (call == begun_call)
+	if (call == current_call)
 		emit(MESSAGE_COST, call, &spent, sizeof(spent));
 }
 
 /* Ends the answer to a request with a message of this type. */
 static void finish_request(int type, const void *payload, int size)
 {
-	footprint_emit(begun_call);
+	footprint_emit(current_call);
 	emit_coverage(NO_CALL);
 	monitor_emit(NO_CALL);
 	for (u32 i = 0; i < reached_count; i++)
@@ -192,11 +192,11 @@ static void finish_request(int type, const void *payload, int size)
 	emit(MESSAGE_WORK, 0, &work, sizeof(work));
 	earlier_work += work;
 	work = 0;
-	begun_call = NO_CALL;
+	current_call = NO_CALL;
 	unfinished_call = NO_CALL;
 	race = (struct race){};
 	state_forget();
-	hibernating = patience = 0;
+	hibernating = grace_periods = 0;
 	hooks_clear();
 	emit(type, 0, payload, size);
 	fflush(stdout);
@@ -263,18 +263,19 @@ static void answer(unsigned int cpu, const struct tables *tables, struct message
 		if (!footprints && cpus == 1)
 			state_before_call(message->index, tables, &message->range,
 			                  calls[0].hugetlb);
-		footprint_emit(begun_call);
-		begun_call = message->index;
-		begun_range = message->range;
+		footprint_emit(current_call);
+		current_call = message->index;
+		current_range = message->range;
 		if (unfinished_call == NO_CALL)
-			unfinished_call = begun_call;
+			unfinished_call = current_call;
 		hibernating = calls[message->index % MAX_CALLS].type == CALL_HIBERNATE;
-		patience = hibernating ? HIBERNATION_PERIODS : 0;
-		hooks_begin_call(begun_call);
-		if (cpus > 1 && !lacking && begun_call < request.calls &&
-		    calls[begun_call].resume_flush)
-			race = (struct race){ running_cpu(), begun_call,
-				              calls[begun_call].resume_flush, .turns = HELD_TURNS };
+		grace_periods = hibernating ? HIBERNATION_PERIODS : 0;
+		hooks_begin_call(current_call);
+		if (cpus > 1 && !lacking && current_call < request.calls &&
+		    calls[current_call].resume_flush)
+			race = (struct race){ running_cpu(), current_call,
+				              calls[current_call].resume_flush,
+				              .turns = HELD_TURNS };
 		cost_before = cost;
 		cost_before.instructions = work;
 		if (!request.profile)
@@ -294,7 +295,7 @@ static void answer(unsigned int cpu, const struct tables *tables, struct message
 		if (message->size <= sizeof(message->text))
 			emit(message->type, message->index, message->text, message->size);
 		if (message->type == MESSAGE_RESULT) {
-			footprint_emit(begun_call);
+			footprint_emit(current_call);
 			if (message->index == (u32)race.call)
 				race = (struct race){};
 			hooks_end_call(message->index);
@@ -354,7 +355,7 @@ static void on_switch_of_kernel(unsigned int cpu, void *unused)
 }
 
 /* A boot may take many times as long as a call, but it keeps reaching new code. */
-static int boot_goes_on(void)
+static int boot_makes_progress(void)
 {
 	static int periods, idle_periods;
 	static u32 old_blocks;
@@ -372,25 +373,25 @@ static void on_stall(unsigned int cpu, void *unused)
 	int depth = unwind(&kernel, stack, 1, MAX_FRAMES);
 
 	stack[0] = read_register(PC);
-	if (patience) {
-		patience--;
+	if (grace_periods) {
+		grace_periods--;
 		work += counters->instructions;
-	} else if (booted || !boot_goes_on()) {
+	} else if (booted || !boot_makes_progress()) {
 		stop_guest(cpu, MESSAGE_STALL, stack, depth * sizeof(*stack));
 	}
 	counters->instructions = 0;
 }
 
-static int is_marked(u32 instruction)
+static int is_changed(u32 instruction)
 {
 	return changed_code[instruction % TEXT_INSTRUCTIONS / 8] >> instruction % 8 & 1;
 }
 
-/* The first marked instruction of a block, or 0. */
-static u32 mark_in(const struct block *block)
+/* The first changed instruction of a block, or 0. */
+static u32 first_changed_in(const struct block *block)
 {
 	for (u32 i = block->first; i < block->first + block->count; i++) {
-		if (is_marked(i))
+		if (is_changed(i))
 			return i;
 	}
 	return 0;
@@ -406,7 +407,7 @@ static void on_point(unsigned int cpu, void *data)
 	if (!counters->points_left)
 		return;
 	counters->points_left--;
-	point.mark = mark_in(block);
+	point.mark = first_changed_in(block);
 	stack[0] = read_register(LR);
 	kernel = tables_of(TTBR1);
 	for (int depth = unwind(&kernel, stack, 1, CONTEXT_FRAMES); depth; depth--)
@@ -461,7 +462,7 @@ static void on_fault(unsigned int cpu, void *unused)
 {
 	const u64 untagged = ~0UL >> 8;
 
-	if ((read_register(FAR) & untagged) - begun_range.address < begun_range.size)
+	if ((read_register(FAR) & untagged) - current_range.address < current_range.size)
 		cost.faults++;
 }
 
@@ -583,6 +584,7 @@ static struct block *record_of(u32 first, u32 count)
 	return table[slot];
 }
 
+/* B.cond. */
 static int tests_flags(u32 instruction)
 {
 	return (instruction & 0xff000010) == 0x54000000;
@@ -615,7 +617,8 @@ static int condition_holds(int condition)
 static int is_taken(u32 branch)
 {
 	int wide = branch >> 31, one_bit = branch >> 25 & 1, unless_zero = branch >> 24 & 1;
-	u64 tested = one_bit ? 1UL << (32 * wide + (branch >> 19 & 31)) : wide ? ~0UL : ~0U;
+	u64 whole_register = wide ? ~0UL : ~0U;
+	u64 tested = one_bit ? 1UL << (32 * wide + (branch >> 19 & 31)) : whole_register;
 
 	if (tests_flags(branch))
 		return condition_holds(branch & 15);
@@ -624,7 +627,7 @@ static int is_taken(u32 branch)
 }
 
 /* The outcome is reported like a block. data is the branch, above its number. */
-static void on_marked_branch(unsigned int cpu, void *data)
+static void on_changed_branch(unsigned int cpu, void *data)
 {
 	struct block *outcome =
 		record_of((u64)data, is_taken((u64)data >> 32) ? BRANCH_TAKEN : BRANCH_NOT_TAKEN);
@@ -637,10 +640,10 @@ static void on_marked_branch(unsigned int cpu, void *data)
  * They are still zero, and read as that afterwards. */
 static void release_scoreboard_pages(void)
 {
-	u8 *all = qemu_plugin_scoreboard_find(scoreboard, 0);
-	u64 page = getpagesize(), skipped = -(u64)all % page;
+	u8 *memory = qemu_plugin_scoreboard_find(scoreboard, 0);
+	u64 page = getpagesize(), skipped = -(u64)memory % page;
 
-	madvise(all + skipped, (malloc_usable_size(all) - skipped) & -page, MADV_DONTNEED);
+	madvise(memory + skipped, (malloc_usable_size(memory) - skipped) & -page, MADV_DONTNEED);
 }
 
 static void on_translate(void *block, void *unused)
@@ -661,7 +664,7 @@ static void on_translate(void *block, void *unused)
 	counters = qemu_plugin_scoreboard_find(scoreboard, 0);
 	if (address >> 63) {
 		record = record_of(address / sizeof(u32) % TEXT_INSTRUCTIONS, count);
-		point = mark_in(record) != 0;
+		point = first_changed_in(record) != 0;
 	}
 	for (u32 i = 0; i < count; i++) {
 		void *instruction = qemu_plugin_tb_get_insn(block, i);
@@ -681,10 +684,10 @@ static void on_translate(void *block, void *unused)
 		if (record && !i && may_be_interrupt_vector(address, word))
 			qemu_plugin_register_vcpu_insn_exec_cb(instruction, on_vector,
 			                                       READS_REGISTERS, (void *)(u64)count);
-		if (record && is_marked(record->first + i) &&
+		if (record && is_changed(record->first + i) &&
 		    (tests_flags(word) || tests_register(word)))
 			qemu_plugin_register_vcpu_insn_exec_cb(
-				instruction, on_marked_branch, READS_REGISTERS,
+				instruction, on_changed_branch, READS_REGISTERS,
 				(void *)((u64)word << 32 | (record->first + i)));
 		if (record && footprints)
 			footprint_instrument(instruction, address + i * sizeof(word), word,
@@ -719,7 +722,7 @@ static void on_exit_of_qemu(void)
 	fflush(stdout);
 }
 
-/* Goes by the line that --version prints. The first object is the program itself. */
+/* Finds the plugin interface from QEMU's --version banner. The first object is QEMU itself. */
 static int interface_of(struct dl_phdr_info *program, size_t size, void *unused)
 {
 	static const char banner[] = "QEMU emulator version ";

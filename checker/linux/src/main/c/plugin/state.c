@@ -290,13 +290,20 @@ static int read_frame(struct frame *frame, struct folio *folio)
 	return 1;
 }
 
-/* These return 0 if the count is too large for its field. */
+static int slot_use(u64 value, u64 count)
+{
+	if (!value)
+		return SLOT_FREE;
+	return count ? SLOT_COUNTED : SLOT_CACHED;
+}
+
+/* Both readers return 0 if the count is too large for its field. */
 static int read_swap_map(struct slot *slot, u64 device, u64 offset)
 {
 	u64 map = word(device + L(SWAP_MAP)), value = map ? peek(map + offset, 1) : 0;
 
 	slot->count = value & ~L(SWAP_CACHED);
-	slot->use = !value ? SLOT_FREE : slot->count ? SLOT_COUNTED : SLOT_CACHED;
+	slot->use = slot_use(value, slot->count);
 	if (slot->count == L(SWAP_SHMEM)) {
 		slot->use = SLOT_SHMEM;
 		slot->count = 1;
@@ -313,7 +320,7 @@ static int read_swap_table(struct slot *slot, u64 device, u64 offset)
 	int entries = 0;
 
 	slot->count = value >> L(TABLE_COUNT_SHIFT);
-	slot->use = !value ? SLOT_FREE : slot->count ? SLOT_COUNTED : SLOT_CACHED;
+	slot->use = slot_use(value, slot->count);
 	for (u64 i = 0; i < mapping_count && i < MAX_MAPPINGS; i++)
 		entries += mappings[i].slot == slot->entry;
 	/* The table does not mark the slots of shmem. While that has any, this may be one. */
@@ -536,11 +543,12 @@ static int leave_kernel(u64 thread)
 	int at_rest = 1;
 
 	for (int i = program.threads; i--;) {
-		struct entrant *one = &program.inside[i];
-		long state = one->thread == thread ? DEAD : counter(one->task + L(TASK_STATE));
+		struct entrant *entrant = &program.inside[i];
+		long state =
+			entrant->thread == thread ? DEAD : counter(entrant->task + L(TASK_STATE));
 
 		if (state == DEAD)
-			*one = program.inside[--program.threads];
+			*entrant = program.inside[--program.threads];
 		else if (!(state & (L(TASK_WAITS) | STOPPED_OR_TRACED)))
 			at_rest = 0;
 	}

@@ -169,16 +169,16 @@ class KernelTest {
         Kernel k = new Kernel(SMALL, new Tuning(/* slotCache= */ false, /* syncDevice= */ true), new MteSwapTags());
         k.mmap.mmap(0, 0, 1, Prot.RW, true);
         k.fault.fault(0, 0, /* write= */ true, 0);
-        Snapshot before = gone(k);
+        Snapshot before = snapshotAfterUnmap(k);
         k.restore(before);
         k.mmap.mmap(0, 0, 1, Prot.RW, true);
         k.fault.fault(0, 0, /* write= */ true, 0);
         k.stg.stg(0, 0, 0, 9);
-        assertThat(gone(k)).isNotEqualTo(before);
+        assertThat(snapshotAfterUnmap(k)).isNotEqualTo(before);
         assertThat(k.view().tag(0, 0)).isEqualTo(9);
     }
 
-    private static Snapshot gone(Kernel k) {
+    private static Snapshot snapshotAfterUnmap(Kernel k) {
         k.munmap.munmap(0, 0, 1);
         k.zap.zap(0);
         assertThat(k.view().free(0)).isTrue();

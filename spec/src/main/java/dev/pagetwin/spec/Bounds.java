@@ -66,7 +66,7 @@ public record Bounds(
         check("devices", devices, 29);
         if (devices > 1 && slots % (devices << order) != 0) {
             throw new IllegalArgumentException("devices=" + devices + " do not divide slots=" + slots
-                    + " evenly, each with" + " room for whole folios of order=" + order);
+                    + " evenly, each with room for whole folios of order=" + order);
         }
         if (cont < 0 || cont > 1024 || Integer.bitCount(cont) > 1) {
             throw new IllegalArgumentException("cont=" + cont + " is not a power of two up to 1024, or 0");

@@ -379,10 +379,10 @@ class EndToEndScenarioTest {
 
     @Test
     void aProtNonePageKeepsItsTags() {
-        Scenario closed = owner(SYNC).protect(A, V0, Prot.NONE, false);
+        Scenario protNone = owner(SYNC).protect(A, V0, Prot.NONE, false);
 
-        closed.protect(A, V0, Prot.RO, false).readsTag(A, V0, OLD);
-        closed.swapOut(A, V0, S0)
+        protNone.protect(A, V0, Prot.RO, false).readsTag(A, V0, OLD);
+        protNone.swapOut(A, V0, S0)
                 .protect(A, V0, Prot.RO, false)
                 .swapIn(A, V0, P1)
                 .readsTag(A, V0, OLD);

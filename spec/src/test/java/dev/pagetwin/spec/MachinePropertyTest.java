@@ -90,7 +90,9 @@ class MachinePropertyTest {
     void everyStateIsWellFormed(@ForAll("walks") Walk walk) {
         for (int i = 0; i < STEPS; i++) {
             walk.step();
-            assertThat(WellFormed.faults(walk.machine())).as("after %s", walk).isEmpty();
+            assertThat(WellFormed.violations(walk.machine()))
+                    .as("after %s", walk)
+                    .isEmpty();
         }
     }
 
@@ -134,7 +136,7 @@ class MachinePropertyTest {
     @Property(seed = "5", tries = 200, shrinking = ShrinkingMode.OFF, edgeCases = EdgeCasesMode.NONE)
     void aRejectedStepGivesTheGuardsReasonAndTheVerySameMachine(@ForAll("walks") Walk walk) {
         for (int i = 0; i < STEPS * 5; i++) {
-            Op op = i % 5 == 0 ? walk.step() : walk.any();
+            Op op = i % 5 == 0 ? walk.step() : walk.randomOp();
             Rejection rejection = op.guard(walk.machine());
             if (rejection != null) {
                 Outcome outcome = op.apply(walk.machine());
@@ -151,7 +153,7 @@ class MachinePropertyTest {
             Renaming other = Renaming.random(m.bounds(), walk.random());
             Op taken = walk.step();
             assertCommutes(other, m, taken);
-            assertCommutes(other, m, walk.any());
+            assertCommutes(other, m, walk.randomOp());
         }
     }
 
@@ -263,7 +265,7 @@ class MachinePropertyTest {
     @Property(seed = "10", tries = 400, shrinking = ShrinkingMode.OFF, edgeCases = EdgeCasesMode.NONE)
     void allResourcesCanBeFreed(@ForAll("walks") Walk walk) {
         Machine end = walk.steps(1 + walk.random().nextInt(STEPS)).machine();
-        Machine m = Settle.giveBack(Settle.finish(end));
+        Machine m = Settle.releaseAll(Settle.finish(end));
         Machine empty = Machine.boot(m.bounds());
         IdMap<Pfn, Folio> outOfUse = empty.folios();
         for (Pfn page : end.folios().keys()) {
@@ -295,7 +297,7 @@ class MachinePropertyTest {
         for (int i = 0; i < STEPS; i++) {
             Machine before = walk.machine();
             String kind = Ops.kindOf(walk.step()).name();
-            assertThat(ways(before, walk.machine()))
+            assertThat(transitions(before, walk.machine()))
                     .as("%s after %s", kind, walk)
                     .isSubsetOf(FORMULAS);
         }
@@ -309,33 +311,33 @@ class MachinePropertyTest {
             for (int i = 0; i < 200; i++) {
                 Machine before = walk.machine();
                 walk.step();
-                seen.addAll(ways(before, walk.machine()));
+                seen.addAll(transitions(before, walk.machine()));
             }
         }
         assertThat(seen).containsExactlyInAnyOrderElementsOf(FORMULAS);
     }
 
     private static final Set<String> FORMULAS = Set.of(
-            way(SlotState.FREE, SlotState.IN_USE),
-            way(SlotState.IN_USE, SlotState.IN_SLOT_CACHE),
-            way(SlotState.IN_USE, SlotState.FREE),
-            way(SlotState.IN_SLOT_CACHE, SlotState.FREE),
-            way(TagState.UNTAGGED, TagState.LOCKED),
-            way(TagState.LOCKED, TagState.TAGGED),
-            way(TagState.UNTAGGED, TagState.TAGGED),
-            way(TagState.TAGGED, TagState.UNTAGGED));
+            transition(SlotState.FREE, SlotState.IN_USE),
+            transition(SlotState.IN_USE, SlotState.IN_SLOT_CACHE),
+            transition(SlotState.IN_USE, SlotState.FREE),
+            transition(SlotState.IN_SLOT_CACHE, SlotState.FREE),
+            transition(TagState.UNTAGGED, TagState.LOCKED),
+            transition(TagState.LOCKED, TagState.TAGGED),
+            transition(TagState.UNTAGGED, TagState.TAGGED),
+            transition(TagState.TAGGED, TagState.UNTAGGED));
 
-    private static String way(Enum<?> from, Enum<?> to) {
+    private static String transition(Enum<?> from, Enum<?> to) {
         return from + " to " + to;
     }
 
-    private static Set<String> ways(Machine before, Machine after) {
+    private static Set<String> transitions(Machine before, Machine after) {
         Set<String> ways = new HashSet<>();
         for (SlotId slot : before.bounds().slotIds()) {
-            ways.add(way(before.slot(slot).state(), after.slot(slot).state()));
+            ways.add(transition(before.slot(slot).state(), after.slot(slot).state()));
         }
         for (Pfn page : before.bounds().pfns()) {
-            ways.add(way(before.page(page).tagState(), after.page(page).tagState()));
+            ways.add(transition(before.page(page).tagState(), after.page(page).tagState()));
         }
         ways.removeIf(way -> way.split(" to ")[0].equals(way.split(" to ")[1]));
         return ways;

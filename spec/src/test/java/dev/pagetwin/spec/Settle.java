@@ -111,7 +111,7 @@ final class Settle {
     }
 
     /** Releases everything that the processes hold. The machine is at rest. */
-    static Machine giveBack(Machine start) {
+    static Machine releaseAll(Machine start) {
         Machine m = start;
         for (MmId mm : start.mms().keys()) {
             for (Va va : start.mm(mm).pins().keys()) {

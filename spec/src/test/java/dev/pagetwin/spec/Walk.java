@@ -76,7 +76,7 @@ public final class Walk {
     }
 
     /** An operation of the preset, enabled or not. */
-    public Op any() {
+    public Op randomOp() {
         List<Op> kind = kinds.get(random.nextInt(kinds.size()));
         return kind.get(random.nextInt(kind.size()));
     }

@@ -19,29 +19,30 @@ import java.util.List;
 /** The structural conditions that every state of the specification meets, besides the invariants. */
 final class WellFormed {
     private final Machine m;
-    private final List<String> faults = new ArrayList<>();
+    private final List<String> violations = new ArrayList<>();
 
     private WellFormed(Machine m) {
         this.m = m;
     }
 
     /** Returns the conditions that a state breaks. */
-    static List<String> faults(Machine m) {
-        WellFormed judge = new WellFormed(m);
-        m.folios().forEach(judge::folio);
-        m.slots().forEach(judge::slot);
-        m.mms().forEach((id, mm) -> mm.leaves().forEach((va, leaf) -> judge.leaf(va, leaf)));
-        m.mms().keys().forEach(judge::ghost);
-        m.mms().keys().forEach(judge::ages);
+    static List<String> violations(Machine m) {
+        WellFormed checker = new WellFormed(m);
+        m.folios().forEach(checker::folio);
+        m.slots().forEach(checker::slot);
+        m.mms().forEach((id, mm) -> mm.leaves().forEach((va, leaf) -> checker.leaf(va, leaf)));
+        m.mms().keys().forEach(checker::ghost);
+        m.mms().keys().forEach(checker::ages);
         m.pages()
-                .forEach((id, page) -> judge.expect(page.tagged() || page.tags().isZero(), "tags kept untagged", id));
-        m.pages().forEach(judge::storage);
-        return judge.faults;
+                .forEach((id, page) ->
+                        checker.expect(page.tagged() || page.tags().isZero(), "tags kept untagged", id));
+        m.pages().forEach(checker::storage);
+        return checker.violations;
     }
 
     private void expect(boolean holds, String problem, Object where) {
         if (!holds) {
-            faults.add(problem + " at " + where);
+            violations.add(problem + " at " + where);
         }
     }
 
@@ -53,7 +54,7 @@ final class WellFormed {
 
     private void leaf(Va va, Leaf leaf) {
         boolean aligned = Bounds.aligned(va.index(), leaf.order(), m.bounds().vas());
-        expect(leaf.order() == m.bounds().order() && aligned, "a huge entry that is not aligned", va);
+        expect(leaf.order() == m.bounds().order() && aligned, "a PMD mapping that is not aligned", va);
     }
 
     private void folio(Pfn page, Folio folio) {
@@ -71,15 +72,15 @@ final class WellFormed {
         expect(folio.to() == null || folio.lock() == FolioLock.MIGRATION, "a destination without migration", page);
         expect(folio.to() == null || folio.awaitsCopy() || mapped(page) == 0, "copied, but mapped", page);
         SlotId slot = folio.slot();
-        boolean row = slot == null
+        boolean slotsAligned = slot == null
                 || Bounds.aligned(slot.index(), folio.order(), m.bounds().slots());
-        expect(row, "slots that are not aligned", page);
+        expect(slotsAligned, "slots that are not aligned", page);
         expect(!folio.moved() || !folio.cached(), "moved, but still in the swap cache", page);
         boolean clean = folio.cached() && !folio.dirty();
         for (Pfn subpage : m.pagesOf(page)) {
             expect(
-                    !clean || writtenThrough(subpage) || recordIsCurrent(subpage),
-                    "clean, but its record is older",
+                    !clean || writtenThrough(subpage) || savedTagsAreCurrent(subpage),
+                    "clean, but its saved tags are stale",
                     subpage);
         }
     }
@@ -92,7 +93,7 @@ final class WellFormed {
         return m.entries(pte -> pte instanceof Pte.Present p && p.page().equals(page) && p.dirty()) > 0;
     }
 
-    private boolean recordIsCurrent(Pfn page) {
+    private boolean savedTagsAreCurrent(Pfn page) {
         SlotId slot = m.slotOf(page);
         Page content = m.page(page);
         return slot == null
@@ -102,12 +103,12 @@ final class WellFormed {
 
     private void slot(SlotId id, Slot slot) {
         boolean inUse = slot.state() == SlotState.IN_USE;
-        expect(inUse || slot.expected().equals(m.blank()), "something due outside use", id);
+        expect(inUse || slot.expected().equals(m.blank()), "expected content in an unused slot", id);
         expect(inUse || !m.claimed(id), "claimed outside use", id);
         expect(m.cachedAt(id) == null || !m.claimed(id), "cached and claimed", id);
-        expect(m.cachedAt(id) == null || slot.expected().data() == 0, "data due while cached", id);
+        expect(m.cachedAt(id) == null || slot.expected().data() == 0, "expected data in a cached slot", id);
         boolean on = m.deviceStateOf(id) == SwapDeviceState.ON && !m.swapoffRunning();
-        expect(on || slot.state() != SlotState.IN_SLOT_CACHE, "return cache without swap", id);
+        expect(on || slot.state() != SlotState.IN_SLOT_CACHE, "swap slot cache without swap", id);
         expect(m.deviceStateOf(id) != SwapDeviceState.OFF || slot.state() == SlotState.FREE, "in use without swap", id);
     }
 
@@ -121,7 +122,7 @@ final class WellFormed {
                             .any(pte -> pte instanceof Pte.Present p
                                     && m.head(p.page()).equals(m.head(entry.page()))
                                     && (p.age() == AccessFlag.OLD) != old);
-            expect(!mixed, "an old entry beside one of its folio that is not", mm + " " + va);
+            expect(!mixed, "PTEs of one folio with mixed ages", mm + " " + va);
         }
     }
 
@@ -129,7 +130,7 @@ final class WellFormed {
         for (Va va : m.bounds().vaIds()) {
             boolean mapped = m.mm(mm).vmas().has(va) || m.mm(mm).ptes().has(va);
             boolean wanted = mapped && m.offset(mm, va) == null;
-            expect(m.mm(mm).ghost().has(va) == wanted, "a ghost elsewhere than a private VMA or entry", mm + " " + va);
+            expect(m.mm(mm).ghost().has(va) == wanted, "expected content outside a private mapping", mm + " " + va);
         }
     }
 }

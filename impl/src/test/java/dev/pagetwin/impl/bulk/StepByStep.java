@@ -23,7 +23,7 @@ final class StepByStep {
         g = view.geometry();
     }
 
-    private long whole(int mm, CallKind kind, long firstResult, LongSupplier step) {
+    private long runToCompletion(int mm, CallKind kind, long firstResult, LongSupplier step) {
         long answer = firstResult;
         while (answer == ResultCode.OK && view.calls().kind(mm) == kind) {
             answer = step.getAsLong();
@@ -32,19 +32,20 @@ final class StepByStep {
     }
 
     long fork(int mm, int child) {
-        return whole(mm, CallKind.FORKING, k.fork.fork(mm, child), () -> k.fork.copyPte(mm, /* dupFails= */ false));
+        return runToCompletion(
+                mm, CallKind.FORKING, k.fork.fork(mm, child), () -> k.fork.copyPte(mm, /* dupFails= */ false));
     }
 
     long exit(int mm) {
-        return whole(mm, CallKind.ZAPPING, k.exit.exit(mm), () -> k.zap.zap(mm));
+        return runToCompletion(mm, CallKind.ZAPPING, k.exit.exit(mm), () -> k.zap.zap(mm));
     }
 
     long munmap(int mm, int va, int len) {
-        return whole(mm, CallKind.ZAPPING, k.munmap.munmap(mm, va, len), () -> k.zap.zap(mm));
+        return runToCompletion(mm, CallKind.ZAPPING, k.munmap.munmap(mm, va, len), () -> k.zap.zap(mm));
     }
 
     long mprotect(int mm, int va, int len, Prot prot, boolean mte) {
-        return whole(mm, CallKind.PROTECTING, k.mprotect.mprotect(mm, va, len, prot, mte), () -> {
+        return runToCompletion(mm, CallKind.PROTECTING, k.mprotect.mprotect(mm, va, len, prot, mte), () -> {
             long answer = k.mprotect.changePte(mm);
             boolean clear = ResultCode.isRejected(answer) && ResultCode.rejection(answer) == Rejection.TAGS_NOT_CLEARED;
             return clear ? k.mprotect.clearTags(mm) : answer;
@@ -53,14 +54,14 @@ final class StepByStep {
 
     long mremap(int mm, int va, int len, int size, int to) {
         long firstResult = k.mremap.mremap(mm, va, len, size, to);
-        long moved = whole(
+        long moved = runToCompletion(
                 mm,
                 CallKind.MOVING,
                 firstResult,
                 () -> view.calls().next(mm) == Ids.NO_VPN
                         ? k.mremap.clear(mm)
                         : k.mremap.movePte(mm, /* tableFails= */ false));
-        return whole(mm, CallKind.ZAPPING, moved, () -> k.zap.zap(mm));
+        return runToCompletion(mm, CallKind.ZAPPING, moved, () -> k.zap.zap(mm));
     }
 
     long populate(int mm, int va, int len, int page, int value) {

@@ -34,13 +34,13 @@ class FrameWordsTest {
             change(random, at, plain[at]);
             assertThat(actual(at)).isEqualTo(plain[at]);
             if (i % 16 == 0) {
-                goOnInTheOther();
+                switchInstance();
             }
         }
     }
 
     /** Continues in the other instance, whose contents are 32 changes old. */
-    private void goOnInTheOther() {
+    private void switchInstance() {
         Snapshot.Writer out = new Snapshot.Writer();
         words.save(out);
         other.load(new Snapshot.Reader(out.take()));

@@ -51,7 +51,7 @@ class LargeTest {
         return k;
     }
 
-    private static boolean kept(Kernel k, int slot) {
+    private static boolean hasSavedTags(Kernel k, int slot) {
         return k.view().expectedTags(-1, -1, slot, new byte[3]);
     }
 
@@ -78,7 +78,7 @@ class LargeTest {
         assertThat(k.large.writebackFails(5, 3)).isEqualTo(ResultCode.failed(Errno.ENOMEM));
         assertThat(k.view().dirty(4)).isTrue();
         for (int slot = 0; slot < 4; slot++) {
-            assertThat(kept(k, slot)).as("slot %d", slot).isFalse();
+            assertThat(hasSavedTags(k, slot)).as("slot %d", slot).isFalse();
         }
         k.checkRep();
     }
@@ -87,8 +87,8 @@ class LargeTest {
     void thePagesAreSwappedInOneByOne() {
         Kernel k = unmapped();
         ok(k.reclaim.writeback(7, /* tagallocFails= */ false));
-        assertThat(kept(k, 0)).isFalse();
-        assertThat(kept(k, 3)).isTrue();
+        assertThat(hasSavedTags(k, 0)).isFalse();
+        assertThat(hasSavedTags(k, 3)).isTrue();
         ok(k.reclaim.drop(5, /* busy= */ false));
         k.checkRep();
         for (int va = 0; va < 4; va++) {

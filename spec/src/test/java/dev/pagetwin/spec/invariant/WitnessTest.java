@@ -128,10 +128,10 @@ class WitnessTest {
 
     private static final Scenario FILE =
             FILE_HOLE.then(new Shmem.Add(O0, P0)).then(new Shmem.Fault(A, V0, /* write= */ true));
-    private static final Scenario FILE_SWAPPED = out(FILE);
-    private static final Scenario FILE_STORED = out(FILE.store(A, V0, 5).stg(A, V0, 6));
+    private static final Scenario FILE_SWAPPED = swapOut(FILE);
+    private static final Scenario FILE_STORED = swapOut(FILE.store(A, V0, 5).stg(A, V0, 6));
 
-    private static Scenario out(Scenario s) {
+    private static Scenario swapOut(Scenario s) {
         return s.then(new Pageout.Isolate(P0))
                 .then(new Pageout.Unmap(A, V0))
                 .then(new Pageout.Writepage(P0, S0, Op.Alloc.OK))
@@ -161,13 +161,13 @@ class WitnessTest {
         return new Witness(property, bug, good, bad, UnaryOperator.identity(), Set.of(alsoBroken));
     }
 
-    private static Witness books(String property, String bug, Scenario good, UnaryOperator<Accounting> books) {
+    private static Witness accounting(String property, String bug, Scenario good, UnaryOperator<Accounting> books) {
         return new Witness(property, bug, good, UnaryOperator.identity(), books, Set.of());
     }
 
     private static List<Witness> witnesses() {
         return Stream.of(
-                        seen(),
+                        contentWitnesses(),
                         swapped(),
                         migrating(),
                         huge(),
@@ -183,7 +183,7 @@ class WitnessTest {
                 .toList();
     }
 
-    private static List<Witness> seen() {
+    private static List<Witness> contentWitnesses() {
         return List.of(
                 state(
                         "ProgramReadsItsData",
@@ -228,7 +228,7 @@ class WitnessTest {
                         m -> m.withPage(P0, m.page(P0).withoutTags(TagState.UNTAGGED))),
                 state(
                         "OnlyLazyFreeIsDiscardable",
-                        "nobody let it go",
+                        "it was never freed",
                         OWNER.then(new LazyFree.Mark(A, V0)),
                         m -> m.withGhost(A, V0, ghost -> ghost.withData(5))),
                 state(
@@ -285,9 +285,9 @@ class WitnessTest {
                         "the slot was given up before the page had its tags",
                         AHEAD.then(new SwapIn.Lookup(A, V0)).then(new SwapInFree.Slot(A)),
                         m -> m.withPage(P1, m.page(P1).withoutTags(TagState.UNTAGGED))),
-                books(
+                accounting(
                         "NoLeakedTagStorage",
-                        "a record that nobody owns",
+                        "saved tags without an owner",
                         BOOT,
                         accounting -> new Accounting(
                                 accounting.references(),
@@ -579,7 +579,7 @@ class WitnessTest {
 
     private static List<Witness> counted() {
         return List.of(
-                books(
+                accounting(
                         "SwapCountMatchesEntries",
                         "one too few",
                         SWAPPED,
@@ -589,7 +589,7 @@ class WitnessTest {
                                 accounting.users().with(S0, 0),
                                 IdMap.empty(List.of()),
                                 accounting.leakedTags())),
-                books(
+                accounting(
                         "MapcountMatchesMappings",
                         "one too many",
                         OWNER,
@@ -599,7 +599,7 @@ class WitnessTest {
                                 accounting.users(),
                                 IdMap.empty(List.of()),
                                 accounting.leakedTags())),
-                books(
+                accounting(
                         "RefcountMatchesReferences",
                         "one too many",
                         OWNER,
@@ -703,12 +703,12 @@ class WitnessTest {
                         m -> m.withFolio(P8, Folio.NEW)),
                 state("StorageIsNotTagged", "it was reserved as for data", WAITS, m -> m.withStorage(P8)),
                 state("TagStorageCoversFolio", "the head alone has it", LARGE_CLOSED, m -> withoutStorage(m, P1)),
-                books(
+                accounting(
                         "TagBlockCountMatchesUsers",
                         "one too many",
                         HAS_STORAGE,
                         accounting -> storageUsers(accounting, 2)),
-                books("TagBlockCountMatchesUsers", "none", HAS_STORAGE, accounting -> storageUsers(accounting, 0)),
+                accounting("TagBlockCountMatchesUsers", "none", HAS_STORAGE, accounting -> storageUsers(accounting, 0)),
                 state(
                         "TagReservationsAreSerialised",
                         "a block that the folio does not need",
@@ -806,11 +806,11 @@ class WitnessTest {
     @Test
     void reportsLeakedTagsOnce() {
         Machine full = SWAPPED.tagged(A, V1, P1).swapOut(A, V1, Scenario.S1).machine();
-        assertThat(orphaned(full).broken()).hasSize(1);
-        assertThat(orphaned(BOOT.machine()).broken()).hasSize(1);
+        assertThat(withLeakedTags(full).broken()).hasSize(1);
+        assertThat(withLeakedTags(BOOT.machine()).broken()).hasSize(1);
     }
 
-    private static Checks orphaned(Machine m) {
+    private static Checks withLeakedTags(Machine m) {
         Accounting books = Accounting.of(m);
         Checks checks = new Checks();
         named("NoLeakedTagStorage")
@@ -861,7 +861,8 @@ class WitnessTest {
         return new Translation(page, /* contiguous= */ true, writable, writable, tagged);
     }
 
-    private static Sequence left(String monitor, String description, int broken, @Nullable Translation... entries) {
+    private static Sequence blockAfterStep(
+            String monitor, String description, int broken, @Nullable Translation... entries) {
         return new Sequence(
                 monitor,
                 description,
@@ -874,7 +875,7 @@ class WitnessTest {
         return new Sequence(monitor, description, MANAGED.machine(), List.of(events), broken);
     }
 
-    private static HardwareEvent entry(@Nullable Translation was, @Nullable Translation now) {
+    private static HardwareEvent pteWritten(@Nullable Translation was, @Nullable Translation now) {
         return new PteWritten(A, V0, was, now);
     }
 
@@ -903,38 +904,38 @@ class WitnessTest {
                         0),
                 new Sequence("FlagAfterTags", "cleared in the step before", clearing, List.of(new FlagSet(P0)), 0),
                 new Sequence("FlagAfterTags", "tagged before", tagged, List.of(new FlagSet(P0)), 0),
-                new Sequence("BreakBeforeMake", "another size at once", boot, List.of(entry(SMALL, BLOCK)), 1),
+                new Sequence("BreakBeforeMake", "another size at once", boot, List.of(pteWritten(SMALL, BLOCK)), 1),
                 new Sequence(
                         "BreakBeforeMake",
                         "cleared, not flushed",
                         boot,
-                        List.of(entry(SMALL, null), entry(null, BLOCK)),
+                        List.of(pteWritten(SMALL, null), pteWritten(null, BLOCK)),
                         1),
                 new Sequence(
                         "BreakBeforeMake",
                         "cleared and flushed",
                         boot,
-                        List.of(entry(SMALL, null), FLUSH, entry(null, BLOCK)),
+                        List.of(pteWritten(SMALL, null), FLUSH, pteWritten(null, BLOCK)),
                         0),
                 stored(
                         "BlockFlushedBeforeSet",
                         "flushed late",
                         1,
-                        entry(BLOCK, null),
-                        entry(null, block(P0, /* writable= */ false, /* tagged= */ true)),
+                        pteWritten(BLOCK, null),
+                        pteWritten(null, block(P0, /* writable= */ false, /* tagged= */ true)),
                         FLUSH),
                 stored(
                         "BlockFlushedBeforeSet",
                         "flushed first",
                         0,
-                        entry(BLOCK, null),
+                        pteWritten(BLOCK, null),
                         FLUSH,
-                        entry(null, block(P0, /* writable= */ false, /* tagged= */ true))),
+                        pteWritten(null, block(P0, /* writable= */ false, /* tagged= */ true))),
                 stored(
                         "DirtyForHardware",
                         "for software only",
                         1,
-                        entry(
+                        pteWritten(
                                 null,
                                 new Translation(
                                         P0,
@@ -943,22 +944,30 @@ class WitnessTest {
                                         /* writes= */ false,
                                         /* tagged= */ true,
                                         /* dirty= */ true))),
-                stored("DirtyForHardware", "for both", 0, entry(null, SMALL)),
-                new Sequence("BreakBeforeMake", "other permissions", boot, List.of(entry(SMALL, READ_ONLY)), 0),
-                new Sequence("NoStaleTranslation", "cleared, not flushed", boot, List.of(entry(SMALL, null)), 1),
+                stored("DirtyForHardware", "for both", 0, pteWritten(null, SMALL)),
+                new Sequence("BreakBeforeMake", "other permissions", boot, List.of(pteWritten(SMALL, READ_ONLY)), 0),
+                new Sequence("NoStaleTranslation", "cleared, not flushed", boot, List.of(pteWritten(SMALL, null)), 1),
                 new Sequence(
-                        "NoStaleTranslation", "flushed too early", boot, List.of(FLUSH, entry(SMALL, READ_ONLY)), 1),
+                        "NoStaleTranslation",
+                        "flushed too early",
+                        boot,
+                        List.of(FLUSH, pteWritten(SMALL, READ_ONLY)),
+                        1),
                 new Sequence(
-                        "NoStaleTranslation", "changed and flushed", boot, List.of(entry(SMALL, READ_ONLY), FLUSH), 0),
+                        "NoStaleTranslation",
+                        "changed and flushed",
+                        boot,
+                        List.of(pteWritten(SMALL, READ_ONLY), FLUSH),
+                        0),
                 new Sequence(
                         "NoStaleTranslation",
                         "flushed from the processors alone",
                         boot,
-                        List.of(entry(SMALL, READ_ONLY), HERE),
+                        List.of(pteWritten(SMALL, READ_ONLY), HERE),
                         1),
-                new Sequence("NoStaleTranslation", "as before", boot, List.of(entry(SMALL, SMALL)), 0),
-                left("ContpteBlockIsWhole", "a hole", 1, BLOCK, null),
-                left(
+                new Sequence("NoStaleTranslation", "as before", boot, List.of(pteWritten(SMALL, SMALL)), 0),
+                blockAfterStep("ContpteBlockIsWhole", "a hole", 1, BLOCK, null),
+                blockAfterStep(
                         "ContpteBlockIsWhole",
                         "one that is not contiguous",
                         1,
@@ -969,28 +978,28 @@ class WitnessTest {
                                 /* writable= */ true,
                                 /* writes= */ true,
                                 /* tagged= */ true)),
-                left("ContpteBlockIsWhole", "both", 0, BLOCK, NEXT),
-                left("ContpteBlockIsAligned", "two frames that do not follow each other", 1, BLOCK, BLOCK),
-                left(
+                blockAfterStep("ContpteBlockIsWhole", "both", 0, BLOCK, NEXT),
+                blockAfterStep("ContpteBlockIsAligned", "two frames that do not follow each other", 1, BLOCK, BLOCK),
+                blockAfterStep(
                         "ContpteBlockIsAligned",
                         "they begin at p1",
                         1,
                         NEXT,
                         block(P2, /* writable= */ true, /* tagged= */ true)),
-                left("ContpteBlockIsAligned", "p0 and p1", 0, BLOCK, NEXT),
-                left(
+                blockAfterStep("ContpteBlockIsAligned", "p0 and p1", 0, BLOCK, NEXT),
+                blockAfterStep(
                         "ContpteBlockIsUniform",
                         "one is read-only",
                         1,
                         BLOCK,
                         block(P1, /* writable= */ false, /* tagged= */ true)),
-                left(
+                blockAfterStep(
                         "ContpteBlockIsUniform",
                         "one is not tagged",
                         1,
                         BLOCK,
                         block(P1, /* writable= */ true, /* tagged= */ false)),
-                left("ContpteBlockIsUniform", "both writable and tagged", 0, BLOCK, NEXT),
+                blockAfterStep("ContpteBlockIsUniform", "both writable and tagged", 0, BLOCK, NEXT),
                 stored("CachesAreCleanAtChangeOfUse", "lines of data stay", 1, new BlockReserved(P8)),
                 stored(
                         "CachesAreCleanAtChangeOfUse",
@@ -1032,7 +1041,7 @@ class WitnessTest {
                         boot,
                         List.of(new BlockAfterStep(A, V0, List.of(BLOCK, BLOCK), Set.of(P0, P1))),
                         1),
-                left("ContpteBlockIsOneFolio", "one folio", 0, BLOCK, NEXT));
+                blockAfterStep("ContpteBlockIsOneFolio", "one folio", 0, BLOCK, NEXT));
     }
 
     @TestFactory

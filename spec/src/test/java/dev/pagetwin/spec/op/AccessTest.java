@@ -118,19 +118,19 @@ class AccessTest extends PathTest {
     }
 
     @Override
-    List<Row> refusals() {
+    List<Row> rejections() {
         List<Row> rows = new ArrayList<>();
         List<Function<MmId, Op>> data = List.of(mm -> new Load(mm, V0), mm -> new Store(mm, V0, 3));
         List<Function<MmId, Op>> tags = List.of(
                 mm -> new Ldg(mm, V0, 0), mm -> new Stg(mm, V0, 0, 3), mm -> new TagRange(mm, V0, TagSpan.ALL, 3));
-        data.forEach(access -> rows.addAll(closed(access)));
-        tags.forEach(access -> rows.addAll(closed(access)));
+        data.forEach(access -> rows.addAll(inaccessibleRows(access)));
+        tags.forEach(access -> rows.addAll(inaccessibleRows(access)));
         tags.forEach(access -> rows.addAll(untagged(access.apply(A))));
         rows.addAll(readOnly());
         return rows;
     }
 
-    private static List<Row> closed(Function<MmId, Op> access) {
+    private static List<Row> inaccessibleRows(Function<MmId, Op> access) {
         Scenario plain = Scenario.boot().untagged(A, V0, P0);
         Scenario clearing = plain.then(new Mprotect(A, V0, 1, Prot.RW, true)).then(new Mprotect.ClearTags(A));
         Scenario clearingClosed = plain.protect(A, V0, Prot.NONE, false)
@@ -154,10 +154,10 @@ class AccessTest extends PathTest {
 
     private static List<Row> untagged(Op op) {
         Scenario plain = Scenario.boot().untagged(A, V0, P0);
-        Scenario closed = plain.then(new Mprotect(A, V0, 1, Prot.RW, true));
+        Scenario protNone = plain.then(new Mprotect(A, V0, 1, Prot.RW, true));
         return List.of(
                 row(op, "the VMA is untagged", plain, Rejection.NOT_TAGGED),
-                row(op, "PROT_MTE is asked for, and the entry not changed yet", closed, Rejection.NOT_TAGGED));
+                row(op, "PROT_MTE is asked for, and the entry not changed yet", protNone, Rejection.NOT_TAGGED));
     }
 
     private static List<Row> readOnly() {

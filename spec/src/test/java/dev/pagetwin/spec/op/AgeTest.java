@@ -49,12 +49,12 @@ class AgeTest extends PathTest {
         return owner().then(REFERENCE);
     }
 
-    private static Pte.Present entry(Scenario s, MmId mm, Va va) {
+    private static Pte.Present presentPte(Scenario s, MmId mm, Va va) {
         return s.machine().mm(mm).presentAt(va);
     }
 
     private static List<dev.pagetwin.spec.state.AccessFlag> ages(Scenario s, Va... vas) {
-        return List.of(vas).stream().map(va -> entry(s, A, va).age()).toList();
+        return List.of(vas).stream().map(va -> presentPte(s, A, va).age()).toList();
     }
 
     @Test
@@ -98,7 +98,7 @@ class AgeTest extends PathTest {
     @Test
     void madvColdClearsYoungAndKeepsDirty() {
         assertThat(owner().then(COLD).machine()).isEqualTo(old().machine());
-        assertThat(entry(owner().then(COLD), A, V0).dirty()).isTrue();
+        assertThat(presentPte(owner().then(COLD), A, V0).dirty()).isTrue();
     }
 
     @Test
@@ -106,8 +106,8 @@ class AgeTest extends PathTest {
         Scenario clean = owner().then(new Batch.Free(A, V0)).then(TOUCH);
         Scenario raced = clean.then(new Age.Cold(A, V0, /* races= */ true));
         assertThat(ages(raced, V0, V1)).containsExactly(OLD, OLD);
-        assertThat(entry(raced, A, V0).dirty()).isTrue();
-        assertThat(entry(raced, A, V1).dirty()).isFalse();
+        assertThat(presentPte(raced, A, V0).dirty()).isTrue();
+        assertThat(presentPte(raced, A, V1).dirty()).isFalse();
         raced.reads(A, V0, 3);
     }
 
@@ -126,19 +126,19 @@ class AgeTest extends PathTest {
     void aChildHasYoungPtesAndItsParentKeepsItsOwn() {
         Scenario forked = old().fork(A, B);
         assertThat(ages(forked, V0, V1)).containsExactly(OLD, OLD);
-        assertThat(entry(forked, B, V0).age()).isEqualTo(YOUNG);
+        assertThat(presentPte(forked, B, V0).age()).isEqualTo(YOUNG);
     }
 
     @Test
     void aWriteFaultIsAnAccess() {
-        Scenario closed = owner().then(new Migrate.Isolate(P0))
+        Scenario protNone = owner().then(new Migrate.Isolate(P0))
                 .then(new Migrate.Unmap(A, V0))
                 .protect(A, V0, Prot.RW, true)
                 .then(new Migrate.Remap(A, V0))
                 .then(new Migrate.Finish(P0))
                 .then(REFERENCE);
-        assertThat(ages(closed, V0, V1)).containsExactly(OLD, OLD);
-        assertThat(ages(closed.reuse(A, V0), V0, V1)).containsExactly(YOUNG, UNKNOWN);
+        assertThat(ages(protNone, V0, V1)).containsExactly(OLD, OLD);
+        assertThat(ages(protNone.reuse(A, V0), V0, V1)).containsExactly(YOUNG, UNKNOWN);
     }
 
     @Test
@@ -148,8 +148,8 @@ class AgeTest extends PathTest {
                 .then(next)
                 .then(new Age.Reference(B, V0))
                 .then(next);
-        assertThat(entry(half, B, V0).age()).isEqualTo(UNKNOWN);
-        assertThat(entry(half, B, V1).age()).isEqualTo(YOUNG);
+        assertThat(presentPte(half, B, V0).age()).isEqualTo(UNKNOWN);
+        assertThat(presentPte(half, B, V1).age()).isEqualTo(YOUNG);
     }
 
     @Test
@@ -176,27 +176,27 @@ class AgeTest extends PathTest {
     }
 
     @Override
-    List<Row> refusals() {
+    List<Row> rejections() {
         Scenario clearing = boot().then(new Mmap(A, V0, 2, Prot.RW, false))
                 .then(new Large.Fault(A, V0, 1, P0))
                 .then(new Mprotect(A, V0, 2, Prot.RW, true))
                 .then(new Mprotect.ClearTags(A));
         Scenario huge = boot().then(new Mmap(A, V0, 2, Prot.RW, true)).then(new Pmd.Fault(A, V0, P0));
-        Scenario closed = owner().protect(A, V0, Prot.NONE, true);
+        Scenario protNone = owner().protect(A, V0, Prot.NONE, true);
         Scenario file = boot().then(new Shmem.Mmap(A, V0, 1, Offset.of(0), Prot.RW, true));
         Op device = new Smmu.Touch(A, V0);
         return List.of(
                 row(new Age.Touch(B, V0), "no process B", owner(), Rejection.NO_SUCH_MM),
                 row(TOUCH, "nothing there", boot(), Rejection.NOT_PRESENT),
                 row(TOUCH, "its tags are being cleared", clearing, Rejection.PTE_LOCKED),
-                row(TOUCH, "closed", closed, Rejection.NOT_ACCESSIBLE),
+                row(TOUCH, "closed", protNone, Rejection.NOT_ACCESSIBLE),
                 row(new Smmu.Touch(B, V0), "no process B", owner(), Rejection.NO_SUCH_MM),
                 row(device, "nothing there", boot(), Rejection.NOT_PRESENT),
                 row(device, "its tags are being cleared", clearing, Rejection.PTE_LOCKED),
-                row(device, "closed", closed, Rejection.NOT_ACCESSIBLE),
+                row(device, "closed", protNone, Rejection.NOT_ACCESSIBLE),
                 row(new Age.Reference(B, V0), "no process B", owner(), Rejection.NO_SUCH_MM),
                 row(REFERENCE, "nothing there", boot(), Rejection.NOT_PRESENT),
-                row(REFERENCE, "one huge entry", huge, Rejection.PMD_MAPPED),
+                row(REFERENCE, "one PMD mapping", huge, Rejection.PMD_MAPPED),
                 row(REFERENCE, "its tags are being cleared", clearing, Rejection.PTE_LOCKED),
                 row(new Age.Reference(A, V1), "its neighbour's tags are", clearing, Rejection.PTE_LOCKED),
                 row(REFERENCE, "its neighbour is locked", owner().then(new Mlock(A, V1, 1)), Rejection.MLOCKED),
@@ -205,7 +205,7 @@ class AgeTest extends PathTest {
                 row(COLD, "nothing mapped", boot(), Rejection.NOT_MAPPED),
                 row(COLD, "a shared VMA", file, Rejection.FILE_BACKED),
                 row(COLD, "locked", owner().then(new Mlock(A, V0, 2)), Rejection.MLOCKED),
-                row(COLD, "one huge entry", huge, Rejection.PMD_MAPPED),
+                row(COLD, "one PMD mapping", huge, Rejection.PMD_MAPPED),
                 row(COLD, "a small folio", boot().tagged(A, V0, P0), Rejection.NOT_LARGE),
                 row(new Age.Cold(A, V1, /* races= */ false), "not the first page", owner(), Rejection.NOT_LARGE),
                 row(new Age.Cold(A, V0, /* races= */ true), "read-only", owner().fork(A, B), Rejection.NOT_ACCESSIBLE));

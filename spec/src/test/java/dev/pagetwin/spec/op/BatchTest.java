@@ -140,7 +140,7 @@ class BatchTest extends PathTest {
     }
 
     @Override
-    List<Row> refusals() {
+    List<Row> rejections() {
         Scenario small = boot().tagged(A, V0, P0).tagged(A, V1, P1);
         Scenario pinned = owner().then(new Pin(A, V0, /* write= */ true));
         Scenario file = boot().then(new Shmem.Mmap(A, V0, 1, Offset.of(0), Prot.RW, true));
@@ -196,7 +196,7 @@ class BatchTest extends PathTest {
                                 .then(new Cow.Copy(A, V0, P2, /* busy= */ false)),
                         Rejection.NOT_LAZY_FREE),
                 row(DISCARD, "isolated", freed().then(new Migrate.Isolate(P0)), Rejection.FOLIO_LOCKED),
-                row(DISCARD, "not let go", owner(), Rejection.NOT_LAZY_FREE),
+                row(DISCARD, "not lazyfree", owner(), Rejection.NOT_LAZY_FREE),
                 row(DISCARD, "locked since", freed().then(new Mlock(A, V0, 2)), Rejection.MLOCKED),
                 row(new Batch.Discard(A, V1, /* busy= */ false), "not the first page", freed(), Rejection.NOT_LARGE),
                 row(new LazyFree.Discard(A, V0, /* busy= */ false), "a large folio", freed(), Rejection.LARGE),

@@ -31,7 +31,7 @@ class CollapseTest extends PathTest {
     private static final Op ABORT = new Collapse.Abort(A);
 
     /** p0 at v0, with data and tags; nothing at v1. */
-    private static Scenario one() {
+    private static Scenario onePage() {
         return LargeTest.boot()
                 .then(new Mmap(A, V0, 2, Prot.RW, true))
                 .then(new Fault(A, V0, /* write= */ true, P0))
@@ -39,13 +39,13 @@ class CollapseTest extends PathTest {
                 .stg(A, V0, 5);
     }
 
-    private static Scenario two() {
-        return one().then(new Fault(A, V1, /* write= */ true, P1)).stg(A, V1, 6);
+    private static Scenario twoPages() {
+        return onePage().then(new Fault(A, V1, /* write= */ true, P1)).stg(A, V1, 6);
     }
 
     @Test
     void thePagesAreCopiedWithTheirTagsAndFreed() {
-        Scenario s = two().then(BEGIN).then(COPY).then(INSTALL);
+        Scenario s = twoPages().then(BEGIN).then(COPY).then(INSTALL);
         s.reads(A, V0, 3)
                 .readsTag(A, V0, 5)
                 .readsTag(A, V1, 6)
@@ -55,7 +55,7 @@ class CollapseTest extends PathTest {
 
     @Test
     void aHoleIsZeroedAndUntaggedUntilItIsMapped() {
-        Scenario copied = one().then(BEGIN).then(COPY);
+        Scenario copied = onePage().then(BEGIN).then(COPY);
         copied.shows(m -> m.page(P3), copied.machine().blank());
         copied.then(INSTALL)
                 .reads(A, V1, 0)
@@ -66,7 +66,7 @@ class CollapseTest extends PathTest {
     @Test
     void theZeroPageIsAHole() {
         Scenario s =
-                one().then(new ZeroPage.Fault(A, V1)).then(BEGIN).then(COPY).then(INSTALL);
+                onePage().then(new ZeroPage.Fault(A, V1)).then(BEGIN).then(COPY).then(INSTALL);
         s.reads(A, V1, 0)
                 .readsTag(A, V0, 5)
                 .readsTag(A, V1, 0)
@@ -79,7 +79,7 @@ class CollapseTest extends PathTest {
 
     @Test
     void theRangeIsInaccessibleDuringCollapse() {
-        Scenario collapsing = two().then(BEGIN);
+        Scenario collapsing = twoPages().then(BEGIN);
         collapsing
                 .rejects(new Store(A, V0, 1), Rejection.PTE_LOCKED)
                 .rejects(new Ldg(A, V1, 0), Rejection.PTE_LOCKED)
@@ -90,26 +90,28 @@ class CollapseTest extends PathTest {
 
     @Test
     void anAbortedCollapseChangesNothing() {
-        assertThat(two().then(BEGIN).then(COPY).then(ABORT).machine()).isEqualTo(two().machine());
-        assertThat(one().then(BEGIN).then(ABORT).machine()).isEqualTo(one().machine());
+        assertThat(twoPages().then(BEGIN).then(COPY).then(ABORT).machine())
+                .isEqualTo(twoPages().machine());
+        assertThat(onePage().then(BEGIN).then(ABORT).machine())
+                .isEqualTo(onePage().machine());
     }
 
     @Test
     void aPageWithAnExtraReferenceIsNotCollapsed() {
-        Scenario s = two();
+        Scenario s = twoPages();
         assertThat(s.fails(new Collapse(A, V0, 1, P2, /* busy= */ true), Errno.EBUSY)
                         .machine())
                 .isEqualTo(s.machine());
         assertThat(s.fails(new Collapse(A, V0, 1, null, /* busy= */ false), Errno.ENOMEM)
                         .machine())
                 .isEqualTo(s.machine());
-        Scenario copying = one().fork(A, B).then(new Cow.Copy(B, V0, P1, /* busy= */ false));
+        Scenario copying = onePage().fork(A, B).then(new Cow.Copy(B, V0, P1, /* busy= */ false));
         copying.fails(BEGIN, Errno.EBUSY);
     }
 
     @Test
     void aSharedPageKeepsItsOtherMappings() {
-        Scenario s = one().fork(A, B).then(BEGIN).then(COPY).then(INSTALL).stg(A, V0, 9);
+        Scenario s = onePage().fork(A, B).then(BEGIN).then(COPY).then(INSTALL).stg(A, V0, 9);
         s.readsTag(A, V0, 9).readsTag(B, V0, 5);
     }
 
@@ -125,17 +127,21 @@ class CollapseTest extends PathTest {
     }
 
     @Override
-    List<Row> refusals() {
+    List<Row> rejections() {
         Scenario vma = LargeTest.boot().then(new Mmap(A, V0, 2, Prot.RW, true));
-        Scenario collapsing = one().then(BEGIN);
+        Scenario collapsing = onePage().then(BEGIN);
         List<Row> rows = new ArrayList<>(List.of(
-                row(new Collapse(B, V0, 1, P2, /* busy= */ false), "no process B", one(), Rejection.NO_SUCH_MM),
+                row(new Collapse(B, V0, 1, P2, /* busy= */ false), "no process B", onePage(), Rejection.NO_SUCH_MM),
                 row(BEGIN, "A collapses already", collapsing, Rejection.MMAP_LOCKED),
-                row(new Collapse(A, V2, 1, P2, /* busy= */ false), "the range leaves A", one(), Rejection.OUT_OF_RANGE),
+                row(
+                        new Collapse(A, V2, 1, P2, /* busy= */ false),
+                        "the range leaves A",
+                        onePage(),
+                        Rejection.OUT_OF_RANGE),
                 row(
                         new Collapse(A, V1, 1, P2, /* busy= */ false),
                         "not aligned, and no VMA",
-                        one(),
+                        onePage(),
                         Rejection.NOT_MAPPED),
                 row(
                         new Collapse(A, V1, 1, P2, /* busy= */ false),
@@ -158,24 +164,28 @@ class CollapseTest extends PathTest {
                 row(
                         BEGIN,
                         "v0 swapped, p1 locked",
-                        two().swapOut(A, V0, S0).then(new Migrate.Isolate(P1)),
+                        twoPages().swapOut(A, V0, S0).then(new Migrate.Isolate(P1)),
                         Rejection.NOT_PRESENT),
                 row(
                         BEGIN,
                         "p1 locked, and p2 in use",
-                        two().tagged(A, V2, P2).then(new Migrate.Isolate(P1)),
+                        twoPages().tagged(A, V2, P2).then(new Migrate.Isolate(P1)),
                         Rejection.FOLIO_LOCKED),
-                row(new Collapse(A, V0, 1, P1, /* busy= */ false), "p1 is not aligned", one(), Rejection.NOT_ALIGNED),
-                row(BEGIN, "p3 in use", one().tagged(A, V2, P3), Rejection.PAGE_IN_USE)));
+                row(
+                        new Collapse(A, V0, 1, P1, /* busy= */ false),
+                        "p1 is not aligned",
+                        onePage(),
+                        Rejection.NOT_ALIGNED),
+                row(BEGIN, "p3 in use", onePage().tagged(A, V2, P3), Rejection.PAGE_IN_USE)));
         rows.addAll(List.of(
                 row(new Collapse.Copy(B), "no process B", collapsing, Rejection.NO_SUCH_MM),
-                row(COPY, "A does not collapse", one(), Rejection.NO_SUCH_CALL),
+                row(COPY, "A does not collapse", onePage(), Rejection.NO_SUCH_CALL),
                 row(COPY, "copied", collapsing.then(COPY), Rejection.COPIED),
                 row(new Collapse.Install(B), "no process B", collapsing, Rejection.NO_SUCH_MM),
-                row(INSTALL, "A does not collapse", one(), Rejection.NO_SUCH_CALL),
+                row(INSTALL, "A does not collapse", onePage(), Rejection.NO_SUCH_CALL),
                 row(INSTALL, "not copied", collapsing, Rejection.NOT_COPIED),
                 row(new Collapse.Abort(B), "no process B", collapsing, Rejection.NO_SUCH_MM),
-                row(ABORT, "A does not collapse", one(), Rejection.NO_SUCH_CALL)));
+                row(ABORT, "A does not collapse", onePage(), Rejection.NO_SUCH_CALL)));
         return rows;
     }
 }

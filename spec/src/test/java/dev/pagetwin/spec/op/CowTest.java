@@ -156,11 +156,11 @@ class CowTest extends PathTest {
     }
 
     @Override
-    List<Row> refusals() {
+    List<Row> rejections() {
         List<Row> rows = new ArrayList<>();
-        rows.addAll(faults(REUSE));
-        rows.addAll(faults(COPY));
-        rows.addAll(faults(COPY_BUSY));
+        rows.addAll(faultRejections(REUSE));
+        rows.addAll(faultRejections(COPY));
+        rows.addAll(faultRejections(COPY_BUSY));
         rows.addAll(shared());
         rows.add(row(new Cow.Map(B), "no process B", OWNER, Rejection.NO_SUCH_MM));
         rows.add(row(MAP, "A has no call", SHARED, Rejection.NO_SUCH_CALL));
@@ -168,9 +168,9 @@ class CowTest extends PathTest {
         return rows;
     }
 
-    private static List<Row> faults(Op op) {
-        Scenario closed = OWNER.protect(A, V0, Prot.NONE, false);
-        Scenario opened = closed.then(new Mprotect(A, V0, 1, Prot.RW, false));
+    private static List<Row> faultRejections(Op op) {
+        Scenario protNone = OWNER.protect(A, V0, Prot.NONE, false);
+        Scenario opened = protNone.then(new Mprotect(A, V0, 1, Prot.RW, false));
         Scenario dying = SHARED.then(new Exit(A)).zapAll(A);
         return List.of(
                 row(op, "A is gone", dying, Rejection.NO_SUCH_MM),
@@ -178,7 +178,7 @@ class CowTest extends PathTest {
                 row(op, "A protects, and the entry is closed", opened, Rejection.MMAP_LOCKED),
                 row(op, "no VMA", Scenario.boot(), Rejection.NOT_MAPPED),
                 row(op, "the VMA is read-only", OWNER.protect(A, V0, Prot.RO, false), Rejection.NOT_PERMITTED),
-                row(op, "the VMA is closed, and so is the entry", closed, Rejection.NOT_PERMITTED),
+                row(op, "the VMA is closed, and so is the entry", protNone, Rejection.NOT_PERMITTED),
                 row(
                         op,
                         "swapped, in a read-only VMA",

@@ -55,7 +55,7 @@ class ExitTest extends PathTest {
     }
 
     @Override
-    List<Row> refusals() {
+    List<Row> rejections() {
         Scenario forking = OWNER.then(new Fork(A, B));
         Scenario unmapping = OWNER.then(new Munmap(A, V0, 1));
         return List.of(

@@ -62,7 +62,7 @@ class FaultTest extends PathTest {
     }
 
     @Override
-    List<Row> refusals() {
+    List<Row> rejections() {
         Scenario boot = Scenario.boot();
         Scenario owner = boot.tagged(A, V0, P0);
         Scenario empty = boot.tagged(A, V1, P0).then(new Mmap(A, V0, 1, Prot.RW, true));

@@ -73,7 +73,7 @@ class ForkCopyTest extends PathTest {
     }
 
     @Override
-    List<Row> refusals() {
+    List<Row> rejections() {
         List<Row> rows = new ArrayList<>();
         rows.add(row(new ForkCopy(B, P1), "no process B", PINNED, Rejection.NO_SUCH_MM));
         rows.add(row(COPY, "A does not fork", PINNED, Rejection.NO_SUCH_CALL));

@@ -113,7 +113,7 @@ class ForkTest extends PathTest {
     }
 
     @Override
-    List<Row> refusals() {
+    List<Row> rejections() {
         return List.of(
                 row(new Fork(B, C), "no process B", OWNER, Rejection.NO_SUCH_MM),
                 row(new Fork(B, A), "no process B, and A exists", OWNER, Rejection.NO_SUCH_MM),

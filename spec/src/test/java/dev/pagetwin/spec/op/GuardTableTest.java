@@ -61,7 +61,7 @@ class GuardTableTest {
             new TagInitTest());
 
     private static Stream<Row> rows() {
-        return PATHS.stream().flatMap(path -> path.refusals().stream());
+        return PATHS.stream().flatMap(path -> path.rejections().stream());
     }
 
     private static Set<String> tabled() {

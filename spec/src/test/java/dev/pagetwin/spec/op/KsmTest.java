@@ -110,7 +110,7 @@ class KsmTest extends PathTest {
     }
 
     @Override
-    List<Row> refusals() {
+    List<Row> rejections() {
         Scenario boot = Scenario.boot();
         Scenario locked = READY.then(new Migrate.Isolate(P0));
         Scenario large =

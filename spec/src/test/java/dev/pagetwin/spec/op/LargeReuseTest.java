@@ -35,7 +35,7 @@ class LargeReuseTest extends PathTest {
     }
 
     @Override
-    List<Row> refusals() {
+    List<Row> rejections() {
         Scenario empty = LargeTest.boot().then(new Mmap(A, V0, 2, Prot.RW, true));
         Scenario childSwapped =
                 SHARED.addToSwap(P0, S0).unmap(B, V0).unmap(B, V1).putback(P0);

@@ -33,14 +33,16 @@ class LargeSwapInTest extends PathTest {
         return s.then(new SwapIn.Lookup(A, va));
     }
 
-    private static Scenario back(Scenario s) {
+    private static Scenario assertContentRestored(Scenario s) {
         return s.reads(A, V0, 3).readsTag(A, V0, 5).reads(A, V1, 4).readsTag(A, V1, 6);
     }
 
     @Test
     void swapInRestoresTheTagsOfEachPage() {
-        back(faulting(OUT, V1).then(READ).then(MAP)).shows(m -> m.head(P3), P2).then(new FreeSwap(P3));
-        back(faulting(OUT, V1)
+        assertContentRestored(faulting(OUT, V1).then(READ).then(MAP))
+                .shows(m -> m.head(P3), P2)
+                .then(new FreeSwap(P3));
+        assertContentRestored(faulting(OUT, V1)
                         .then(BYPASS)
                         .shows(m -> m.claimed(S0) && m.claimed(S1), true)
                         .then(MAP))
@@ -50,7 +52,7 @@ class LargeSwapInTest extends PathTest {
     @Test
     void doesNotRemapPagesThatSwapoffMapped() {
         Scenario half = faulting(OUT, V0).then(READ).then(new Swapoff()).then(new Unuse(A, V1));
-        back(half.then(MAP).shows(m -> m.folio(P2).cached(), true));
+        assertContentRestored(half.then(MAP).shows(m -> m.folio(P2).cached(), true));
     }
 
     @Test
@@ -66,11 +68,11 @@ class LargeSwapInTest extends PathTest {
     @Test
     void aSwapCacheBypassMapsTheWholeFolioOrNothing() {
         Scenario read = faulting(OUT, V0).then(BYPASS).rejects(new Readahead(S1, P0), Rejection.SLOT_CLAIMED);
-        back(read.then(MAP)).shows(m -> m.mm(A).swap(V1), (Pte.Swap) null);
+        assertContentRestored(read.then(MAP)).shows(m -> m.mm(A).swap(V1), (Pte.Swap) null);
     }
 
     @Override
-    List<Row> refusals() {
+    List<Row> rejections() {
         Scenario lookedUp = faulting(OUT, V0);
         Scenario read = lookedUp.then(READ);
         Scenario moved = OUT.then(new Mremap(A, V1, 1, 1, V2)).then(new Mremap.MovePte(A, Op.Alloc.OK));

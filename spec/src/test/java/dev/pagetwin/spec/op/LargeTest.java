@@ -208,7 +208,7 @@ class LargeTest extends PathTest {
     // ---- guards
 
     @Override
-    List<Row> refusals() {
+    List<Row> rejections() {
         Scenario empty = boot().then(new Mmap(A, V0, 2, Prot.RW, true));
         List<Row> rows = new ArrayList<>(List.of(
                 row(new Large.Fault(B, V0, 1, P0), "no process B", boot(), Rejection.NO_SUCH_MM),

@@ -140,7 +140,7 @@ class LazyFreeTest extends PathTest {
     }
 
     @Override
-    List<Row> refusals() {
+    List<Row> rejections() {
         Scenario boot = Scenario.boot();
         Scenario clearing = boot.untagged(A, V0, P0)
                 .then(MARK)
@@ -154,8 +154,8 @@ class LazyFreeTest extends PathTest {
                 row(DISCARD, "swapped out", OWNER.swapOut(A, V0, S0), Rejection.NOT_PRESENT),
                 row(DISCARD, "its tags are being cleared", clearing, Rejection.PTE_LOCKED),
                 row(DISCARD, "under migration", MARKED.then(new Migrate.Isolate(P0)), Rejection.FOLIO_LOCKED),
-                row(DISCARD, "reclaim has it, and nobody let it go", OWNER.addToSwap(P0, S0), Rejection.FOLIO_LOCKED),
-                row(DISCARD, "nobody let it go", OWNER, Rejection.NOT_LAZY_FREE),
-                row(new Reclaim.AddToSwap(P0, S0), "A let it go", MARKED, Rejection.LAZY_FREE));
+                row(DISCARD, "reclaim has it, and it is not lazyfree", OWNER.addToSwap(P0, S0), Rejection.FOLIO_LOCKED),
+                row(DISCARD, "it is not lazyfree", OWNER, Rejection.NOT_LAZY_FREE),
+                row(new Reclaim.AddToSwap(P0, S0), "A has made it lazyfree", MARKED, Rejection.LAZY_FREE));
     }
 }

@@ -61,7 +61,7 @@ class MigrateAllocTest extends PathTest {
     }
 
     @Override
-    List<Row> refusals() {
+    List<Row> rejections() {
         Scenario large = BOOT.then(new Mmap(A, V0, 2, Prot.RW, false))
                 .then(new Large.Fault(A, V0, 1, P0))
                 .then(ISOLATE);

@@ -302,8 +302,8 @@ class MigrateTest extends PathTest {
     /** NUMA hinting makes a PTE {@code PROT_NONE} in the same way. */
     @Test
     void aPageMovesWhileItsPteIsProtNone() {
-        Scenario closed = OWNER.protect(A, V0, Prot.NONE, true).then(ISOLATE).then(UNMAP);
-        closed.migrateTo(P0, P1)
+        Scenario protNone = OWNER.protect(A, V0, Prot.NONE, true).then(ISOLATE).then(UNMAP);
+        protNone.migrateTo(P0, P1)
                 .then(REMAP)
                 .then(FINISH)
                 .protect(A, V0, Prot.RW, true)
@@ -365,7 +365,7 @@ class MigrateTest extends PathTest {
     // ---- what is refused
 
     @Override
-    List<Row> refusals() {
+    List<Row> rejections() {
         List<Row> rows = new ArrayList<>();
         rows.addAll(isolation());
         rows.addAll(entries());
@@ -393,7 +393,7 @@ class MigrateTest extends PathTest {
                 row(ISOLATE, "migration has it", UNMAPPED, Rejection.FOLIO_LOCKED),
                 row(new Migrate.Isolate(P1), "it is a destination", COPIED, Rejection.FOLIO_LOCKED),
                 row(ISOLATE, "the device writes it", writing, Rejection.UNDER_WRITEBACK),
-                row(ISOLATE, "it was read past the swap cache", bypass, Rejection.NOT_MAPPED),
+                row(ISOLATE, "it was read by a swap cache bypass", bypass, Rejection.NOT_MAPPED),
                 row(
                         new Migrate.Isolate(P1),
                         "it is a copy that nobody maps yet",

@@ -75,7 +75,7 @@ class MlockTest extends PathTest {
     }
 
     @Override
-    List<Row> refusals() {
+    List<Row> rejections() {
         Op mark = new LazyFree.Mark(A, V0);
         Scenario file = BOOT.then(new Shmem.Mmap(A, V0, 1, Offset.of(0), Prot.RW, false))
                 .then(new Shmem.Add(Offset.of(0), P0))

@@ -37,7 +37,7 @@ class MmapTest extends PathTest {
     }
 
     @Override
-    List<Row> refusals() {
+    List<Row> rejections() {
         Scenario mapped = BOOT.tagged(A, V1, P0);
         Scenario forking = mapped.then(new Fork(A, B));
         return List.of(

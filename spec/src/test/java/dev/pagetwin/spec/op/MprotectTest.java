@@ -89,8 +89,9 @@ class MprotectTest extends PathTest {
 
     @Test
     void aPteThatStaysProtNoneNeedsNoClearing() {
-        Scenario closed = PLAIN.then(new Mprotect(A, V0, 1, Prot.NONE, true));
-        Machine m = closed.rejects(CLEAR_A, Rejection.TAGS_VALID).then(ENTRY_A).machine();
+        Scenario protNone = PLAIN.then(new Mprotect(A, V0, 1, Prot.NONE, true));
+        Machine m =
+                protNone.rejects(CLEAR_A, Rejection.TAGS_VALID).then(ENTRY_A).machine();
 
         assertThat(m.mm(A).presentAt(V0).tagged()).isTrue();
         assertThat(m.page(P0).tagState()).isEqualTo(TagState.UNTAGGED);
@@ -106,7 +107,7 @@ class MprotectTest extends PathTest {
     }
 
     @Override
-    List<Row> refusals() {
+    List<Row> rejections() {
         Scenario asked = PLAIN.then(TAG_A);
         Scenario taken = asked.addToSwap(P0, S0).unmap(A, V0);
         Scenario race = SHARED.then(TAG_A).then(TAG_B).then(CLEAR_A);

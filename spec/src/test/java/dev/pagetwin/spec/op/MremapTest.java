@@ -227,7 +227,7 @@ class MremapTest extends PathTest {
     }
 
     @Override
-    List<Row> refusals() {
+    List<Row> rejections() {
         Scenario mixed = OWNER.then(new Mmap(A, V1, 1, Prot.RO, true));
         return List.of(
                 row(new Mremap(B, V0, 1, 1, V1), "no process B", OWNER, Rejection.NO_SUCH_MM),

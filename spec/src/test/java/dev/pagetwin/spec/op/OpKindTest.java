@@ -26,7 +26,7 @@ class OpKindTest {
     private static final Bounds BOUNDS =
             new Bounds(2, 3, 4, 5, 6, 7, 8, Profile.DEFAULT).withOffsets(9).withOrder(2);
 
-    private static Stream<DynamicTest> each(Consumer<OpKind> check) {
+    private static Stream<DynamicTest> forEachKind(Consumer<OpKind> check) {
         return Ops.KINDS.stream().map(kind -> DynamicTest.dynamicTest(kind.name(), () -> check.accept(kind)));
     }
 
@@ -111,7 +111,7 @@ class OpKindTest {
 
     @TestFactory
     Stream<DynamicTest> allIsTheProductOfTheDomains() {
-        return each(kind -> {
+        return forEachKind(kind -> {
             int product = kind.args().stream()
                     .mapToInt(arg -> arg.domain(BOUNDS).size())
                     .reduce(1, (a, b) -> a * b);
@@ -121,7 +121,7 @@ class OpKindTest {
 
     @TestFactory
     Stream<DynamicTest> makeRebuildsAnOperationFromItsArguments() {
-        return each(kind -> {
+        return forEachKind(kind -> {
             for (Op op : kind.all(BOUNDS)) {
                 List<@Nullable Object> values = new ArrayList<>();
                 kind.args().forEach(arg -> values.add(arg.of(op)));

@@ -23,7 +23,7 @@ abstract class PathTest {
     }
 
     /** The table: every rejection of every operation of this path. */
-    abstract List<Row> refusals();
+    abstract List<Row> rejections();
 
     /** A row of the table, the expected answer last. */
     static Row row(Op op, String situation, Scenario scenario, Rejection expected) {
@@ -32,7 +32,7 @@ abstract class PathTest {
 
     @TestFactory
     Stream<DynamicTest> rejects() {
-        return refusals().stream()
+        return rejections().stream()
                 .map(row -> DynamicTest.dynamicTest(
                         row.op() + ", " + row.situation() + ": "
                                 + row.expected().text(),
@@ -41,7 +41,7 @@ abstract class PathTest {
 
     @TestFactory
     Stream<DynamicTest> everyStateInTheTableIsConsistent() {
-        return refusals().stream()
+        return rejections().stream()
                 .map(row -> DynamicTest.dynamicTest(
                         row.situation(),
                         () -> assertThat(Scenario.broken(row.machine())).isEmpty()));

@@ -118,7 +118,7 @@ class PinTest extends PathTest {
     }
 
     @Override
-    List<Row> refusals() {
+    List<Row> rejections() {
         List<Row> rows = new ArrayList<>();
         Scenario dying = SHARED.then(new Exit(B));
         for (boolean write : List.of(false, true)) {

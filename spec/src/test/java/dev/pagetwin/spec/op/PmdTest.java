@@ -51,7 +51,7 @@ class PmdTest extends PathTest {
     private static final Scenario SHARED = HUGE_PAGE.fork(A, B);
     private static final Scenario ISOLATED = HUGE_PAGE.then(new Migrate.Isolate(P0));
     private static final Scenario MIGRATING = ISOLATED.then(UNMAP);
-    private static final Scenario LET_GO = HUGE_PAGE.then(FREE);
+    private static final Scenario LAZY_FREED = HUGE_PAGE.then(FREE);
     private static final Scenario PINNED = HUGE_PAGE.then(new Pin(A, V1, /* write= */ true));
 
     private static Scenario readsAll(Scenario s) {
@@ -212,7 +212,7 @@ class PmdTest extends PathTest {
 
     @Test
     void discardsALazyFreeThpWhole() {
-        Scenario discarded = LET_GO.then(new Batch.Discard(A, V0, /* busy= */ false));
+        Scenario discarded = LAZY_FREED.then(new Batch.Discard(A, V0, /* busy= */ false));
         assertThat(discarded.machine().mm(A).ptes().isEmpty()).isTrue();
         assertThat(discarded.machine().mm(A).leaves().isEmpty()).isTrue();
         assertThat(discarded.machine().free(P0)).isTrue();
@@ -220,7 +220,7 @@ class PmdTest extends PathTest {
 
     @Test
     void aWriteToOnePageKeepsTheWholeLazyFreeThp() {
-        Scenario written = LET_GO.stg(A, V1, 7);
+        Scenario written = LAZY_FREED.stg(A, V1, 7);
         assertThat(written.machine().mm(A).presentAt(V0).dirty()).isTrue();
         written.fails(new Batch.Discard(A, V0, /* busy= */ false), Errno.EBUSY)
                 .reads(A, V0, 3)
@@ -274,15 +274,15 @@ class PmdTest extends PathTest {
     }
 
     @Override
-    List<Row> refusals() {
-        List<Row> rows = new ArrayList<>(faults());
+    List<Row> rejections() {
+        List<Row> rows = new ArrayList<>(faultRejections());
         rows.addAll(entries());
         rows.addAll(writes());
-        rows.addAll(others());
+        rows.addAll(otherPathRejections());
         return rows;
     }
 
-    private static List<Row> faults() {
+    private static List<Row> faultRejections() {
         Op at1 = new Pmd.Fault(A, V1, P0);
         return List.of(
                 row(new Pmd.Fault(B, V0, P0), "no process B", BOOT, Rejection.NO_SUCH_MM),
@@ -367,7 +367,7 @@ class PmdTest extends PathTest {
     }
 
     /** The rejections of other paths that need a single page. */
-    private static List<Row> others() {
+    private static List<Row> otherPathRejections() {
         Scenario reclaimed = HUGE_PAGE.addToSwap(P0, S0);
         return List.of(
                 row(new Reclaim.Unmap(A, V1, Alloc.OK, Alloc.OK), "isolated", reclaimed, Rejection.PMD_MAPPED),

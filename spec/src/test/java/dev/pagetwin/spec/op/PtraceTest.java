@@ -76,7 +76,7 @@ class PtraceTest extends PathTest {
     }
 
     @Override
-    List<Row> refusals() {
+    List<Row> rejections() {
         Scenario boot = Scenario.boot();
         Scenario zero = vma(Prot.RW, true).then(new ZeroPage.Fault(A, V0));
         Scenario untagged = boot.untagged(A, V0, P0);

@@ -76,12 +76,12 @@ class RangeCallsTest extends PathTest {
     /** A guard region, installed and removed. */
     @Test
     void aDiscardedProtNonePageReadsAsNew() {
-        Scenario closed = TWO.stg(A, V0, 7)
+        Scenario protNone = TWO.stg(A, V0, 7)
                 .swapOut(A, V0, S0)
                 .then(new Madvise(A, V0, 1, Advice.DONTNEED))
                 .then(new Zap(A))
                 .protect(A, V0, Prot.NONE, true);
-        closed.rejects(new Fault(A, V0, /* write= */ true, P0), Rejection.NOT_PERMITTED)
+        protNone.rejects(new Fault(A, V0, /* write= */ true, P0), Rejection.NOT_PERMITTED)
                 .protect(A, V0, Prot.RW, true)
                 .then(new Fault(A, V0, /* write= */ true, P0))
                 .readsTag(A, V0, 0);
@@ -114,20 +114,20 @@ class RangeCallsTest extends PathTest {
     }
 
     @Override
-    List<Row> refusals() {
+    List<Row> rejections() {
         List<Row> rows = new ArrayList<>();
-        rows.addAll(refusals(range -> new Munmap(range.mm, range.va, range.len)));
-        rows.addAll(refusals(range -> new Mprotect(range.mm, range.va, range.len, Prot.RO, true)));
-        rows.addAll(refusals(range -> new Madvise(range.mm, range.va, range.len, Advice.DONTNEED)));
-        rows.addAll(refusals(range -> new Madvise(range.mm, range.va, range.len, Advice.PAGEOUT)));
-        rows.addAll(refusals(range -> new MadviseFork(range.mm, range.va, range.len, ForkAdvice.DONTFORK)));
+        rows.addAll(rejections(range -> new Munmap(range.mm, range.va, range.len)));
+        rows.addAll(rejections(range -> new Mprotect(range.mm, range.va, range.len, Prot.RO, true)));
+        rows.addAll(rejections(range -> new Madvise(range.mm, range.va, range.len, Advice.DONTNEED)));
+        rows.addAll(rejections(range -> new Madvise(range.mm, range.va, range.len, Advice.PAGEOUT)));
+        rows.addAll(rejections(range -> new MadviseFork(range.mm, range.va, range.len, ForkAdvice.DONTFORK)));
         rows.add(row(new MadviseFork(A, V0, 1, ForkAdvice.WIPEONFORK), "of the file", FILE, Rejection.FILE_BACKED));
         return rows;
     }
 
     private record Range(MmId mm, Va va, int len) {}
 
-    private static List<Row> refusals(Function<Range, Op> call) {
+    private static List<Row> rejections(Function<Range, Op> call) {
         Scenario forking = TWO.then(new Fork(A, B));
         Scenario faulting = TWO.swapOut(A, V0, S0).then(new SwapIn.Lookup(A, V0));
         Scenario copying = TWO.fork(A, B).then(new Cow.Copy(A, V0, P1, /* busy= */ false));

@@ -169,7 +169,7 @@ class ReclaimTest extends PathTest {
     }
 
     @Override
-    List<Row> refusals() {
+    List<Row> rejections() {
         List<Row> rows = new ArrayList<>();
         rows.addAll(addsAndIsolates());
         rows.addAll(unmaps());
@@ -205,7 +205,7 @@ class ReclaimTest extends PathTest {
                 row(new Reclaim.AddToSwap(P1, S0), "s0 in use", withSecondPage, Rejection.SLOT_IN_USE),
                 row(
                         new Reclaim.AddToSwap(P1, S0),
-                        "s0 in the return cache",
+                        "s0 in the swap slot cache",
                         OWNER.swapOut(A, V0, S0)
                                 .swapIn(A, V0, P0)
                                 .then(new FreeSwap(P0))

@@ -57,7 +57,7 @@ class ShmemTest extends PathTest {
     private static final Scenario OWNER =
             VMA.then(ADD).then(FAULT).store(A, V0, 5).stg(A, V0, 6);
     /** A with tags, B without. */
-    private static final Scenario BOTH = both(OWNER);
+    private static final Scenario BOTH = mapInBoth(OWNER);
 
     private static final Scenario ISOLATED = OWNER.then(ISOLATE);
     private static final Scenario UNMAPPED = ISOLATED.then(UNMAP);
@@ -73,7 +73,7 @@ class ShmemTest extends PathTest {
         return new Shmem.Mmap(A, V0, 1, O0, Prot.RW, mte);
     }
 
-    private static Scenario both(Scenario s) {
+    private static Scenario mapInBoth(Scenario s) {
         return s.then(new Fork(A, B))
                 .then(new Munmap(B, V0, 1))
                 .then(new Shmem.Mmap(B, V1, 1, O0, Prot.RW, false))
@@ -81,12 +81,12 @@ class ShmemTest extends PathTest {
     }
 
     /** The file's page goes out, all the way. */
-    private static Scenario out(Scenario s) {
+    private static Scenario swapOut(Scenario s) {
         return s.then(ISOLATE).then(UNMAP).then(WRITEPAGE).write(P0).drop(P0);
     }
 
     /** A fault takes the file's page in from swap, and maps it. */
-    private static Scenario in(Scenario s) {
+    private static Scenario swapIn(Scenario s) {
         return s.then(LOOKUP)
                 .then(new SwapIn.Read(A, P1, /* bypass= */ false))
                 .then(SWAP_IN)
@@ -132,7 +132,7 @@ class ShmemTest extends PathTest {
 
     @Test
     void aPageIsTaggedAsSoonAsOneMapperExposesIt() {
-        Scenario plain = both(BOOT.then(map(false)).then(ADD).then(FAULT));
+        Scenario plain = mapInBoth(BOOT.then(map(false)).then(ADD).then(FAULT));
         assertThat(plain.machine().page(P0).tagState()).isEqualTo(TagState.UNTAGGED);
         Scenario asked = plain.protect(A, V0, Prot.RW, true).stg(A, V0, 3);
         asked.protect(B, V1, Prot.RW, true).readsTag(B, V1, 3);
@@ -292,13 +292,13 @@ class ShmemTest extends PathTest {
 
     @Test
     void tagsSurviveShmemSwap() {
-        in(SWAPPED).reads(A, V0, 5).readsTag(A, V0, 6);
+        swapIn(SWAPPED).reads(A, V0, 5).readsTag(A, V0, 6);
     }
 
     @Test
     void theSlotIsFreeAsSoonAsThePageIsInThePageCache() {
         Scenario owner = boot(DIRECT).then(map(true)).then(ADD).then(FAULT).stg(A, V0, 6);
-        Machine m = out(owner)
+        Machine m = swapOut(owner)
                 .then(LOOKUP)
                 .then(new SwapIn.Read(A, P1, /* bypass= */ false))
                 .then(SWAP_IN)
@@ -331,7 +331,7 @@ class ShmemTest extends PathTest {
 
     @Test
     void anUntaggedMapperBringsTheTagsBackToo() {
-        Scenario b = out(OWNER)
+        Scenario b = swapOut(OWNER)
                 .then(new Fork(A, B))
                 .then(new Munmap(B, V0, 1))
                 .then(new Shmem.Mmap(B, V1, 1, O0, Prot.RW, false));
@@ -380,9 +380,9 @@ class ShmemTest extends PathTest {
     // ---- what is refused
 
     @Override
-    List<Row> refusals() {
+    List<Row> rejections() {
         List<Row> rows = new ArrayList<>(maps());
-        rows.addAll(faults());
+        rows.addAll(faultRejections());
         rows.addAll(swapIns());
         rows.addAll(pageouts());
         return rows;
@@ -448,11 +448,11 @@ class ShmemTest extends PathTest {
                         Rejection.FILE_BACKED));
     }
 
-    private static List<Row> faults() {
+    private static List<Row> faultRejections() {
         Scenario dying = BOTH.then(new Exit(A)).zapAll(A);
-        Scenario closed = BOOT.then(new Shmem.Mmap(A, V0, 1, O0, Prot.NONE, true));
+        Scenario protNone = BOOT.then(new Shmem.Mmap(A, V0, 1, O0, Prot.NONE, true));
         Scenario readOnly = BOOT.then(new Shmem.Mmap(A, V0, 1, O0, Prot.RO, true));
-        Scenario clearing = both(BOOT.then(map(false)).then(ADD).then(FAULT))
+        Scenario clearing = mapInBoth(BOOT.then(map(false)).then(ADD).then(FAULT))
                 .then(new Mprotect(A, V0, 1, Prot.RW, true))
                 .then(new Mprotect.ClearTags(A))
                 .then(new Shmem.Mmap(B, V2, 1, O0, Prot.RW, true));
@@ -461,7 +461,7 @@ class ShmemTest extends PathTest {
                 row(FAULT, "A unmaps", OWNER.then(new Munmap(A, V0, 1)), Rejection.MMAP_LOCKED),
                 row(FAULT, "no VMA", BOOT, Rejection.NOT_MAPPED),
                 row(FAULT, "the VMA is private", BOOT.tagged(A, V0, P0), Rejection.NOT_FILE_BACKED),
-                row(FAULT, "the VMA is closed", closed, Rejection.NOT_PERMITTED),
+                row(FAULT, "the VMA is closed", protNone, Rejection.NOT_PERMITTED),
                 row(FAULT, "the VMA is read-only, and nothing there", readOnly, Rejection.NOT_PERMITTED),
                 row(FAULT, "mapped", OWNER, Rejection.POPULATED),
                 row(FAULT, "a hole", VMA, Rejection.NOT_RESIDENT),
@@ -480,7 +480,7 @@ class ShmemTest extends PathTest {
                         "the VMA is private, and swapped",
                         BOOT.tagged(A, V0, P0).swapOut(A, V0, S0),
                         Rejection.NOT_FILE_BACKED),
-                row(LOOKUP, "the VMA is closed", closed, Rejection.NOT_PERMITTED),
+                row(LOOKUP, "the VMA is closed", protNone, Rejection.NOT_PERMITTED),
                 row(LOOKUP, "a page is there", OWNER, Rejection.NOT_SWAPPED),
                 row(LOOKUP, "a hole", VMA, Rejection.NOT_SWAPPED));
     }

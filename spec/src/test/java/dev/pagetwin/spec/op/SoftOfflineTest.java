@@ -44,7 +44,7 @@ class SoftOfflineTest extends PathTest {
     }
 
     @Override
-    List<Row> refusals() {
+    List<Row> rejections() {
         Scenario large = LargeTest.owner()
                 .then(new Migrate.Isolate(P0))
                 .then(new Migrate.Unmap(A, V0))

@@ -137,7 +137,7 @@ class SplitTest extends PathTest {
     }
 
     @Override
-    List<Row> refusals() {
+    List<Row> rejections() {
         return List.of(
                 row(new ZeroPage.Remap(A, V0), "not split", isolated(), Rejection.LARGE),
                 row(SPLIT, "p0 is free", LargeTest.boot(), Rejection.PAGE_FREE),

@@ -59,7 +59,7 @@ class StorageTest extends PathTest {
 
     private static final Scenario WAITS = DATA.tagged(A, V0, P2);
     private static final Scenario RESERVING = WAITS.then(RESERVE);
-    private static final Scenario RESERVED = gone(RESERVING).then(CLAIM);
+    private static final Scenario RESERVED = evacuateBlock(RESERVING).then(CLAIM);
     /** A has its page in the block, tagged afterwards. */
     private static final Scenario INSIDE =
             BOOT.untagged(A, V0, P10).store(A, V0, 5).protect(A, V0, Prot.RW, true);
@@ -83,7 +83,7 @@ class StorageTest extends PathTest {
     }
 
     /** The data of B has moved from p10 to p0. */
-    private static Scenario gone(Scenario s) {
+    private static Scenario evacuateBlock(Scenario s) {
         return s.migrateUnmap(B, V0)
                 .migrateTo(P10, P0)
                 .then(new Migrate.Remap(B, V0))
@@ -98,7 +98,7 @@ class StorageTest extends PathTest {
         return m.page(page).reserved();
     }
 
-    private static Pte.Present entry(Scenario s, Va va) {
+    private static Pte.Present presentPte(Scenario s, Va va) {
         return s.machine().mm(A).presentAt(va);
     }
 
@@ -112,7 +112,7 @@ class StorageTest extends PathTest {
     void aTaggedPageHasStorageAtOnceWhereNoBlockHoldsData() {
         Scenario s = BOOT.tagged(A, V0, P2).stg(A, V0, 6).readsTag(A, V0, 6);
         assertThat(s.machine().users(P10)).containsExactly(P2);
-        assertThat(entry(s, V0).waits()).isFalse();
+        assertThat(presentPte(s, V0).waits()).isFalse();
         s.then(new Mmap(B, V0, 1, Prot.RW, false))
                 .rejects(new Fault(B, V0, /* write= */ true, P10), Rejection.HOLDS_TAGS);
     }
@@ -126,7 +126,7 @@ class StorageTest extends PathTest {
 
     @Test
     void whereTheBlockHoldsDataThePteWaits() {
-        assertThat(entry(WAITS, V0))
+        assertThat(presentPte(WAITS, V0))
                 .isEqualTo(new Pte.Present(P2, Prot.RW, /* tagged= */ true, /* dirty= */ true).waiting());
         assertThat(reserved(WAITS.machine(), P2)).isFalse();
         assertThat(WAITS.machine().page(P2).tagged()).isFalse();
@@ -143,7 +143,7 @@ class StorageTest extends PathTest {
 
     @Test
     void aClaimedBlockIsNotTakenAtOnce() {
-        Scenario s = gone(RESERVING).tagged(B, V1, P3);
+        Scenario s = evacuateBlock(RESERVING).tagged(B, V1, P3);
         assertThat(s.machine().mm(B).presentAt(V1).waits()).isTrue();
         assertThat(s.machine().users(P10)).isEmpty();
     }
@@ -164,7 +164,7 @@ class StorageTest extends PathTest {
     @Test
     void mprotectMakesAPteWaitAndSoTheProgramsDataStaysWhereItIs() {
         Scenario s = DATA.untagged(A, V0, P2).store(A, V0, 5).protect(A, V0, Prot.RW, true);
-        assertThat(entry(s, V0).waits()).isTrue();
+        assertThat(presentPte(s, V0).waits()).isTrue();
         s.protect(A, V0, Prot.NONE, false).shows(m -> m.mm(A).presentAt(V0).waits(), false);
     }
 
@@ -175,13 +175,14 @@ class StorageTest extends PathTest {
         assertThat(call(RESERVING)).isEqualTo(new Reserving(V0, P2, P10, 0));
         assertThat(RESERVING.machine().references(P2)).isEqualTo(2);
         Scenario mapped = RESERVED.then(MAP);
-        assertThat(entry(mapped, V0)).isEqualTo(new Pte.Present(P2, Prot.RW, /* tagged= */ true, /* dirty= */ true));
+        assertThat(presentPte(mapped, V0))
+                .isEqualTo(new Pte.Present(P2, Prot.RW, /* tagged= */ true, /* dirty= */ true));
         mapped.readsTag(A, V0, 0).stg(A, V0, 6).readsTag(A, V0, 6).reads(B, V0, 7);
     }
 
     @Test
     void aClaimedBlockTakesNoMoreData() {
-        Scenario s = gone(RESERVING).then(new Mmap(B, V1, 1, Prot.RW, false));
+        Scenario s = evacuateBlock(RESERVING).then(new Mmap(B, V1, 1, Prot.RW, false));
         s.rejects(new Fault(B, V1, /* write= */ true, P10), Rejection.HOLDS_TAGS)
                 .then(new Fault(B, V1, /* write= */ true, P11));
     }
@@ -243,11 +244,11 @@ class StorageTest extends PathTest {
 
     @Test
     void aSignalOrNoMemoryEndsAtOnceAndTheBlockTakesDataAgain() {
-        Scenario empty = gone(RESERVING);
+        Scenario empty = evacuateBlock(RESERVING);
         for (Scenario s : List.of(
                 empty.fails(new Storage.Fail(A, Why.SIGNAL), Errno.EINTR),
                 empty.fails(new Storage.Fail(A, Why.NOMEM), Errno.ENOMEM))) {
-            assertThat(entry(s, V0).waits()).isTrue();
+            assertThat(presentPte(s, V0).waits()).isTrue();
             assertThat(s.machine().folio(P2).locked()).isFalse();
             s.untagged(B, V1, P10).then(RESERVE);
         }
@@ -285,7 +286,7 @@ class StorageTest extends PathTest {
                 .then(RESERVE)
                 .then(new Punch(off));
         assertThat(file.machine().free(P2)).isFalse();
-        assertThat(gone(file).then(CLAIM).machine().free(P2)).isTrue();
+        assertThat(evacuateBlock(file).then(CLAIM).machine().free(P2)).isTrue();
         Scenario failed =
                 file.fails(BUSY, Errno.EAGAIN).fails(BUSY, Errno.EAGAIN).fails(BUSY, Errno.EAGAIN);
         assertThat(failed.machine().free(P2)).isTrue();
@@ -303,7 +304,7 @@ class StorageTest extends PathTest {
                 .migrateTo(P10, P2)
                 .then(new Migrate.Remap(A, V0))
                 .then(new Migrate.Finish(P10));
-        assertThat(entry(moved, V0).waits())
+        assertThat(presentPte(moved, V0).waits())
                 .as("its old place is its new block, which is empty only now")
                 .isTrue();
         moved.then(RESERVE).then(CLAIM).then(MAP).stg(A, V0, 6).reads(A, V0, 5);
@@ -348,14 +349,14 @@ class StorageTest extends PathTest {
         pinned.then(new Migrate.Isolate(P10))
                 .fails(new Migrate.Unmap(B, V0), Errno.EBUSY)
                 .rejects(CLAIM, Rejection.BLOCK_IN_USE);
-        gone(pinned.then(new Unpin(B, V0))).then(CLAIM);
+        evacuateBlock(pinned.then(new Unpin(B, V0))).then(CLAIM);
     }
 
     // ---- tags of a page without storage
 
     @Test
     void tagsRestoredBeforeStorageIsReservedSurvive() {
-        assertThat(entry(AHEAD, V0).waits()).isTrue();
+        assertThat(presentPte(AHEAD, V0).waits()).isTrue();
         assertThat(AHEAD.machine().page(P2).tagged()).isTrue();
         Page kept = AHEAD.machine().page(P2);
         AHEAD.then(RESERVE)
@@ -373,9 +374,9 @@ class StorageTest extends PathTest {
                 .migrateTo(P6, P2)
                 .then(new Migrate.Remap(A, V0))
                 .then(new Migrate.Finish(P6));
-        assertThat(entry(copied, V0).waits()).isTrue();
+        assertThat(presentPte(copied, V0).waits()).isTrue();
         assertThat(copied.machine().users(P11)).isEmpty();
-        gone(copied.then(RESERVE)).then(CLAIM).then(MAP).readsTag(A, V0, 6);
+        evacuateBlock(copied.then(RESERVE)).then(CLAIM).then(MAP).readsTag(A, V0, 6);
     }
 
     @Test
@@ -431,7 +432,7 @@ class StorageTest extends PathTest {
     // ---- refusals
 
     @Override
-    List<Row> refusals() {
+    List<Row> rejections() {
         List<Row> rows = new ArrayList<>();
         rows.addAll(beginning());
         rows.addAll(claiming());
@@ -461,7 +462,7 @@ class StorageTest extends PathTest {
         }
         for (Op op : List.of(MAP, RESERVE, EVACUATE)) {
             rows.add(row(op, "no VMA", DATA, Rejection.NOT_MAPPED));
-            rows.add(row(op, "a huge entry that waits", huge, Rejection.PMD_MAPPED));
+            rows.add(row(op, "a PMD mapping that waits", huge, Rejection.PMD_MAPPED));
         }
         for (Op op : List.of(MAP, EVACUATE)) {
             rows.add(row(op, "nothing there", DATA.then(new Mmap(A, V0, 1, Prot.RW, true)), Rejection.NOT_WAITING));
@@ -503,7 +504,7 @@ class StorageTest extends PathTest {
     /** The page that A and C share has storage; C writes its first tags, A's entry waits. */
     private static Scenario otherClears() {
         Scenario waits = DATA.untagged(A, V0, P2).fork(A, C).protect(A, V0, Prot.RW, true);
-        return gone(waits.then(RESERVE))
+        return evacuateBlock(waits.then(RESERVE))
                 .then(CLAIM)
                 .then(new Mprotect(C, V0, 1, Prot.RW, true))
                 .then(new Mprotect.ClearTags(C));
@@ -519,7 +520,7 @@ class StorageTest extends PathTest {
             rows.add(row(op, "another call", WAITS.then(new Fork(A, C)), Rejection.NO_SUCH_CALL));
         }
         rows.add(row(CLAIM, "the data is there", RESERVING, Rejection.BLOCK_IN_USE));
-        rows.add(row(BUSY, "the data has gone", gone(RESERVING), Rejection.CANNOT_FAIL));
+        rows.add(row(BUSY, "the data has gone", evacuateBlock(RESERVING), Rejection.CANNOT_FAIL));
         return rows;
     }
 
@@ -593,24 +594,26 @@ class StorageTest extends PathTest {
                 Scenario.from(Machine.boot(bounds(0).withOffsets(1))).fork(A, B).tagged(B, V0, P2);
         Pfn p8 = Pfn.of(8);
         return List.of(
-                held(new Fault(A, V0, /* write= */ true, P10), vma),
-                held(new Large.Fault(A, V0, 2, p8), vmas),
-                held(new Pmd.Fault(A, V0, p8), vmas),
-                held(new Cow.Copy(A, V0, P10, /* busy= */ false), shared),
-                held(new Unshare.Copy(A, V0, P10, /* busy= */ false), shared),
-                held(
+                holdsTagsRow(new Fault(A, V0, /* write= */ true, P10), vma),
+                holdsTagsRow(new Large.Fault(A, V0, 2, p8), vmas),
+                holdsTagsRow(new Pmd.Fault(A, V0, p8), vmas),
+                holdsTagsRow(new Cow.Copy(A, V0, P10, /* busy= */ false), shared),
+                holdsTagsRow(new Unshare.Copy(A, V0, P10, /* busy= */ false), shared),
+                holdsTagsRow(
                         new ForkCopy(A, P10),
                         owner.then(new Pin(A, V0, /* write= */ true)).then(new Fork(A, C))),
-                held(new SwapIn.Read(A, P10, /* bypass= */ false), out.then(new SwapIn.Lookup(A, V0))),
-                held(
+                holdsTagsRow(new SwapIn.Read(A, P10, /* bypass= */ false), out.then(new SwapIn.Lookup(A, V0))),
+                holdsTagsRow(
                         new LargeSwapIn.Read(A, P10, 1, /* bypass= */ false),
                         largeOut(boot(1).fork(A, B).tagged(B, V0, P2), false)),
-                held(new Migrate.Copy(P3, P10), owner.migrateUnmap(A, V0)),
-                held(new ZeroPage.Cow(A, V0, P10), vma.then(new ZeroPage.Fault(A, V0))),
-                held(new Collapse(A, V0, 2, p8, /* busy= */ false), vmas.then(new Fault(A, V0, /* write= */ true, P4))),
-                held(new Readahead(S0, P10), out),
-                held(new Willneed(A, V0, P10), out),
-                held(new Shmem.Add(Offset.of(0), P10), file));
+                holdsTagsRow(new Migrate.Copy(P3, P10), owner.migrateUnmap(A, V0)),
+                holdsTagsRow(new ZeroPage.Cow(A, V0, P10), vma.then(new ZeroPage.Fault(A, V0))),
+                holdsTagsRow(
+                        new Collapse(A, V0, 2, p8, /* busy= */ false),
+                        vmas.then(new Fault(A, V0, /* write= */ true, P4))),
+                holdsTagsRow(new Readahead(S0, P10), out),
+                holdsTagsRow(new Willneed(A, V0, P10), out),
+                holdsTagsRow(new Shmem.Add(Offset.of(0), P10), file));
     }
 
     /** A wants the first page of a folio back that went out whole. */
@@ -625,7 +628,7 @@ class StorageTest extends PathTest {
                 .then(new SwapIn.Lookup(A, V0));
     }
 
-    private static Row held(Op op, Scenario scenario) {
+    private static Row holdsTagsRow(Op op, Scenario scenario) {
         return row(op, "p10 holds the tags of p2", scenario, Rejection.HOLDS_TAGS);
     }
 

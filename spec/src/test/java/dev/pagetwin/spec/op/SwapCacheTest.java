@@ -78,7 +78,7 @@ class SwapCacheTest extends PathTest {
     }
 
     @Override
-    List<Row> refusals() {
+    List<Row> rejections() {
         Scenario claimed = SWAPPED.then(new SwapIn.Lookup(A, V0)).then(new SwapIn.Read(A, P0, /* bypass= */ true));
         Scenario cached = OWNER.addToSwap(P0, S0).putback(P0);
         Scenario writing = owner(ASYNC).addToSwap(P0, S0).unmap(A, V0).then(new Reclaim.Writeback(P0, Alloc.OK));

@@ -52,7 +52,7 @@ class SwapDevicesTest extends PathTest {
     }
 
     @Override
-    List<Row> refusals() {
+    List<Row> rejections() {
         Scenario second = BOTH.then(new Swapoff(SECOND)).then(new Readahead(S0, P0));
         Scenario first = SWAPPED.then(new Swapoff());
         Scenario file = BOOT.then(new Shmem.Mmap(A, V0, 1, Offset.of(0), Prot.RW, false))

@@ -66,7 +66,7 @@ class SwapInFreeTest extends PathTest {
     }
 
     @Override
-    List<Row> refusals() {
+    List<Row> rejections() {
         Scenario shared =
                 OWNER.fork(A, B).addToSwap(P0, S0).unmap(A, V0).putback(P0).then(new SwapIn.Lookup(A, V0));
         Scenario writing = Scenario.boot(Scenario.ASYNC)
@@ -87,7 +87,7 @@ class SwapInFreeTest extends PathTest {
                 row(SLOT, "no page yet", LOOKED, Rejection.NOT_CACHED),
                 row(
                         SLOT,
-                        "read past the swap cache",
+                        "read by a swap cache bypass",
                         LOOKED.then(new SwapIn.Read(A, P1, /* bypass= */ true)),
                         Rejection.NOT_CACHED),
                 row(SLOT, "reclaim has isolated the page", READ.then(new Reclaim.Isolate(P1)), Rejection.FOLIO_LOCKED),

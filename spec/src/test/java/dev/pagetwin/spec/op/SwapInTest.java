@@ -150,7 +150,7 @@ class SwapInTest extends PathTest {
     }
 
     @Override
-    List<Row> refusals() {
+    List<Row> rejections() {
         List<Row> rows = new ArrayList<>();
         rows.addAll(lookups());
         rows.addAll(reads());

@@ -102,7 +102,7 @@ class SwapoffTest extends PathTest {
     }
 
     @Override
-    List<Row> refusals() {
+    List<Row> rejections() {
         List<Row> rows = new ArrayList<>(unuses());
         Scenario off = OWNER.then(new Swapoff()).then(FINISH);
         rows.add(row(new Swapon(), "on", OWNER, Rejection.SWAP_NOT_OFF));

@@ -45,7 +45,7 @@ class TagInitTest extends PathTest {
     }
 
     @Override
-    List<Row> refusals() {
+    List<Row> rejections() {
         Scenario locked = SUSPENDED.then(new Mprotect(B, V0, 1, Prot.RW, true)).then(new Mprotect.ClearTags(B));
         Scenario huge = BOOT.then(new Mmap(A, V0, 2, Prot.RW, false))
                 .then(new Pmd.Fault(A, V0, P0))

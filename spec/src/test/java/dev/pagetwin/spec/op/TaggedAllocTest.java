@@ -78,7 +78,7 @@ class TaggedAllocTest extends PathTest {
     }
 
     @Override
-    List<Row> refusals() {
+    List<Row> rejections() {
         List<Row> rows = new ArrayList<>(List.of(
                 row(new TaggedAlloc.Small(B, V0, P0), "no process B", EMPTY, Rejection.NO_SUCH_MM),
                 row(new TaggedAlloc.Large(B, V0, 1, P0), "no process B", EMPTY, Rejection.NO_SUCH_MM),

@@ -69,7 +69,7 @@ class UnshareTest extends PathTest {
     }
 
     @Override
-    List<Row> refusals() {
+    List<Row> rejections() {
         List<Row> rows = new ArrayList<>();
         for (Op op : List.of(REUSE, COPY, COPY_BUSY)) {
             rows.add(row(op, "A is gone", SHARED.then(new Exit(A)).zapAll(A), Rejection.NO_SUCH_MM));

@@ -67,7 +67,7 @@ class WillneedTest extends PathTest {
     }
 
     @Override
-    List<Row> refusals() {
+    List<Row> rejections() {
         return List.of(
                 row(new Willneed(B, V0, P3), "A's fault claimed what is B's now", claimed(), Rejection.SLOT_CLAIMED),
                 row(new Willneed(B, V0, P1), "no process B", SWAPPED, Rejection.NO_SUCH_MM),

@@ -55,9 +55,9 @@ class WritableSwapInTest extends PathTest {
 
     /** Each refusal of a read-only swap-in holds for the writable one. */
     @Override
-    List<Row> refusals() {
+    List<Row> rejections() {
         List<Row> rows = new ArrayList<>();
-        for (Row row : new LargeSwapInTest().refusals()) {
+        for (Row row : new LargeSwapInTest().rejections()) {
             if (row.op() instanceof SwapIn.Map map) {
                 rows.add(new Row(
                         new WritableSwapIn(map.mm(), /* large= */ false),

@@ -85,7 +85,7 @@ class ZapTest extends PathTest {
     }
 
     @Override
-    List<Row> refusals() {
+    List<Row> rejections() {
         return List.of(
                 row(new Zap(B), "no process B", OWNER, Rejection.NO_SUCH_MM),
                 row(ZAP, "A has no call", OWNER, Rejection.NO_SUCH_CALL),

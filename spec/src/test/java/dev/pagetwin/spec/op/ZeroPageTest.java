@@ -79,9 +79,9 @@ class ZeroPageTest extends PathTest {
 
     @Test
     void mprotectChangesAccessAndTaggingWithoutTouchingAPage() {
-        Scenario closed = zero(false).protect(A, V0, Prot.NONE, false);
-        closed.rejects(new Load(A, V0), Rejection.NOT_ACCESSIBLE);
-        Scenario tagged = closed.then(new Mprotect(A, V0, 1, Prot.RW, true))
+        Scenario protNone = zero(false).protect(A, V0, Prot.NONE, false);
+        protNone.rejects(new Load(A, V0), Rejection.NOT_ACCESSIBLE);
+        Scenario tagged = protNone.then(new Mprotect(A, V0, 1, Prot.RW, true))
                 .rejects(new Mprotect.ClearTags(A), Rejection.NOT_PRESENT)
                 .then(new Mprotect.ChangePte(A));
         assertThat(tagged.readsTag(A, V0, 0).machine().mm(A).zero(V0))
@@ -103,7 +103,7 @@ class ZeroPageTest extends PathTest {
     }
 
     @Override
-    List<Row> refusals() {
+    List<Row> rejections() {
         Scenario boot = Scenario.boot();
         Scenario owner = boot.tagged(A, V0, P0);
         Scenario busy = boot.tagged(A, V1, P0);

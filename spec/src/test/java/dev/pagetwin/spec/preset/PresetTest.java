@@ -24,11 +24,11 @@ class PresetTest {
     /** With more there are millions of ways to call mremap, and what is frozen is taken away as everywhere. */
     private static final int MAX_VAS = 20;
 
-    private static Stream<DynamicTest> each(Consumer<Preset> check) {
-        return each(Presets.HAND_WRITTEN, check);
+    private static Stream<DynamicTest> forEachPreset(Consumer<Preset> check) {
+        return forEachPreset(Presets.HAND_WRITTEN, check);
     }
 
-    private static Stream<DynamicTest> each(List<Preset> presets, Consumer<Preset> check) {
+    private static Stream<DynamicTest> forEachPreset(List<Preset> presets, Consumer<Preset> check) {
         return presets.stream().map(p -> DynamicTest.dynamicTest(p.name(), () -> check.accept(p)));
     }
 
@@ -51,7 +51,7 @@ class PresetTest {
 
     @TestFactory
     Stream<DynamicTest> everyFrozenPatternDisablesAnOperation() {
-        return each(preset -> {
+        return forEachPreset(preset -> {
             List<List<Op>> alphabet = preset.alphabet();
             Map<String, Integer> sizes = new HashMap<>();
             for (int i = 0; i < Ops.KINDS.size(); i++) {
@@ -75,7 +75,7 @@ class PresetTest {
 
     @TestFactory
     Stream<DynamicTest> theAlphabetIsEverythingThatIsNotFrozen() {
-        return each(
+        return forEachPreset(
                 Presets.HAND_WRITTEN.stream()
                         .filter(p -> p.bounds().vas() <= MAX_VAS)
                         .toList(),
@@ -118,7 +118,7 @@ class PresetTest {
 
     @TestFactory
     Stream<DynamicTest> everyPresetCanPage() {
-        return each(preset -> {
+        return forEachPreset(preset -> {
             Set<String> names = preset.alphabet().stream()
                     .filter(kind -> !kind.isEmpty())
                     .map(kind -> Ops.kindOf(kind.get(0)).name())

@@ -82,11 +82,11 @@ class CompatibilityTest {
 
     private static List<Observation> observations(List<String[]> parts, int column) {
         return parts.stream()
-                .map(part -> seen(Call.parse(part[0]).type(), part[column].replace("ok", "0")))
+                .map(part -> observation(Call.parse(part[0]).type(), part[column].replace("ok", "0")))
                 .toList();
     }
 
-    private static Observation seen(CallType type, String text) {
+    private static Observation observation(CallType type, String text) {
         boolean number = text.matches("\\d+");
         int value = number ? Integer.parseInt(text) : 0;
         if (!type.access()) {

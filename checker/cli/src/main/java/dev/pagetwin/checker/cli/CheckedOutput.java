@@ -8,11 +8,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Standard output that remembers its first write error. A broken pipe is not an error; a full disk is. */
 final class CheckedOutput extends OutputStream {
-    private final OutputStream to;
-    private @Nullable IOException failed;
+    private final OutputStream target;
+    private @Nullable IOException firstError;
 
-    CheckedOutput(OutputStream to) {
-        this.to = to;
+    CheckedOutput(OutputStream target) {
+        this.target = target;
     }
 
     /** @throws IOException if this is the first write that fails; later output is dropped */
@@ -24,11 +24,11 @@ final class CheckedOutput extends OutputStream {
     /** @throws IOException if this is the first write that fails; later output is dropped */
     @Override
     public void write(byte[] bytes, int from, int length) throws IOException {
-        if (failed == null) {
+        if (firstError == null) {
             try {
-                to.write(bytes, from, length);
+                target.write(bytes, from, length);
             } catch (IOException e) {
-                failed = e;
+                firstError = e;
                 throw e;
             }
         }
@@ -37,13 +37,13 @@ final class CheckedOutput extends OutputStream {
     /** @throws IOException if the underlying stream cannot be flushed */
     @Override
     public void flush() throws IOException {
-        to.flush();
+        target.flush();
     }
 
     /** The write error, or null. */
     @Nullable
     String writeError() {
-        IOException first = failed;
+        IOException first = firstError;
         if (first == null
                 || String.valueOf(first.getMessage()).toLowerCase(Locale.ROOT).contains("broken pipe")) {
             return null;

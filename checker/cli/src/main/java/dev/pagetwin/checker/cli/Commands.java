@@ -28,12 +28,12 @@ public final class Commands {
     /** The parser for these arguments. It gets only the requested command where possible, as each costs start-up time. */
     public static CommandLine parser(Pagetwin root, String... args) {
         CommandLine parser = new CommandLine(root);
-        needed(args).forEach(parser::addSubcommand);
+        commandsFor(args).forEach(parser::addSubcommand);
         parser.getSubcommands().values().forEach(OptionGroups::apply);
         return parser;
     }
 
-    private static List<Class<?>> needed(String... args) {
+    private static List<Class<?>> commandsFor(String... args) {
         for (Class<?> command : ALL) {
             boolean needsAll = command == HelpCommand.class || command == CompletionCommand.class;
             if (args.length > 0 && name(command).equals(args[0]) && !needsAll) {

@@ -69,7 +69,7 @@ final class HuntCommand extends Command {
     @Option(
             names = "--compare",
             paramLabel = "WHAT",
-            converter = Converters.What.class,
+            converter = Converters.Comparison.class,
             description = "state (all internal state) or results (only values visible to callers). Default: set per "
                     + "bug.")
     private @Nullable Compare compare;
@@ -162,7 +162,7 @@ final class HuntCommand extends Command {
                             () -> CexPage.of(CexReportData.of(cex, RecordedRun.of(cex, bug.design()), caught.found())));
             Path directory = out != null ? out : reports.html();
             Path file = directory == null ? null : directory.resolve(bug.id() + Counterexamples.ENDING);
-            if (file != null && wrote(file, cex, reports.json())) {
+            if (file != null && tryWrite(file, cex, reports.json())) {
                 files.add("written");
                 test = test.withCounterexample(file).withLocation(Locations.of(cex, file.toString()));
             }
@@ -182,7 +182,7 @@ final class HuntCommand extends Command {
 
     private String blessed(Bless blessing, SeededBug bug, Counterexample cex) {
         String[] outcome = {"not written"};
-        root().wrote(() -> outcome[0] = blessing.bless(bug, cex));
+        root().tryWrite(() -> outcome[0] = blessing.bless(bug, cex));
         return outcome[0];
     }
 

@@ -38,7 +38,7 @@ record KernelReview(Review review, List<Answer> model, List<Litmus> tests) {
     }
 
     /** Adds the table to the results of the tests. Their verdict stays. */
-    RunResult beside(RunResult kernel) {
+    RunResult combinedWith(RunResult kernel) {
         Table table = new Table("question", "model", "kernel");
         List<QuestionJson> rows = new ArrayList<>();
         for (Litmus test : tests) {

@@ -30,8 +30,7 @@ final class ReplayCommand extends Command {
     @Parameters(
             paramLabel = "FILE|DIR",
             arity = "1..*",
-            description =
-                    "Files, mails that " + "have one in them, directories, names of bugs, or - for standard input.")
+            description = "Files, mails that have one in them, directories, names of bugs, or - for standard input.")
     private List<Path> files = new ArrayList<>();
 
     @Option(names = "--trace", description = DebugRequest.TRACE)

@@ -137,7 +137,7 @@ final class ReviewCommand extends Command {
             List<Answer> model = new Answers(question -> explored(question, context.progress()), stop())
                     .asked(review, review.series());
             model.forEach(this::write);
-            return new KernelReview(review, model, tests.litmus()).beside(kernel);
+            return new KernelReview(review, model, tests.litmus()).combinedWith(kernel);
         });
     }
 
@@ -216,7 +216,7 @@ final class ReviewCommand extends Command {
     private void write(Answer answer) {
         Counterexample cex = answer.counterexample();
         if (cex != null && out != null) {
-            wrote(out.resolve(cex.id() + Counterexamples.ENDING), cex, reports.json());
+            tryWrite(out.resolve(cex.id() + Counterexamples.ENDING), cex, reports.json());
         }
     }
 }

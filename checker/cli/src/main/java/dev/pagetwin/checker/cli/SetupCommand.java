@@ -92,7 +92,7 @@ final class SetupCommand extends Command {
             reject("with --clean", "--kconfig");
             reject("with --clean", FETCH_OPTIONS);
             BuildCache builds = new BuildCache(choice.cache().root());
-            say("freed " + Directories.megabytes(builds.clean()) + " in "
+            printLine("freed " + Directories.megabytes(builds.clean()) + " in "
                     + choice.cache().root());
             return ExitCode.PASS;
         }
@@ -111,11 +111,11 @@ final class SetupCommand extends Command {
         }
         List<String> wanted = kernels.isEmpty() ? List.of("6.1", "6.12", "newest") : kernels;
         try (ProgressReporter progress = progressReporter("setup")) {
-            Setup setup = host.setup(choice.cache(), this::say, progress, stop());
+            Setup setup = host.setup(choice.cache(), this::printLine, progress, stop());
             (fetchTools ? setup.ignoringPath() : setup).run(sources == null ? wanted : List.of(), qemu);
             if (sources != null) {
                 String version = setup.sources(kernels.isEmpty() ? "6.12" : kernels.get(0), sources, List.of());
-                say("tree: Debian's Linux " + version + " is in " + sources);
+                printLine("tree: Debian's Linux " + version + " is in " + sources);
             }
         } catch (SetupException e) {
             throw new BadInput("setup: " + e.getMessage());
@@ -123,7 +123,7 @@ final class SetupCommand extends Command {
         return ExitCode.PASS;
     }
 
-    private void say(String line) {
+    private void printLine(String line) {
         out().println(line);
         out().flush();
     }

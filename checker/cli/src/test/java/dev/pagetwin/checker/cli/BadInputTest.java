@@ -17,7 +17,7 @@ class BadInputTest {
     @TempDir
     private Path temp;
 
-    private static void bad(String line, Object... args) {
+    private static void assertBadInput(String line, Object... args) {
         CliRun result = CliRun.of(args);
         assertThat(result.err()).isEqualTo(line + System.lineSeparator());
         assertThat(result.out()).isEmpty();
@@ -27,7 +27,7 @@ class BadInputTest {
     /** Every message about an option ends with where to read on. */
     private static void usage(String args, String message) {
         String command = "pagetwin " + args.replaceFirst("^(\\w+).*", "$1");
-        bad(command + ": " + message + "; see " + command + " --help", (Object[]) args.split(" "));
+        assertBadInput(command + ": " + message + "; see " + command + " --help", (Object[]) args.split(" "));
     }
 
     @Test
@@ -41,7 +41,7 @@ class BadInputTest {
                         + "(expected a number from 1 on, such as 2000000)");
         usage(
                 "check --seed x",
-                "Invalid value for option '--seed': 'x' is not a seed " + "(expected a whole number, such as 1)");
+                "Invalid value for option '--seed': 'x' is not a seed (expected a whole number, such as 1)");
     }
 
     @Test
@@ -55,17 +55,18 @@ class BadInputTest {
 
     @Test
     void unknownCommand() {
-        bad("pagetwin: found 'chek', expected a command; did you mean check or help?; see pagetwin --help", "chek");
+        assertBadInput(
+                "pagetwin: found 'chek', expected a command; did you mean check or help?; see pagetwin --help", "chek");
     }
 
     @Test
     void unknownPreset() {
-        bad(
+        assertBadInput(
                 "pagetwin: --preset: found 'vast', expected a preset; see pagetwin list presets",
                 "check",
                 "--preset",
                 "vast");
-        bad(
+        assertBadInput(
                 "pagetwin: --preset: found 'tiny-unmp', expected a preset; did you mean tiny-unmap? see pagetwin list presets",
                 "list",
                 "ops",
@@ -75,17 +76,17 @@ class BadInputTest {
 
     @Test
     void suggestsTheClosestName() {
-        bad(
+        assertBadInput(
                 "pagetwin: --design: found 'mtee', expected a design or a class; did you mean mte? see pagetwin list designs",
                 "check",
                 "--design",
                 "mtee");
-        bad(
+        assertBadInput(
                 "pagetwin: FILE: found 'unuse-forget', expected a file or the name of a bug; did you mean "
                         + "unuse-forgets-restore? see pagetwin list bugs",
                 "show",
                 "unuse-forget");
-        bad(
+        assertBadInput(
                 "pagetwin: help: found 'setpu', expected a command; did you mean setup? see pagetwin help",
                 "help",
                 "setpu");
@@ -95,22 +96,26 @@ class BadInputTest {
     void missingFile() {
         Path file = temp.resolve("a.cex");
         String line = "pagetwin: " + file + ": cannot be read, no such file";
-        bad(line, "show", file);
-        bad(line, "shrink", file);
-        bad(line, "replay", file);
+        assertBadInput(line, "show", file);
+        assertBadInput(line, "shrink", file);
+        assertBadInput(line, "replay", file);
     }
 
     @Test
     void directoryInPlaceOfAFile() {
-        bad("pagetwin: " + temp + ": found a directory, expected a counterexample file", "show", temp);
+        assertBadInput("pagetwin: " + temp + ": found a directory, expected a counterexample file", "show", temp);
     }
 
     @Test
     void directoryWithoutCounterexamples() {
-        bad("pagetwin: " + temp + ": found no .cex file, expected at least one", "replay", temp);
-        bad("pagetwin: " + temp + ": found no .cex file, expected at least one", "check", "--counterexamples", temp);
+        assertBadInput("pagetwin: " + temp + ": found no .cex file, expected at least one", "replay", temp);
+        assertBadInput(
+                "pagetwin: " + temp + ": found no .cex file, expected at least one",
+                "check",
+                "--counterexamples",
+                temp);
         Path missing = temp.resolve("none");
-        bad(
+        assertBadInput(
                 "pagetwin: " + missing + ": found nothing, expected a directory of counterexamples",
                 "check",
                 "--counterexamples",
@@ -146,12 +151,12 @@ class BadInputTest {
         Path file = Files.writeString(temp.resolve("file"), "");
         Path out = file.resolve("out");
         String line = "pagetwin: " + out + ": cannot be written to, " + file + " is not a directory";
-        bad(line, "check", "--counterexamples", temp, "--out", out);
+        assertBadInput(line, "check", "--counterexamples", temp, "--out", out);
     }
 
     @Test
     void missingDesignClass() {
-        bad(
+        assertBadInput(
                 "pagetwin: design no.Such: no such class on the class path [" + temp + "]",
                 "check",
                 "--design",
@@ -159,19 +164,23 @@ class BadInputTest {
                 "--classpath",
                 temp);
         Path jar = temp.resolve("no.jar");
-        bad(
+        assertBadInput(
                 "pagetwin: class path " + jar + ": not a readable file or directory",
                 "check",
                 "--design",
                 "no.Such",
                 "--classpath",
                 jar);
-        bad("pagetwin: --classpath without --design: expected the name of a class on it", "check", "--classpath", temp);
+        assertBadInput(
+                "pagetwin: --classpath without --design: expected the name of a class on it",
+                "check",
+                "--classpath",
+                temp);
     }
 
     @Test
     void classThatDoesNotImplementADesign() {
-        bad(
+        assertBadInput(
                 "pagetwin: design java.lang.String: does not implement dev.pagetwin.impl.arch.ArchHooks, PageTableHooks or TagStorageHooks",
                 "check",
                 "--design",
@@ -181,7 +190,11 @@ class BadInputTest {
     @Test
     void designWithoutAPublicConstructor() {
         String name = Closed.class.getName();
-        bad("pagetwin: design " + name + ": has no public constructor without arguments", "check", "--design", name);
+        assertBadInput(
+                "pagetwin: design " + name + ": has no public constructor without arguments",
+                "check",
+                "--design",
+                name);
     }
 
     @Test
@@ -190,7 +203,7 @@ class BadInputTest {
         Path file = temp.resolve(BUG + ".cex");
         Files.writeString(file, Files.readString(file).replace("bug      " + BUG, "bug      gone"));
         String line = file + ": found bug gone, expected a seeded bug; see pagetwin list bugs";
-        bad("pagetwin: " + line, "shrink", file);
+        assertBadInput("pagetwin: " + line, "shrink", file);
         CliRun replay = CliRun.of("replay", file);
         assertThat(replay.code()).isEqualTo(ExitCode.FAIL);
         assertThat(replay.words()).startsWith(line.replace(": found", ": FAIL: found"));
@@ -216,7 +229,7 @@ class BadInputTest {
 
     @Test
     void listFilterMustMatchACall() {
-        bad("pagetwin: list calls: found 'mmop', expected a part of a call's name", "list", "calls", "mmop");
-        bad("pagetwin: mmap: has no effect with list bugs", "list", "bugs", "mmap");
+        assertBadInput("pagetwin: list calls: found 'mmop', expected a part of a call's name", "list", "calls", "mmop");
+        assertBadInput("pagetwin: mmap: has no effect with list bugs", "list", "bugs", "mmap");
     }
 }

@@ -264,8 +264,7 @@ class CheckLinuxTest {
 
     @Test
     void aBrokenInvariantFailsAtItsCall() {
-        Output.write(
-                directory.resolve("series.mbox"), patch("mm: keep tags", "munmap", seed("orphaned-tags on munmap")));
+        Output.write(directory.resolve("series.mbox"), patch("mm: keep tags", "munmap", seed("leaked-tags on munmap")));
         CliRun result = checkAgain("--fail-fast");
 
         assertThat(result.code()).as("%s", result).isEqualTo(ExitCode.FAIL);

@@ -221,9 +221,9 @@ class ExampleTest {
     void usesTheVersionsOfThisProject() throws IOException {
         String own = Files.readString(ROOT.resolve("pom.xml"));
         String example = Files.readString(EXAMPLE.resolve("pom.xml"));
-        assertThat(example).contains("<pagetwin.version>" + one(own, "<version>") + "</");
+        assertThat(example).contains("<pagetwin.version>" + elementText(own, "<version>") + "</");
         for (String pinned : List.of("compiler-plugin", "resources-plugin", "surefire-plugin")) {
-            assertThat(example).contains("<version>" + one(own, "<" + pinned + ".version>") + "</version>");
+            assertThat(example).contains("<version>" + elementText(own, "<" + pinned + ".version>") + "</version>");
         }
     }
 
@@ -240,7 +240,7 @@ class ExampleTest {
         }
     }
 
-    private static String one(String pom, String tag) {
+    private static String elementText(String pom, String tag) {
         Matcher found = Pattern.compile(Pattern.quote(tag) + "(.*?)</").matcher(pom);
         assertThat(found.find()).isTrue();
         return found.group(1);

@@ -105,17 +105,18 @@ class ExploreCommandTest {
 
     @Test
     void badInputIsOneLine() {
-        bad("--spec-only: found --bug too, expected none", "--spec-only", "--bug", "fork-keeps-write");
-        bad("--bug: found --design too, expected one of them", "--bug", "fork-keeps-write", "--design", "mte");
-        bad("--bug: found 'nix', expected a seeded bug; ", "--bug", "nix");
-        bad("'maybe' is not one of on, off", "--symmetry", "maybe");
-        bad("'0' is not a number", "--threads", "0");
-        bad("--preset medium: medium has ", "--preset", "medium");
-        bad("unless a kernel is booted", "--resume", temp.resolve("nothing"));
-        bad("expected a kernel or --engine spark", "--checkpoint", temp);
+        assertBadInput("--spec-only: found --bug too, expected none", "--spec-only", "--bug", "fork-keeps-write");
+        assertBadInput(
+                "--bug: found --design too, expected one of them", "--bug", "fork-keeps-write", "--design", "mte");
+        assertBadInput("--bug: found 'nix', expected a seeded bug; ", "--bug", "nix");
+        assertBadInput("'maybe' is not one of on, off", "--symmetry", "maybe");
+        assertBadInput("'0' is not a number", "--threads", "0");
+        assertBadInput("--preset medium: medium has ", "--preset", "medium");
+        assertBadInput("unless a kernel is booted", "--resume", temp.resolve("nothing"));
+        assertBadInput("expected a kernel or --engine spark", "--checkpoint", temp);
     }
 
-    private static void bad(String message, Object... arguments) {
+    private static void assertBadInput(String message, Object... arguments) {
         Object[] commandLine = new Object[arguments.length + 1];
         commandLine[0] = "explore";
         System.arraycopy(arguments, 0, commandLine, 1, arguments.length);

@@ -310,23 +310,25 @@ class ExportsTest {
     @Test
     void rejectsUnwritableOutputsBeforeTheRun() throws IOException {
         Path blocker = Files.writeString(temp.resolve("a"), "");
-        bad(
+        assertBadInput(
                 blocker.resolve("x") + ": cannot be written to, " + blocker + " is not a directory",
                 "hunt",
                 BUG,
                 "--html",
                 blocker.resolve("x"));
-        bad(
+        assertBadInput(
                 blocker + ": cannot be written to, " + blocker + " is not a directory",
                 "check",
                 "--junit-xml",
                 blocker.resolve("x"));
-        bad("--sarif " + temp + ": found a directory, expected the name of a file", "explore", "--sarif", temp);
-        bad("--html " + temp + ": found a directory, expected the name of a file", "show", file, "--html", temp);
+        assertBadInput(
+                "--sarif " + temp + ": found a directory, expected the name of a file", "explore", "--sarif", temp);
+        assertBadInput(
+                "--html " + temp + ": found a directory, expected the name of a file", "show", file, "--html", temp);
         assertThat(names(temp)).containsExactly("a");
     }
 
-    private static void bad(String line, Object... args) {
+    private static void assertBadInput(String line, Object... args) {
         assertThat(CliRun.of(args))
                 .isEqualTo(new CliRun(ExitCode.BAD_INPUT, "", "pagetwin: " + line + System.lineSeparator()));
     }

@@ -45,7 +45,7 @@ class KernelFaultsTest {
     @BeforeEach
     void fillCache() throws IOException {
         FakeCache.fill(cache);
-        // For another page size, so that it is skipped and each fault meets the search.
+        // For another page size, so that it is skipped and each defect meets the search.
         Finding finding = new Finding(
                 Program.parse("setup; mmap"), new Failure(Failure.Kind.LOST_TAGS, "", 1, "none", "", null, 0));
         Files.writeString(regressions.resolve("a.cex"), new KernelCex("6.12", 16384, "none", finding).print());
@@ -58,7 +58,7 @@ class KernelFaultsTest {
                 .allMatch(pid -> ProcessHandle.of(Long.parseLong(pid)).isEmpty());
     }
 
-    private String[] arguments(String fault, Object... more) {
+    private String[] arguments(String defect, Object... more) {
         return Stream.concat(
                         Stream.of(
                                 "check",
@@ -67,14 +67,14 @@ class KernelFaultsTest {
                                 "--cache=" + cache,
                                 "--out=" + out,
                                 "--counterexamples=" + regressions,
-                                "--append=" + fault),
+                                "--append=" + defect),
                         Stream.of(more).map(String::valueOf))
                 .toArray(String[]::new);
     }
 
     /** The fake misbehaves only in long programs, and the random strategy starts with one. */
-    private CliRun check(String fault, Object... more) {
-        return CliRun.of(Stream.concat(Stream.of(arguments(fault, more)), Stream.of("--strategy=random", "--steps=4"))
+    private CliRun check(String defect, Object... more) {
+        return CliRun.of(Stream.concat(Stream.of(arguments(defect, more)), Stream.of("--strategy=random", "--steps=4"))
                 .toArray());
     }
 

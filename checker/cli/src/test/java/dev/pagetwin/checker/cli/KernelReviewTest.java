@@ -65,7 +65,7 @@ class KernelReviewTest {
                 TestResult.of("d", Verdict.SKIP, ""));
 
         RunResult combined =
-                new KernelReview(review, model, tests).beside(new RunResult(results, List.of("kernel 6.99")));
+                new KernelReview(review, model, tests).combinedWith(new RunResult(results, List.of("kernel 6.99")));
 
         assertThat(combined.tests()).isEqualTo(results);
         assertThat(combined.summary().stream().map(line -> line.replaceAll(" +", " ")))

@@ -59,7 +59,9 @@ class ReadmeTest {
                     String printed = printed(List.of(command.group(1).split(" ")));
                     if (printed != null) {
                         compared.add(command.group(1));
-                        assertThat(printed).as("%s: %s", page, command.group(1)).matches(shown(command.group(2)));
+                        assertThat(printed)
+                                .as("%s: %s", page, command.group(1))
+                                .matches(outputPattern(command.group(2)));
                     }
                 }
             }
@@ -89,13 +91,13 @@ class ReadmeTest {
                 .results()
                 .flatMap(block -> COMMAND.matcher(block.group(1)).results())
                 .filter(command -> command.group(1).endsWith(endOfCommand))
-                .map(command -> shown(command.group(2)))
+                .map(command -> outputPattern(command.group(2)))
                 .findFirst()
                 .orElseThrow();
     }
 
     /** A line of dots stands for any lines. */
-    private static Pattern shown(String text) {
+    private static Pattern outputPattern(String text) {
         return Pattern.compile(text.lines()
                 .map(line -> line.equals("...") ? "(?:.*\\n)*?" : Pattern.quote(line) + "\\n")
                 .collect(Collectors.joining()));

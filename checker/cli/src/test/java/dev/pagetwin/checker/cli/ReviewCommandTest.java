@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code pagetwin review}; {@link ReviewLargeTest} asks the rest of the postings, and the designs beside them. */
+/** {@code pagetwin review}; {@link ReviewLargeTest} covers the other patch series and their alternative designs. */
 @Tag("slow")
 class ReviewCommandTest {
     /** Length of the shortest run for each answer that has no committed counterexample. */
@@ -56,17 +56,17 @@ class ReviewCommandTest {
                 .as("an answer outside the catalogue can be replayed")
                 .isEqualTo(ExitCode.PASS);
         assertThat(strings(json.getAsJsonArray("questions"), "answer")).containsOnly("FAIL", "PASS");
-        assertThat(strings(in(json.getAsJsonArray("questions"), "tiny-adi-pmd"), "answer"))
+        assertThat(strings(answersIn(json.getAsJsonArray("questions"), "tiny-adi-pmd"), "answer"))
                 .as("nothing is saved for one, and the copy has the tags")
                 .containsOnly("PASS")
                 .hasSize(2);
-        assertThat(strings(in(json.getAsJsonArray("questions"), "tiny-adi-pmd"), "design"))
+        assertThat(strings(answersIn(json.getAsJsonArray("questions"), "tiny-adi-pmd"), "design"))
                 .containsOnly("adi");
-        assertThat(strings(in(json.getAsJsonArray("proposals"), "tiny-adi-pin"), "answer"))
+        assertThat(strings(answersIn(json.getAsJsonArray("proposals"), "tiny-adi-pin"), "answer"))
                 .as("asked first whether a page is pinned, nothing is saved for one")
                 .doesNotContain("FAIL")
                 .hasSize(1);
-        assertThat(strings(in(json.getAsJsonArray("proposals"), "mremap+adi"), "answer"))
+        assertThat(strings(answersIn(json.getAsJsonArray("proposals"), "mremap+adi"), "answer"))
                 .as("what happens to a save elsewhere is as it was")
                 .containsOnly("FAIL");
     }
@@ -104,7 +104,7 @@ class ReviewCommandTest {
         }
     }
 
-    static JsonArray in(JsonArray answers, String preset) {
+    static JsonArray answersIn(JsonArray answers, String preset) {
         JsonArray inPreset = new JsonArray();
         for (JsonElement answer : answers) {
             if (answer.getAsJsonObject().get("preset").getAsString().equals(preset)) {
@@ -135,12 +135,12 @@ class ReviewCommandTest {
                 .isEqualTo("{\"reserved\":4,\"missing\":0,\"surplus\":2,\"beyond\":0}");
         assertThat(first.getAsJsonObject("ours").get("reserved").getAsInt()).isEqualTo(2);
         for (String way : List.of("v2", "reply", "v3")) {
-            assertThat(wrong(json, way)).as(way).isPositive();
+            assertThat(countWrongRows(json, way)).as(way).isPositive();
         }
-        assertThat(wrong(json, "ours")).isZero();
+        assertThat(countWrongRows(json, "ours")).isZero();
     }
 
-    private static long wrong(JsonObject json, String way) {
+    private static long countWrongRows(JsonObject json, String way) {
         long wrong = 0;
         for (String list : List.of("questions", "grid")) {
             for (JsonElement row : json.getAsJsonArray(list)) {

@@ -44,7 +44,7 @@ class ReviewLargeTest {
                 "swap+contpte",
                 "contpte+mremap",
                 "contpte+mremap+mprotect")) {
-            JsonArray inPreset = ReviewCommandTest.in(json.getAsJsonArray("questions"), preset);
+            JsonArray inPreset = ReviewCommandTest.answersIn(json.getAsJsonArray("questions"), preset);
             assertThat(ReviewCommandTest.strings(inPreset, "design").get(0))
                     .as(preset)
                     .isEqualTo("contpte-v2");
@@ -52,7 +52,7 @@ class ReviewLargeTest {
                     .as(preset)
                     .isEqualTo("PASS");
         }
-        JsonArray fork = ReviewCommandTest.in(json.getAsJsonArray("questions"), "contpte+fork");
+        JsonArray fork = ReviewCommandTest.answersIn(json.getAsJsonArray("questions"), "contpte+fork");
         assertThat(ReviewCommandTest.strings(fork, "answer"))
                 .as("what is not exit holds, without what is")
                 .containsExactly("PASS", "PASS", "FAIL");

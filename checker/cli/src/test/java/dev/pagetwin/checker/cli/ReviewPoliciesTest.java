@@ -13,13 +13,13 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** {@code pagetwin review tag-storage --policies}. */
 @Tag("slow")
 class ReviewPoliciesTest {
-    private static CliRun ran(String more) {
+    private static CliRun runReview(String more) {
         return CliRun.of((Object[]) ("review tag-storage --policies --pages 32 --ratio 4 --ticks 5" + more).split(" "));
     }
 
     @Test
     void allPoliciesButNumaPass() {
-        CliRun result = ran("");
+        CliRun result = runReview("");
         assertThat(result.code()).as(result.err()).isEqualTo(ExitCode.PASS);
         assertThat(result.out())
                 .contains(
@@ -32,7 +32,8 @@ class ReviewPoliciesTest {
 
     @Test
     void jsonHasEveryRow() {
-        JsonObject json = JsonParser.parseString(ran(" --json --seed 2").out()).getAsJsonObject();
+        JsonObject json =
+                JsonParser.parseString(runReview(" --json --seed 2").out()).getAsJsonObject();
         assertThat(json.get("verdict").getAsString()).isEqualTo("pass");
         assertThat(json.get("seed").getAsLong()).isEqualTo(2);
         assertThat(json.getAsJsonArray("rows")).hasSize(36);

@@ -44,17 +44,17 @@ class UserDesignTest {
 
     @Test
     void detectsAHookThatNeverReturns() throws DesignException {
-        assertThat(found(EndlessTags.class)).endsWith("EndlessTags.java:10: does not return from swapRestore");
+        assertThat(firstFailure(EndlessTags.class)).endsWith("EndlessTags.java:10: does not return from swapRestore");
     }
 
     @Test
     void detectsADeadlockedHook() throws DesignException {
-        assertThat(found(WaitingTags.class)).endsWith("WaitingTags.java:12: does not return from swapRestore");
+        assertThat(firstFailure(WaitingTags.class)).endsWith("WaitingTags.java:12: does not return from swapRestore");
     }
 
     @Test
     void detectsALeakedBuffer() throws DesignException {
-        assertThat(found(LosingTags.class)).contains("a tag buffer that was never freed");
+        assertThat(firstFailure(LosingTags.class)).contains("a tag buffer that was never freed");
     }
 
     @Test
@@ -71,12 +71,12 @@ class UserDesignTest {
 
     @Test
     void findsAnAllocationInAtomicContext() throws DesignException {
-        assertThat(found(AskingTags.class))
+        assertThat(firstFailure(AskingTags.class))
                 .contains("AskingTags.java:9, in swapRestore")
                 .contains("must not sleep");
     }
 
-    private static String found(Class<?> type) throws DesignException {
+    private static String firstFailure(Class<?> type) throws DesignException {
         Preset preset = Presets.family("tiny-swap").get(0);
         RandomSearch search = new RandomSearch(preset, UserDesign.of(type), Compare.STATE);
         return Objects.requireNonNull(search.run(1, Limit.ofSteps(10_000), Progress.NONE))

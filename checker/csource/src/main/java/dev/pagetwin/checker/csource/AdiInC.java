@@ -54,7 +54,7 @@ final class AdiInC extends Adi {
     }
 
     /** The imports that the Java host implements. */
-    static Set<String> known() {
+    static Set<String> knownImports() {
         return Set.of(
                 "alloc",
                 "free",

@@ -93,14 +93,14 @@ final class FunctionCoverage {
 
     /** A line that names the functions never called, if there are any. */
     List<String> notes() {
-        return line("never called: ", missed().map(Probe::label));
+        return line("never called: ", uncalledProbes().map(Probe::label));
     }
 
     /** Why the patch is not fully tested; empty if every function that it changes ran. */
     List<String> untested() {
         List<String> reasons = new ArrayList<>(line(
                 "changed by the patch but never called: ",
-                missed().filter(Probe::changed).map(Probe::label)));
+                uncalledProbes().filter(Probe::changed).map(Probe::label)));
         reasons.addAll(line(
                 "changed by the patch but not compiled: ",
                 changes.stream()
@@ -109,7 +109,7 @@ final class FunctionCoverage {
         return reasons;
     }
 
-    private Stream<Probe> missed() {
+    private Stream<Probe> uncalledProbes() {
         return probes.values().stream().flatMap(List::stream).filter(probe -> !called.contains(probe.id()));
     }
 

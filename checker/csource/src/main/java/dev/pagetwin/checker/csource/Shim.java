@@ -21,7 +21,7 @@ enum Shim {
                     "mte_save_tags",
                     "copy_highpage",
                     "mte_sync_tags"),
-            TagCalls.known(),
+            TagCalls.knownImports(),
             List.of(),
             List.of()),
 
@@ -29,7 +29,7 @@ enum Shim {
     TABLES(
             List.of("exports.c", "flags.c"),
             List.of("contpte_ptep_get"),
-            TablesInC.known(),
+            TablesInC.knownImports(),
             List.of(
                     "arch/arm64/include/asm/pgtable.h", "arch/arm64/include/asm/pgtable-hwdef.h",
                     "arch/arm64/include/asm/pgtable-prot.h", "arch/arm64/include/asm/pgtable-types.h",
@@ -50,7 +50,7 @@ enum Shim {
     ADI(
             List.of("exports.c"),
             List.of("adi_save_tags", "adi_restore_tags"),
-            AdiInC.known(),
+            AdiInC.knownImports(),
             List.of("arch/sparc/include/asm/adi_64.h", "arch/sparc/include/asm/mmu_64.h"),
             List.of());
 

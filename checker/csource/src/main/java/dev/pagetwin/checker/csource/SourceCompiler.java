@@ -142,7 +142,7 @@ final class SourceCompiler {
     WasmModule code(List<String> defines) {
         return modules.computeIfAbsent(defines, key -> {
             try {
-                return made(key);
+                return compileModule(key);
             } catch (SourceException | IOException e) {
                 throw new IllegalStateException("the source compiled before, but not with " + key + ": " + e, e);
             }
@@ -196,10 +196,10 @@ final class SourceCompiler {
      * @param defines such as {@code -DMTE_PAGE_TAG_STORAGE=128}
      */
     void make(List<String> defines) throws SourceException, IOException {
-        modules.put(defines, made(defines));
+        modules.put(defines, compileModule(defines));
     }
 
-    private synchronized WasmModule made(List<String> defines) throws SourceException, IOException {
+    private synchronized WasmModule compileModule(List<String> defines) throws SourceException, IOException {
         List<String> options = new ArrayList<>(OPTIONS);
         options.addAll(shim.options());
         options.addAll(defines);

@@ -78,8 +78,9 @@ public final class SourceDesign implements Design {
             Path directory = Files.createTempDirectory("pagetwin-source");
             Runtime.getRuntime().addShutdownHook(new Thread(() -> delete(directory)));
             Path linux = wanted.linux();
-            List<Path> files =
-                    wanted.files().stream().map(file -> found(file, linux)).toList();
+            List<Path> files = wanted.files().stream()
+                    .map(file -> resolveSource(file, linux))
+                    .toList();
             Path tree = linux == null ? Shim.tree(files.get(0)) : linux;
             Function<Path, Map<String, String>> apply = wanted.patch();
             if (apply == null) {
@@ -101,7 +102,7 @@ public final class SourceDesign implements Design {
     }
 
     /** Resolves a source file, which may be given relative to the kernel tree. */
-    private static Path found(Path file, @Nullable Path linux) {
+    private static Path resolveSource(Path file, @Nullable Path linux) {
         return linux == null || Files.exists(file) ? file : linux.resolve(file);
     }
 

@@ -43,7 +43,7 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
     private IntConsumer hardware = NO_RACE;
 
     /** The imports that the Java host implements. */
-    static Set<String> known() {
+    static Set<String> knownImports() {
         return Set.of(
                 "wrong",
                 "race",

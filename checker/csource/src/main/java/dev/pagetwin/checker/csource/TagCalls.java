@@ -80,7 +80,7 @@ final class TagCalls {
     private int pages = 1;
 
     /** The imports that the Java host implements. */
-    static Set<String> known() {
+    static Set<String> knownImports() {
         return Set.of(
                 "alloc",
                 "free",
@@ -136,12 +136,12 @@ final class TagCalls {
         Map<String, WasmInstance.ImportHandler> answers = new HashMap<>();
         answers.put("alloc", a -> alloc((int) a[0], a[1] != 0));
         answers.put("free", a -> free((int) a[0]));
-        answers.put("wrong", a -> wrong((int) a[0]));
-        answers.put("done", a -> done());
+        answers.put("wrong", a -> trap((int) a[0]));
+        answers.put("done", a -> endHook());
         answers.put("__ubsan_handle_type_mismatch_v1_abort", a -> {
             throw new Trap("NULL pointer dereference");
         });
-        answers.put("swap_entry", a -> entry(Ids.slot(slot + (int) a[0] - head)));
+        answers.put("swap_entry", a -> swapEntry(Ids.slot(slot + (int) a[0] - head)));
         answers.put("folio_head", a -> a[0] >= head && a[0] < head + pages ? head : a[0]);
         answers.put("folio_nr_pages", a -> pages);
         answers.put("page_flag", a -> has((int) a[0], flag((int) a[1])) ? 1 : 0);
@@ -179,7 +179,7 @@ final class TagCalls {
             if (index != head * PAGE_WORDS + SWAP_WORD) {
                 throw new Unsupported("reads struct page, where only folio->swap of the folio passed in is modelled");
             }
-            return entry(slot);
+            return swapEntry(slot);
         }
 
         /** @throws Unsupported always: writes to {@code struct page} are not modelled */
@@ -205,12 +205,12 @@ final class TagCalls {
         return 0;
     }
 
-    private long wrong(int text) {
+    private long trap(int text) {
         throw new Trap(sandbox.memory().readCString(text));
     }
 
     /** Runs the end-of-call checks while C is still on the stack, so that a failure has a location. */
-    private long done() {
+    private long endHook() {
         if (!locked.isEmpty()) {
             throw new Trap(
                     "takes PG_mte_lock without setting PG_mte_tagged: the next task to map the page waits forever");
@@ -221,7 +221,7 @@ final class TagCalls {
         return 0;
     }
 
-    private long entry(@SlotNo int at) {
+    private long swapEntry(@SlotNo int at) {
         return (long) env.geometry().swapDeviceOf(at) << 26 | env.geometry().offsetOnDevice(at);
     }
 

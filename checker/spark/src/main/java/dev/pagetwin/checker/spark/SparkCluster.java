@@ -92,7 +92,7 @@ final class SparkCluster implements SearchCluster {
         try {
             List<T> results = new ArrayList<>();
             for (byte[] answer : spark.parallelize(packed, Math.max(1, packed.size()))
-                    .map(SparkCluster::done)
+                    .map(SparkCluster::runJob)
                     .collect()) {
                 @SuppressWarnings("unchecked") // a Job<T> returns a T
                 T result = (T) object(answer);
@@ -120,7 +120,7 @@ final class SparkCluster implements SearchCluster {
         return Callbacks.open(handler);
     }
 
-    private static byte[] done(byte[] job) {
+    private static byte[] runJob(byte[] job) {
         return bytes(((Job<?>) object(job)).run());
     }
 

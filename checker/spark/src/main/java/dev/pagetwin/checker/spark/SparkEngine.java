@@ -101,14 +101,14 @@ public final class SparkEngine implements ClusterProvider {
             conf.setIfMissing("spark.driver.bindAddress", "127.0.0.1");
             // Local shuffle output is read back immediately and never crosses the network.
             conf.setIfMissing("spark.shuffle.compress", "false");
-        } else if (own().endsWith(".jar")) {
-            conf.setIfMissing("spark.jars", own());
+        } else if (ownJar().endsWith(".jar")) {
+            conf.setIfMissing("spark.jars", ownJar());
         }
         return conf;
     }
 
     /** The jar or directory containing this class. Executors need it too. */
-    private static String own() throws ClusterException {
+    private static String ownJar() throws ClusterException {
         CodeSource source = SparkEngine.class.getProtectionDomain().getCodeSource();
         if (source == null) {
             return "";

@@ -19,7 +19,7 @@ class SparkCommandsTest {
     @TempDir
     private Path temp;
 
-    private static void bad(String line, Object... args) {
+    private static void assertBadInput(String line, Object... args) {
         CliRun result = CliRun.of(args);
         assertThat(result.err()).isEqualTo("pagetwin: " + line + System.lineSeparator());
         assertThat(result.out()).isEmpty();
@@ -34,20 +34,20 @@ class SparkCommandsTest {
     }
 
     /** The output without timings. */
-    private static String plain(String out) {
+    private static String withoutTimings(String out) {
         return out.replaceAll("\"(seconds|\\w+PerSecond|bytes\\w*|subject|nanos)\": .*", "");
     }
 
     @Test
     void mastersThatCannotBeUsedAreRefusedInOneLine() throws IOException {
         String saved = temp.resolve("saved").toString();
-        bad(
+        assertBadInput(
                 "--master mesos: cannot be used, Could not parse Master URL: 'mesos'",
                 explore("--master", "mesos", "--checkpoint", saved));
-        bad(
+        assertBadInput(
                 "--master spark://127.0.0.1:1: found no server (Connection refused), expected a master",
                 explore("--master", "spark://127.0.0.1:1", "--checkpoint", saved));
-        bad(
+        assertBadInput(
                 "--master spark://127.0.0.1:1: found no --checkpoint, expected a directory that all of its nodes share, to "
                         + "recover from executor failures",
                 explore("--master", "spark://127.0.0.1:1"));
@@ -59,22 +59,22 @@ class SparkCommandsTest {
         CliRun result = CliRun.of(explore("--checkpoint", file.resolve("below")));
         assertThat(result.code()).isEqualTo(ExitCode.BAD_INPUT);
         assertThat(result.err()).startsWith("pagetwin: --checkpoint " + file).hasLineCount(1);
-        bad(
+        assertBadInput(
                 "--checkpoint nowhere://there: cannot be used, No FileSystem for scheme \"nowhere\"",
                 explore("--checkpoint", "nowhere://there"));
     }
 
     @Test
     void optionsThatSparkCannotUseAreRefused() {
-        bad("--threads: found --engine spark too, which cannot use it", explore("--threads", "3"));
-        bad("--shards: found 5000, expected at most 4096", explore("--shards", "5000"));
-        bad("--conf x: expected KEY=VALUE", explore("--conf", "x"));
-        bad(
+        assertBadInput("--threads: found --engine spark too, which cannot use it", explore("--threads", "3"));
+        assertBadInput("--shards: found 5000, expected at most 4096", explore("--shards", "5000"));
+        assertBadInput("--conf x: expected KEY=VALUE", explore("--conf", "x"));
+        assertBadInput(
                 "--engine spark: found no --steps, expected a number of them: how far a time goes depends on the machines",
                 "check",
                 "--engine",
                 "spark");
-        bad(
+        assertBadInput(
                 "--engine flink: found an unknown engine, expected local or spark",
                 "explore",
                 "--preset",
@@ -89,7 +89,7 @@ class SparkCommandsTest {
         for (int shards : new int[] {1, 3, 64}) {
             CliRun sharded = CliRun.of(explore("--json", "--shards", shards));
             assertThat(sharded.err()).isEmpty();
-            assertThat(plain(sharded.out())).isEqualTo(plain(local.out()));
+            assertThat(withoutTimings(sharded.out())).isEqualTo(withoutTimings(local.out()));
             assertThat(sharded.code()).isEqualTo(local.code());
         }
     }
@@ -155,8 +155,8 @@ class SparkCommandsTest {
         Object[] spark = new Object[args.length + 4];
         System.arraycopy(args, 0, spark, 0, args.length);
         System.arraycopy(new Object[] {"--engine", "spark", "--shards", 3}, 0, spark, args.length, 4);
-        assertThat(plain(CliRun.of(spark).out()))
-                .isEqualTo(plain(CliRun.of(args).out()))
+        assertThat(withoutTimings(CliRun.of(spark).out()))
+                .isEqualTo(withoutTimings(CliRun.of(args).out()))
                 .contains("50001");
     }
 }

@@ -63,7 +63,7 @@ class TwoWorkersTest {
         return new PairModelSource(preset, design, reference, /* symmetry= */ true, Question.ANY, Long.MAX_VALUE, bug);
     }
 
-    private static String here(ModelSource source) throws IOException {
+    private static String searchLocally(ModelSource source) throws IOException {
         return new Search(source.model(), Options.defaults()).run().toString();
     }
 
@@ -76,7 +76,7 @@ class TwoWorkersTest {
                     recipe("fork+swapoff", "unuse-forgets-restore"),
                     recipe("swap+fork", "cow-reuses-shared-page"))) {
                 SearchResult found = cluster.explore(recipe, ProgressListener.NONE);
-                assertThat(found).as(recipe.toString()).hasToString(here(recipe));
+                assertThat(found).as(recipe.toString()).hasToString(searchLocally(recipe));
                 assertThat(found.violation() != null).isEqualTo(recipe.bugId() != null);
             }
             List<Cluster.Job<Integer>> jobs = List.of(() -> 1, () -> 2, () -> 3);
@@ -100,8 +100,8 @@ class TwoWorkersTest {
         PairModelSource fails = recipe("fork+swapoff", "unuse-forgets-restore");
         for (Duration checkpointInterval : List.of(Duration.ZERO, Duration.ofHours(1))) {
             try (SearchCluster cluster = connect(checkpointInterval)) {
-                assertThat(killing(cluster, holds, Set.of(4, 10, 16))).hasToString(here(holds));
-                assertThat(killing(cluster, fails, Set.of(2, 5, 8))).hasToString(here(fails));
+                assertThat(killing(cluster, holds, Set.of(4, 10, 16))).hasToString(searchLocally(holds));
+                assertThat(killing(cluster, fails, Set.of(2, 5, 8))).hasToString(searchLocally(fails));
             }
         }
     }

@@ -47,7 +47,7 @@ class ContpteAgeTest {
         return flags.toString();
     }
 
-    private String seen() {
+    private String accessFlags() {
         StringBuilder flags = new StringBuilder();
         for (int va = 0; va < 4; va++) {
             flags.append(PteCodec.isYoung(k.view().pte(0, va)) ? "y" : "-");
@@ -67,7 +67,7 @@ class ContpteAgeTest {
         old();
         ok(k.age.touch(0, 1));
         assertThat(raw()).isEqualTo("c-cyc-c-");
-        assertThat(seen()).isEqualTo("yy--");
+        assertThat(accessFlags()).isEqualTo("yy--");
         ok(k.age.touch(0, 0));
         assertThat(raw()).as("by the translation of the block").isEqualTo("c-cyc-c-");
     }

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
-/** The designs that keep records in another way, step by step beside the reference. */
+/** Compares the designs with other stores for saved tags against the reference, step by step. */
 class StoredTagsTest {
     private static final int STEPS = 60_000;
     private static final Geometry SMALL = new Geometry(3, 6, 9, 6, 5);
@@ -43,7 +43,7 @@ class StoredTagsTest {
         }
     }
 
-    /** Counts how often the file is read where it may not be, and how many records are restored. */
+    /** Counts how often the file is read where it may not be, and how often tags are restored. */
     private static final class Watched extends MteSpilled {
         private long readsInRestores;
         private long restores;
@@ -85,6 +85,6 @@ class StoredTagsTest {
             assertThat(watched.readsInRestores).isZero();
             assertThat(watched.spilled().misses()).isZero();
         }
-        assertThat(restores).as("records were read from files and restored").isPositive();
+        assertThat(restores).as("tags were read from files and restored").isPositive();
     }
 }

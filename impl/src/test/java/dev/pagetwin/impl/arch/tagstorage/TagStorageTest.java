@@ -80,7 +80,7 @@ class TagStorageTest {
             return users;
         }
 
-        private int around(int frame) {
+        private int blockStart(int frame) {
             for (TagRegion r : geometry.regions()) {
                 if (frame >= r.tagStart() && frame < r.tagStart() + r.tagPages()) {
                     return frame - (frame - r.tagStart()) % r.block();
@@ -94,13 +94,13 @@ class TagStorageTest {
         }
 
         private boolean unavailableForData(int frame) {
-            int block = around(frame);
+            int block = blockStart(frame);
             return block >= 0 && (claimed(block) || !users(block).isEmpty());
         }
 
         private boolean empty(int block) {
             return IntStream.range(0, geometry.frames())
-                    .filter(i -> around(i) == block)
+                    .filter(i -> blockStart(i) == block)
                     .allMatch(i -> frames.free(Ids.pfn(i)));
         }
 
@@ -206,11 +206,11 @@ class TagStorageTest {
                         .isEqualTo(reserved.contains(i));
                 assertThat(storage.hasStorage(Ids.pfn(i))).isEqualTo(reserved.contains(i));
                 assertThat(storage.taggable(Ids.pfn(i))).isEqualTo(block(i) >= 0);
-                assertThat(storage.around(Ids.pfn(i))).isEqualTo(around(i) < 0 ? Ids.NO_PFN : around(i));
+                assertThat(storage.around(Ids.pfn(i))).isEqualTo(blockStart(i) < 0 ? Ids.NO_PFN : blockStart(i));
                 assertThat(storage.unavailableForData(Ids.pfn(i), /* anyTaggedVma= */ false))
                         .as("frame %d withheld", i)
                         .isEqualTo(unavailableForData(i));
-                if (around(i) == i) {
+                if (blockStart(i) == i) {
                     assertThat(storage.users(Ids.pfn(i))).as("block %d", i).isEqualTo(users(i).size());
                     assertThat(storage.empty(Ids.pfn(i))).isEqualTo(empty(i));
                 }

@@ -207,7 +207,7 @@ final class BareSide implements Side {
         int number = number(entry);
         if ((entry & SWAPPED) != 0) {
             return "swap" + ((entry & SOLE) != 0 ? " exclusive" : "") + " users=1 data=" + slotData[number] + " tags="
-                    + ((slots[number] & SAVED_TAGS) != 0 ? shown(savedTags, number) : "none");
+                    + ((slots[number] & SAVED_TAGS) != 0 ? formatTags(savedTags, number) : "none");
         }
         if ((entry & PRESENT) != 0) {
             long page = pages[number];
@@ -215,12 +215,12 @@ final class BareSide implements Side {
             return ((entry & WRITABLE) != 0 ? "rw" : "ro") + ((entry & TAGGED) != 0 ? " tagged" : "")
                     + ((entry & DIRTY) != 0 ? " dirty" : "") + " refs=" + users + " maps=" + users + " data="
                     + (int) page + ((page & EXCLUSIVE) != 0 ? " exclusive" : "") + " tags="
-                    + ((page & HAS_TAGS) != 0 ? shown(tags, number) : "none");
+                    + ((page & HAS_TAGS) != 0 ? formatTags(tags, number) : "none");
         }
         return "none";
     }
 
-    private static String shown(long[] words, int number) {
+    private static String formatTags(long[] words, int number) {
         byte[] tags = new byte[Region1G.GRANULES];
         for (int granule = 0; granule < tags.length; granule++) {
             tags[granule] = (byte) (words[number * TAG_WORDS + granule / 16] >>> granule % 16 * 4 & 15);

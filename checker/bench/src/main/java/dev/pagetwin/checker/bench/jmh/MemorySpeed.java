@@ -47,6 +47,7 @@ final class MemorySpeed {
             }
             best = Math.min(best, (System.nanoTime() - startNanos) / (double) reads);
         }
+        // Use the result, or the JIT compiler would drop the loads.
         if (at < 0) {
             throw new IllegalStateException();
         }

@@ -172,19 +172,20 @@ final class SpecSide implements Side {
         if (entry instanceof Pte.Swap swap) {
             Page expected = machine.slot(swap.slot()).expected();
             return "swap" + (swap.exclusive() ? " exclusive" : "") + " users=" + machine.users(swap.slot()) + " data="
-                    + expected.data() + " tags=" + (expected.tagged() ? shown(expected.tags()) : "none");
+                    + expected.data() + " tags=" + (expected.tagged() ? formatTags(expected.tags()) : "none");
         }
         if (entry instanceof Pte.Present present) {
             Page page = machine.page(present.page());
             return (present.prot() == Prot.RW ? "rw" : "ro") + (present.tagged() ? " tagged" : "")
                     + (present.dirty() ? " dirty" : "") + " refs=" + machine.references(present.page()) + " maps="
                     + machine.mappings(present.page()) + " data=" + page.data()
-                    + (page.exclusive() ? " exclusive" : "") + " tags=" + (page.tagged() ? shown(page.tags()) : "none");
+                    + (page.exclusive() ? " exclusive" : "") + " tags="
+                    + (page.tagged() ? formatTags(page.tags()) : "none");
         }
         return "none";
     }
 
-    private static String shown(Tags tags) {
+    private static String formatTags(Tags tags) {
         byte[] values = new byte[tags.granules()];
         for (int i = 0; i < values.length; i++) {
             values[i] = (byte) tags.get(i);

@@ -151,7 +151,7 @@ interface MutantCheck {
         for (int i = 0; i < STATES; i++) {
             if (i % REJECTING == 0) {
                 Snapshot now = earlier == null ? null : kernel.snapshot();
-                if (earlier != null && now != null && !goes(kernel, earlier, now)
+                if (earlier != null && now != null && !canRestore(kernel, earlier, now)
                         || !rejects(judge, machine, alphabet, random)) {
                     return Killer.LOCKSTEP;
                 }
@@ -175,7 +175,7 @@ interface MutantCheck {
     }
 
     /** Whether the implementation can restore an earlier snapshot and then the current one. */
-    private static boolean goes(Kernel kernel, Snapshot earlier, Snapshot now) {
+    private static boolean canRestore(Kernel kernel, Snapshot earlier, Snapshot now) {
         kernel.restore(earlier);
         boolean isAtEarlier = kernel.isAt(earlier);
         kernel.restore(now);

@@ -80,8 +80,8 @@ public abstract class Command implements Callable<Integer> {
     }
 
     /** Writes a counterexample. On error, prints it instead and reports the error at exit. */
-    public boolean wrote(Path file, Counterexample cex, boolean json) {
-        boolean written = root().wrote(() -> CexFiles.write(file, cex));
+    public boolean tryWrite(Path file, Counterexample cex, boolean json) {
+        boolean written = root().tryWrite(() -> CexFiles.write(file, cex));
         if (!written && !json) {
             out().println(Counterexamples.print(cex));
         }

@@ -122,7 +122,7 @@ public final class Converters {
     }
 
     /** Parses the value of {@code --compare}. */
-    public static final class What implements ITypeConverter<Compare> {
+    public static final class Comparison implements ITypeConverter<Compare> {
         /** @throws TypeConversionException if the text names no comparison */
         @Override
         public Compare convert(String text) {

@@ -52,7 +52,7 @@ public final class Interrupt implements Stop {
                     new Class<?>[] {handler},
                     (proxy, method, arguments) -> switch (method.getName()) {
                         case "handle" -> {
-                            arrived((int) Objects.requireNonNull(
+                            onSignal((int) Objects.requireNonNull(
                                     signal.getMethod("getNumber").invoke(arguments[0])));
                             yield null;
                         }
@@ -69,7 +69,7 @@ public final class Interrupt implements Stop {
         }
     }
 
-    private synchronized void arrived(int number) {
+    private synchronized void onSignal(int number) {
         if (requested) {
             System.exit(BY_SIGNAL + number);
         }

@@ -62,7 +62,7 @@ public final class Pagetwin implements Callable<Integer> {
     }
 
     /** Runs a file write and returns whether it succeeded. An error is reported at exit. */
-    public boolean wrote(Runnable writer) {
+    public boolean tryWrite(Runnable writer) {
         try {
             writer.run();
             return true;

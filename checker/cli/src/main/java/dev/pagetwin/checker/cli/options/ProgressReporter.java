@@ -112,7 +112,7 @@ public abstract class ProgressReporter implements Progress, AutoCloseable {
         public void at(String activity, long done, long total) {
             ProgressBar shown = bar;
             if (shown == null) {
-                shown = begun();
+                shown = startBar();
                 bar = shown;
             }
             shown.maxHint(100);
@@ -120,7 +120,7 @@ public abstract class ProgressReporter implements Progress, AutoCloseable {
             shown.setExtraMessage(" " + activity);
         }
 
-        private ProgressBar begun() {
+        private ProgressBar startBar() {
             return new ProgressBarBuilder()
                     .setTaskName(work)
                     .setInitialMax(100)

@@ -106,7 +106,7 @@ public final class Reports {
         }
         RunReport report = new RunReport(name, context.stop().requested() ? result.interrupted() : result);
         write(report, context);
-        record(command, result, context);
+        recordBaseline(command, result, context);
         print(command, report);
         int code = report.result().verdict().exitCode();
         // git bisect would take exit code 2 for a bad commit.
@@ -148,7 +148,7 @@ public final class Reports {
         }
     }
 
-    private void record(Command command, RunResult result, RunContext context) {
+    private void recordBaseline(Command command, RunResult result, RunContext context) {
         Path file = baseline;
         if (file != null
                 && context.baseline().recording()

@@ -106,7 +106,7 @@ public record ExhaustiveCheck(
                 last -> RunPages.of(report, Failures.link(cex), throughput).html(last));
     }
 
-    private List<Preset> asked() {
+    private List<Preset> selectedPresets() {
         if (presets.isEmpty()) {
             return wanted == null ? Presets.exhaustible() : List.of(Presets.get(wanted.preset()));
         }
@@ -115,7 +115,7 @@ public record ExhaustiveCheck(
 
     private List<Question> questions() {
         List<Question> questions = new ArrayList<>();
-        for (Preset preset : DesignPresets.applying(asked(), design)) {
+        for (Preset preset : DesignPresets.applying(selectedPresets(), design)) {
             Preset fitting = wanted == null
                     ? DesignPresets.forExhaustiveSearch(preset, design)
                     : DesignPresets.fitting(preset, design);
@@ -161,7 +161,7 @@ public record ExhaustiveCheck(
 
     private List<String> notes(List<Question> questions, List<ExplorationResult> rows) {
         List<String> notes = new ArrayList<>(symmetryNotes(questions));
-        notes.addAll(DesignPresets.notes(asked(), design));
+        notes.addAll(DesignPresets.notes(selectedPresets(), design));
         long differing = rows.stream().mapToLong(ExplorationResult::differing).sum();
         if (differing > 0) {
             notes.add("chooses otherwise than the reference in " + Phrases.count(differing, "transition")

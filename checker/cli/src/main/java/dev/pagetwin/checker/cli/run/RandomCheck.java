@@ -175,7 +175,8 @@ public final class RandomCheck {
             throughput.at("all presets", search.coverage().steps());
             context.progress().at(activity, n, total);
         };
-        RandomSearch.Found found = steps == null ? search.time(left(), progress) : search.steps(steps, progress);
+        RandomSearch.Found found =
+                steps == null ? search.time(remainingTime(), progress) : search.steps(steps, progress);
         extraSteps = search.extraSteps();
         known.forEach(signature -> tests.add(TestResult.of("random test", Verdict.FAIL, signature)
                 .withSignature(signature)
@@ -213,7 +214,7 @@ public final class RandomCheck {
     }
 
     /** The remaining time, but at least half of the budget. */
-    private Duration left() {
+    private Duration remainingTime() {
         Duration budget = time();
         Duration left = budget.minusNanos(System.nanoTime() - startNanos);
         Duration half = budget.dividedBy(2);

@@ -53,12 +53,12 @@ final class Replays {
                 break;
             }
             context.progress().at(String.valueOf(file.getFileName()), replays.tests.size(), files.size());
-            replays.tests.add(replays.one(file));
+            replays.tests.add(replays.replayFile(file));
         }
         return replays;
     }
 
-    private TestResult one(Path path) {
+    private TestResult replayFile(Path path) {
         try {
             CexFiles.Input input = CexFiles.input(path);
             if (KernelMail.find(input.name(), input.bytes()) != null) {

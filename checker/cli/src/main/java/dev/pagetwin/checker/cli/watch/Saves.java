@@ -53,7 +53,7 @@ final class Saves implements AutoCloseable {
 
     /** Takes the files as they are now for unchanged. */
     void start() {
-        answered = look();
+        answered = stampFiles();
     }
 
     /** All tests as of the last save, with the litmus tests of a directory in its place. */
@@ -72,7 +72,7 @@ final class Saves implements AutoCloseable {
             kernelFiles.addAll(sources);
             Stamps earlier = latest;
             if (!events.take().isEmpty()) {
-                latest = look();
+                latest = stampFiles();
             }
             boolean quiet = sources.isEmpty() && latest.equals(earlier);
             if (quiet && !(kernelFiles.isEmpty() && latest.equals(answered))) {
@@ -100,7 +100,7 @@ final class Saves implements AutoCloseable {
     }
 
     /** Stamps all files, and watches the directories that they are in by now. */
-    private Stamps look() {
+    private Stamps stampFiles() {
         Map<Path, String> tests = new LinkedHashMap<>();
         for (Path argument : inputs.tests()) {
             for (Path test : testsOf(CexFiles.named(argument))) {

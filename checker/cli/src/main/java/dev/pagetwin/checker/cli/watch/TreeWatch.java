@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
 final class TreeWatch implements AutoCloseable {
     /** The paths that a build may read. A list of what to ignore would miss some report, whose every writing would start a run. */
     private static final Pattern SOURCE = Pattern.compile(".*\\.([chS]|rs|lds|tbl|sh|awk|pl|bc|asn1|mk|uc)|.*_shipped"
-            + "|(.*/)?(Makefile|Kbuild|Kconfig|localversion)[^/]*" + "|(scripts|arch/arm64/tools)/(.*/)?[a-z][^/.]*");
+            + "|(.*/)?(Makefile|Kbuild|Kconfig|localversion)[^/]*|(scripts|arch/arm64/tools)/(.*/)?[a-z][^/.]*");
 
     private final Path tree;
     private final DirectoryEvents events = new DirectoryEvents();

@@ -72,7 +72,7 @@ public final class Watch {
 
     private Saves.@Nullable Saved await(Saves saves) {
         if (!command.stop().requested()) {
-            say("watch: waiting for a save; Ctrl-C ends");
+            printLine("watch: waiting for a save; Ctrl-C ends");
         }
         return saves.await(command.stop());
     }
@@ -87,13 +87,13 @@ public final class Watch {
         List<Path> overdue = allTests.stream()
                 .filter(test -> unanswered.contains(test) && !tests.contains(test))
                 .toList();
-        say("");
+        printLine("");
         if (!overdue.isEmpty()) {
-            say("watch: " + brief(overdue) + " had no result yet");
+            printLine("watch: " + brief(overdue) + " had no result yet");
             run(overdue, overdue);
         }
         if (!tests.isEmpty() && !command.stop().requested()) {
-            say("watch: " + brief(newKernel ? saved.kernelFiles() : tests) + " changed");
+            printLine("watch: " + brief(newKernel ? saved.kernelFiles() : tests) + " changed");
             run(tests, tests);
         }
     }
@@ -111,7 +111,7 @@ public final class Watch {
             unanswered.addAll(tests);
         }
         command.out().flush();
-        errors.forEach(error -> say("pagetwin: " + error));
+        errors.forEach(error -> printLine("pagetwin: " + error));
         errors.clear();
     }
 
@@ -119,7 +119,7 @@ public final class Watch {
         return files.iterator().next() + (files.size() == 1 ? "" : " and " + (files.size() - 1) + " more");
     }
 
-    private void say(String line) {
+    private void printLine(String line) {
         command.err().println(Output.oneLine(line));
         command.err().flush();
     }

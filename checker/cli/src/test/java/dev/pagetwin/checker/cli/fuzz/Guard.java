@@ -4,7 +4,7 @@ import com.sun.management.ThreadMXBean;
 import java.lang.management.ManagementFactory;
 import java.util.Locale;
 
-/** Hands inputs to a target, and holds it to what no input may cost. Counts what came of them. */
+/** Runs inputs on a target, enforces the limits on time and memory, and counts the results. */
 final class Guard {
     /** The most time of the processor that an input may take: all of them are small. */
     static final long MAX_MILLIS = 2_000;

@@ -64,7 +64,7 @@ final class Mutator {
             case 4 -> joined(before, new byte[] {TELLING[random.nextInt(TELLING.length)]}, range, after);
             case 5 -> joined(before, new byte[] {(byte) random.nextInt(256)}, after);
             case 6 -> number(bytes);
-            case 7 -> joined(before, other(), after);
+            case 7 -> joined(before, sliceOfAnotherSeed(), after);
             default -> lines(bytes);
         };
     }
@@ -78,7 +78,7 @@ final class Mutator {
     }
 
     /** A piece of another seed. */
-    private byte[] other() {
+    private byte[] sliceOfAnotherSeed() {
         byte[] from = seed();
         int at = random.nextInt(from.length + 1);
         return Arrays.copyOfRange(from, at, Math.min(from.length, at + random.nextInt(64)));

@@ -41,7 +41,7 @@ public final class Directories {
      *
      * @throws SetupException if the work or the move fails with an I/O error
      */
-    public static void whole(Path directory, Work work) {
+    public static void replaceAtomically(Path directory, Work work) {
         Path parent = parent(directory);
         try {
             Files.createDirectories(parent);
@@ -70,7 +70,7 @@ public final class Directories {
         }
     }
 
-    /** Lists the temporary directories of {@link #whole} in a parent directory. A killed process leaves them there. */
+    /** Lists the temporary directories of {@link #replaceAtomically} in a parent directory. A killed process leaves them there. */
     public static List<Path> unfinished(Path parent) {
         String[] names = parent.toFile().list();
         if (names == null) {
@@ -87,7 +87,7 @@ public final class Directories {
      *
      * @throws SetupException if the directory cannot be created or deleted, or the work fails with an I/O error
      */
-    public static void beside(Path scratch, Work work) {
+    public static void withTemporary(Path scratch, Work work) {
         try {
             Files.createDirectories(scratch);
             Path temporary = Files.createTempDirectory(scratch, "work-");

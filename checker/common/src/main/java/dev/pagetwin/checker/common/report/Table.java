@@ -64,8 +64,9 @@ public final class Table {
             if (from > 1) {
                 lines.add("");
             }
-            folded(headings.stream().map(Table::bare).toList(), widths).forEach(line -> lines.add(paint.strong(line)));
-            rows.forEach(row -> lines.addAll(folded(row, widths)));
+            wrapCells(headings.stream().map(Table::bare).toList(), widths)
+                    .forEach(line -> lines.add(paint.strong(line)));
+            rows.forEach(row -> lines.addAll(wrapCells(row, widths)));
         } while (next < headings.size());
         return lines;
     }
@@ -98,7 +99,7 @@ public final class Table {
     }
 
     /** Formats one row, omitting columns of width 0. */
-    private List<String> folded(List<String> cells, int[] widths) {
+    private List<String> wrapCells(List<String> cells, int[] widths) {
         List<List<String>> parts = new ArrayList<>();
         for (int i = 0; i < widths.length; i++) {
             parts.add(widths[i] == 0 ? List.of() : fold(cells.get(i), widths[i], i == 0 ? INDENT : ""));

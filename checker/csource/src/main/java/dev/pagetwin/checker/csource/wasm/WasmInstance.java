@@ -66,7 +66,7 @@ public final class WasmInstance {
             WasmModule code, int pages, Map<String, ImportHandler> answers, Function<MemoryLimits, Memory> memory) {
         this.code = code;
         List<ImportFunction> host = new ArrayList<>();
-        for (WasmModule.Import imported : code.asked()) {
+        for (WasmModule.Import imported : code.imports()) {
             ImportHandler answer = answers.getOrDefault(imported.name(), UNKNOWN);
             boolean returns = !imported.type().returns().isEmpty();
             host.add(new HostFunction(imported.module(), imported.name(), imported.type(), (caller, arguments) -> {

@@ -51,7 +51,7 @@ public final class WasmModule {
     /** An imported function. */
     record Import(String module, String name, FunctionType type) {}
 
-    List<Import> asked() {
+    List<Import> imports() {
         List<Import> asked = new ArrayList<>();
         for (int i = 0; i < module.importSection().importCount(); i++) {
             if (module.importSection().getImport(i) instanceof FunctionImport imported) {
@@ -64,7 +64,7 @@ public final class WasmModule {
 
     /** The names of the imported functions. */
     public List<String> calls() {
-        return asked().stream().map(Import::name).toList();
+        return imports().stream().map(Import::name).toList();
     }
 
     /** Whether the module exports something of this name. */

@@ -27,7 +27,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param kernel the kernel's release
  * @param pageSize in bytes
- * @param replay the command that runs it again; it is built anew from its options, so that it is safe to paste
+ * @param replay the command that runs it again; it is rebuilt from its options, so that it is safe to paste
  */
 public record KernelCex(String kernel, int pageSize, String replay, Finding finding) {
     private static final String MAGIC = "cex syscalls 1";

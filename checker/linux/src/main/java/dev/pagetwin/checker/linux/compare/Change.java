@@ -55,7 +55,7 @@ public record Change(
                 ProgramSlice.through(race.observed(), race.first()),
                 counterexample(race.observed(), race.first(), shown),
                 List.of(),
-                others(differences, shown));
+                otherObservables(differences, shown));
     }
 
     private static Finding counterexample(Program whole, int call, Difference shown) {
@@ -64,7 +64,7 @@ public record Change(
                 whole, new Failure(Failure.Kind.CHANGE, shown.observable().toString(), call, message, "", null, 0));
     }
 
-    private static SortedSet<String> others(List<Difference> differences, Difference shown) {
+    private static SortedSet<String> otherObservables(List<Difference> differences, Difference shown) {
         SortedSet<String> others = new TreeSet<>();
         differences.forEach(difference -> others.add(difference.observable().name()));
         others.remove(shown.observable().name());
@@ -108,7 +108,12 @@ public record Change(
         Finding counterexample = counterexample(
                 Visit.compared(example.space(kernel)), example.program().calls().size(), shown);
         return new Change(
-                shown, example.after(), example.program(), counterexample, members, others(differences, shown));
+                shown,
+                example.after(),
+                example.program(),
+                counterexample,
+                members,
+                otherObservables(differences, shown));
     }
 
     /** The first difference in an observable of this name. */

@@ -40,7 +40,7 @@ public record Comparison(List<Change> changes, List<CostChange> costs, int timed
                 Runner base = new Runner(unpatched)) {
             Comparer comparer =
                     new Comparer(corpus, patched, base, new Worker(corpus.kernels(), stop), stop, new ArrayList<>());
-            compareDue(corpus, comparer);
+            comparePending(corpus, comparer);
             List<Transition> transitions = corpus.transitions();
             ChangeGrouping grouping = new ChangeGrouping(comparer, transitions);
             List<Change> changes = grouping.group();
@@ -54,17 +54,17 @@ public record Comparison(List<Change> changes, List<CostChange> costs, int timed
     }
 
     /** Whether a transition has differed in a page state, and was not compared in full. */
-    public static boolean isDue(Transition transition) {
+    public static boolean needsComparison(Transition transition) {
         return transition.reach().differs() && transition.result() == Transition.Result.PASSED;
     }
 
     /** Compares one such transition for each type of call on each path through the patch. */
-    private static void compareDue(Corpus corpus, Comparer comparer) {
+    private static void comparePending(Corpus corpus, Comparer comparer) {
         Set<CallOnPath> compared = new HashSet<>();
         for (Transition transition : corpus.transitions()) {
             CallOnPath kind =
                     new CallOnPath(transition.reach().path(), transition.move().type());
-            if (compared.size() < LATE_COMPARISONS && isDue(transition) && compared.add(kind)) {
+            if (compared.size() < LATE_COMPARISONS && needsComparison(transition) && compared.add(kind)) {
                 corpus.add(comparer.compare(transition.from(), transition.move()));
             }
         }

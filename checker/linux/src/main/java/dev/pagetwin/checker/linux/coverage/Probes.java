@@ -68,7 +68,7 @@ final class Probes {
             return ambiguous(file, unit) ? Probe.AMBIGUOUS : uses(file, unit);
         }
         if (unit.is(Kind.SIGNATURE)) {
-            return entry(file, function);
+            return entryProbe(file, function);
         }
         boolean introducesNext = unit.is(Kind.LABEL) || unit.words().equals(List.of("else"));
         return neighbour(
@@ -97,11 +97,11 @@ final class Probes {
     /** The whole function that has this line. */
     Probe function(SourceFile file, int line) {
         return Probe.any(
-                file.on(line, Integer.MAX_VALUE).limit(1).mapToObj(index -> entry(file, file.function(index))));
+                file.on(line, Integer.MAX_VALUE).limit(1).mapToObj(index -> entryProbe(file, file.function(index))));
     }
 
     /** A function that was folded into its callers counts by them. */
-    private Probe entry(SourceFile file, List<Unit> function) {
+    private Probe entryProbe(SourceFile file, List<Unit> function) {
         if (function.isEmpty()) {
             return Probe.OPTIMISED;
         }
@@ -219,7 +219,7 @@ final class Probes {
         for (int i = index - 1; i >= 0; i--) {
             Unit unit = units.get(i);
             if (unit.is(Kind.SIGNATURE) && conditionals(file).builtWith(line, unit.first())) {
-                return entry(file, file.function(i));
+                return entryProbe(file, file.function(i));
             }
             if (endsStraightLine(unit, depth) || !deletion && unit.jumps()) {
                 break;

@@ -249,7 +249,7 @@ public final class Stacks {
         Map<Long, List<Source>> sources = new HashMap<>();
         if (!words.isEmpty()) {
             // The sandbox takes at most 9,000 arguments.
-            Directories.beside(build.directory(), scratch -> {
+            Directories.withTemporary(build.directory(), scratch -> {
                 Path list = Files.write(scratch.resolve("addresses"), words);
                 parseSources(run("addr2line", List.of("@" + list, "-a", "-f", "-i", "-p", "-e")), sources);
             });

@@ -34,7 +34,7 @@ public record DebugInfo(Build kernel, Path directory) {
             throw new Unsupported("--gdb: the compiler makes other code with -g, so gdb would show wrong values;"
                     + " name fewer files with --debug-info");
         }
-        Directories.whole(directory, to -> {
+        Directories.replaceAtomically(directory, to -> {
             for (String path : kernel.inputs()) {
                 if (sources.files().containsKey(path)) {
                     Path file = to.resolve("source").resolve(path);

@@ -32,7 +32,7 @@ final class HostTools {
      */
     static Sandbox addTo(Sandbox sandbox, Path scratch) {
         Sandbox withTools = visibleIn(sandbox);
-        Directories.beside(scratch, directory -> {
+        Directories.withTemporary(scratch, directory -> {
             Subprocess.Result result = new Subprocess(
                             withTools.writing(directory).wrap(List.of("sh", "-ec", TRIAL)))
                     .in(directory)

@@ -67,7 +67,7 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
         try (BuildCache builds = new BuildCache(setup.cache().root())) {
             Path scratch = builds.use(BuildCache.Kind.TRASH, "programs");
             if (program.tree() != null || program.file().toString().endsWith(".c")) {
-                Directories.beside(scratch, work -> archive.file(path, compile(program, builds, work)));
+                Directories.withTemporary(scratch, work -> archive.file(path, compile(program, builds, work)));
             } else {
                 archive.file(path, Files.readAllBytes(program.file()));
                 addLibraries(program.file(), program.file().toRealPath(), archive, new HashSet<>());
@@ -145,7 +145,7 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
         }
         Path headers = builds.result(Digest.of(key.toString()));
         if (!Files.exists(headers)) {
-            Directories.beside(Directories.parent(headers), work -> {
+            Directories.withTemporary(Directories.parent(headers), work -> {
                 copy(tree, FOR_HEADERS, work);
                 Path installed = step(work, headers, "headers", List.of("make headers"));
                 // Another run may have been faster.

@@ -62,7 +62,7 @@ record ClaimParser(Map<String, List<String>> variables, List<String> labels, Lis
     }
 
     /** Parses a word of a {@code show} line, such as {@code 5:order,cont}. Throws {@link BadInput} at a mistake. */
-    List<Fact> shown(LitmusWord word) {
+    List<Fact> parseShow(LitmusWord word) {
         String[] sides = word.text().split(":", 2);
         word.expect(sides.length == 2, "CALL:FACT such as 5:faults or 5:order,cont");
         return Stream.of(sides[1].split(",", -1))
@@ -105,8 +105,8 @@ record ClaimParser(Map<String, List<String>> variables, List<String> labels, Lis
     }
 
     private List<String> values(LitmusWord word, Fact fact, Claim.Relation relation, String operand) {
-        List<String> values = word.parse(
-                () -> Ranges.expand(Sizes.each(operand, fact.type() == Fact.Type.ORDER ? sizes::order : sizes::pages)));
+        List<String> values = word.parse(() ->
+                Ranges.expand(Sizes.mapValues(operand, fact.type() == Fact.Type.ORDER ? sizes::order : sizes::pages)));
         if (relation == Claim.Relation.EQUAL) {
             word.expect(
                     fact.type().allows(values), fact.name() + "=" + fact.type().expected());

@@ -56,7 +56,7 @@ final class LitmusParser {
         List<String> callTexts =
                 calls.stream().map(call -> LitmusWord.join(call).text()).toList();
         List<Fact> shown = shownWords.stream()
-                .flatMap(word -> claimParser.shown(word).stream())
+                .flatMap(word -> claimParser.parseShow(word).stream())
                 .toList();
         List<Litmus.Case> asking = cases.stream()
                 .map(testCase -> testCase.withFacts(NamedFacts.of(testCase, shown, claims)))

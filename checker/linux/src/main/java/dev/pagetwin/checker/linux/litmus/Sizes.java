@@ -71,12 +71,12 @@ record Sizes(int pageSize) {
     /** Returns a list such as {@code 1,cont..2*cont} with numbers at the ends of its ranges. */
     String withNumericRanges(String list) {
         return Stream.of(list.split(",", -1))
-                .map(part -> part.contains("..") ? each(part, this::pages) : part)
+                .map(part -> part.contains("..") ? mapValues(part, this::pages) : part)
                 .collect(Collectors.joining(","));
     }
 
     /** Applies {@link #pages} or {@link #order} to each value of a list, and to each end of its ranges. */
-    static String each(String list, UnaryOperator<String> compute) {
+    static String mapValues(String list, UnaryOperator<String> compute) {
         return Pattern.compile("[^,.]+")
                 .matcher(list)
                 .replaceAll(value -> Matcher.quoteReplacement(compute.apply(value.group())));

@@ -96,7 +96,11 @@ public final class BreachReport {
     private String detail() {
         Stored store = breach.store();
         addEventBeforeStore(text(store.was()));
-        event(store, describe(store), text(store.now()) + "; was " + text(store.was()), both(store.was(), store.now()));
+        event(
+                store,
+                describe(store),
+                text(store.now()) + "; was " + text(store.was()),
+                describeBoth(store.was(), store.now()));
         if (breach.other() != store) {
             addEventsAfterStore(store);
         }
@@ -118,7 +122,7 @@ public final class BreachReport {
         MmuEvent other = breach.other();
         Breach.Shortfall shortfall = breach.shortfall();
         String table = text(store.now());
-        String staleTlb = both(store.was(), store.now());
+        String staleTlb = describeBoth(store.was(), store.now());
         if (shortfall != null) {
             Invalidated flush = breach.flush();
             event(flush, describe(shortfall, flush), table, staleTlb);
@@ -128,7 +132,7 @@ public final class BreachReport {
                     second,
                     describe(second),
                     text(second.now()),
-                    both(shortfall == null ? null : store.was(), second.now()));
+                    describeBoth(shortfall == null ? null : store.was(), second.now()));
         } else if (breach.rule() != MmuRule.BARRIER_AFTER_TAGS && other instanceof TagsFilled tags) {
             event(tags, "the tags of frame " + hex(tags.frame()) + " are written", table, table);
         } else if (shortfall != null) {
@@ -211,7 +215,7 @@ public final class BreachReport {
     }
 
     /** Describes a TLB that may hold an old entry beside the present one. */
-    private static String both(@Nullable Descriptor old, @Nullable Descriptor now) {
+    private static String describeBoth(@Nullable Descriptor old, @Nullable Descriptor now) {
         if (old == null) {
             return text(now);
         }

@@ -27,7 +27,7 @@ final class Damage {
      */
     static KernelCex visible(KernelCex cex, Runner runner) throws NoShortForm {
         Failure failure = cex.finding().failure();
-        if (failure.mismatch() != null || ParentCheck.sees(failure)) {
+        if (failure.mismatch() != null || ParentCheck.canDetect(failure)) {
             return cex;
         }
         // A race has no short form, whatever follows it.

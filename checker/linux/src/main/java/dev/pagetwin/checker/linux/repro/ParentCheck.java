@@ -13,7 +13,7 @@ final class ParentCheck {
 
     private ParentCheck() {}
 
-    static boolean sees(Failure failure) {
+    static boolean canDetect(Failure failure) {
         return failure.source() == Failure.Source.CRASH || failure.source() == Failure.Source.LEAK;
     }
 

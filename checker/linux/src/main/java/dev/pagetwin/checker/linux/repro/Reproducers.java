@@ -115,7 +115,7 @@ public record Reproducers(ProgramBuilder builder, VmConfig patched, VmConfig bas
 
     byte[] compile(String name, String source, List<String> arguments) {
         ByteArrayOutputStream archive = new ByteArrayOutputStream();
-        Directories.beside(
+        Directories.withTemporary(
                 Directories.parent(patched.initramfs()),
                 work -> archive.write(builder.build(
                         new UserProgram(Files.writeString(work.resolve(name), source), arguments, null))));
@@ -129,7 +129,7 @@ public record Reproducers(ProgramBuilder builder, VmConfig patched, VmConfig bas
     String run(VmConfig kernel, byte[] archive, Call setup) {
         builder.progress().at("confirming the C reproducer", 0, 0);
         StringBuilder output = new StringBuilder();
-        Directories.beside(Directories.parent(kernel.initramfs()), work -> {
+        Directories.withTemporary(Directories.parent(kernel.initramfs()), work -> {
             Path initramfs = ProgramBuilder.initramfs(kernel, archive, work);
             try (Runner runner = new Runner(kernel.enlarged(initramfs, 0))) {
                 runner.run(selectSwap(setup));

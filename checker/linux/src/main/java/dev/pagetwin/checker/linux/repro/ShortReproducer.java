@@ -69,11 +69,11 @@ record ShortReproducer(String source, List<String> arguments) {
             summary += " It fails by never ending.";
         }
         String usage = "cc -o repro FILE.c && ./repro " + String.join(" ", arguments);
-        return comment(Stream.concat(Stream.of(summary, usage), marked(helpers, "-- ")));
+        return comment(Stream.concat(Stream.of(summary, usage), linesMarked(helpers, "-- ")));
     }
 
     private static String includes(String helpers) {
-        return marked(helpers, "#include ")
+        return linesMarked(helpers, "#include ")
                 .distinct()
                 .sorted()
                 .map(file -> "#include " + file + "\n")
@@ -83,7 +83,8 @@ record ShortReproducer(String source, List<String> arguments) {
     /** Returns {@code main()}, which starts with the statements that the helpers ask for. */
     private static String mainFunction(
             String helpers, List<String> parent, List<String> statements, boolean takesArguments) {
-        String body = Stream.of(marked(helpers, "-> "), parent.stream(), marked(helpers, "=> "), statements.stream())
+        String body = Stream.of(
+                        linesMarked(helpers, "-> "), parent.stream(), linesMarked(helpers, "=> "), statements.stream())
                 .flatMap(lines -> lines)
                 .map(line -> wrap("\t" + line).stripTrailing() + "\n")
                 .collect(Collectors.joining());
@@ -113,7 +114,7 @@ record ShortReproducer(String source, List<String> arguments) {
     }
 
     /** Returns the rest of each line that starts with a mark. */
-    private static Stream<String> marked(String text, String mark) {
+    private static Stream<String> linesMarked(String text, String mark) {
         return text.lines().filter(line -> line.startsWith(mark)).map(line -> line.substring(mark.length()));
     }
 

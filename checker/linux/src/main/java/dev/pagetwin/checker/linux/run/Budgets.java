@@ -47,15 +47,15 @@ record Budgets(Budget given, Set<Purpose> planned) {
 
     /** The first search asks for the base's index only after it has found nothing without. */
     KernelSearch.Indexing firstIndex() {
-        return new KernelSearch.Indexing(whole().forIndex(), whole().beforeIndex());
+        return new KernelSearch.Indexing(totalBudget().forIndex(), totalBudget().beforeIndex());
     }
 
     /** The budget of the base's index is the same for all searches and all series, so that they share one index. */
     KernelSearch.Indexing index() {
-        return new KernelSearch.Indexing(whole().forIndex(), 0);
+        return new KernelSearch.Indexing(totalBudget().forIndex(), 0);
     }
 
-    private SearchBudget whole() {
+    private SearchBudget totalBudget() {
         Long steps = given.steps();
         return steps == null ? SearchBudget.FOR_PATCH : SearchBudget.of(steps);
     }

@@ -34,7 +34,7 @@ public record CompiledProgram(String name, byte[] archive, boolean inBase) {
         BitSet ranOnBase = new BitSet();
         VmConfig vm = run.target().vm();
         VmConfig baseVm = run.target().base();
-        Directories.beside(Directories.parent(vm.initramfs()), work -> {
+        Directories.withTemporary(Directories.parent(vm.initramfs()), work -> {
             Path initramfs = ProgramBuilder.initramfs(vm, archive, work);
             try (Runner tested = new Runner(guest(vm, initramfs));
                     Runner base = new Runner(guest(baseVm == null ? vm : baseVm, initramfs))) {

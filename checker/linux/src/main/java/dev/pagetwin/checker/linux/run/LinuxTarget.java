@@ -111,8 +111,10 @@ public record LinuxTarget(Request request, Setup setup, SearchSettings search, L
 
     @Override
     public RunResult replay(List<Path> files, DebugRequest debug, RunContext context) {
-        List<KernelInput> inputs =
-                files.stream().map(this::notThePatch).map(KernelInputs::read).toList();
+        List<KernelInput> inputs = files.stream()
+                .map(this::requireSeparateInput)
+                .map(KernelInputs::read)
+                .toList();
         debug.check(inputs);
         return run(context, run -> run.replay(inputs, debug).listed());
     }
@@ -120,11 +122,11 @@ public record LinuxTarget(Request request, Setup setup, SearchSettings search, L
     /** @throws BadInput if the file is not a kernel counterexample, or both it and the patch are standard input */
     @Override
     public RunResult shrink(Path file, RunContext context) {
-        KernelInput.Calls calls = KernelInputs.readCalls(notThePatch(file));
+        KernelInput.Calls calls = KernelInputs.readCalls(requireSeparateInput(file));
         return run(context, run -> run.shrink(calls, file).listed());
     }
 
-    private Path notThePatch(Path file) {
+    private Path requireSeparateInput(Path file) {
         if (file.toString().equals("-") && "-".equals(request.patch())) {
             throw new BadInput("--patch: found -, expected a file when standard input holds the counterexample");
         }

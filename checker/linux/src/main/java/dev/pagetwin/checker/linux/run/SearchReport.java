@@ -92,7 +92,7 @@ record SearchReport(
             describeCosts(summary, found.costs());
             leftOut(
                     summary,
-                    transitions.stream().filter(Comparison::isDue).count(),
+                    transitions.stream().filter(Comparison::needsComparison).count(),
                     "transitions with a difference that was not confirmed");
             leftOut(summary, found.timed(), "transitions whose differences depend on timing or on page frames");
         }

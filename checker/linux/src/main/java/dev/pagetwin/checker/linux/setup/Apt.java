@@ -212,7 +212,7 @@ final class Apt {
     }
 
     /** A package and its dependencies, filtered by name; empty if the package is unknown. */
-    List<PackageVersion> following(String name, Pattern names) {
+    List<PackageVersion> withKernelDependencies(String name, Pattern names) {
         List<PackageVersion> found = new ArrayList<>();
         List<String> seen = new ArrayList<>(List.of(name));
         for (int i = 0; i < seen.size(); i++) {
@@ -278,9 +278,9 @@ final class Apt {
                 .toList();
         long bytes = size(versions);
         progress.accept("fetching " + main.name() + ", " + Directories.megabytes(bytes));
-        Directories.beside(directory, work -> {
+        Directories.withTemporary(directory, work -> {
             unpack(download(versions, work), work.resolve("root"), directory);
-            Directories.whole(target, to -> installer.install(work.resolve("root"), to));
+            Directories.replaceAtomically(target, to -> installer.install(work.resolve("root"), to));
         });
         String more = wanted.size() == 1 ? "" : " and " + (wanted.size() - 1) + " more";
         String line = main.name() + " " + main.version() + more + " from " + archive(main);

@@ -42,7 +42,7 @@ final class Bubblewrap {
     /** Throws {@link SetupException} unless a confined shell can write one directory, and not its neighbours. */
     static Sandbox trial(Path program, Path scratch) {
         Sandbox sandbox = Sandbox.of(program.toString());
-        Directories.beside(scratch, directory -> {
+        Directories.withTemporary(scratch, directory -> {
             Path own = Files.createDirectory(directory.resolve("own"));
             Path input = Files.createDirectory(directory.resolve("input"));
             String script = "echo >../input/marker; echo >../marker; echo >marker";

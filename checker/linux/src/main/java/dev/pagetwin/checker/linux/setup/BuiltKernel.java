@@ -98,7 +98,7 @@ public record BuiltKernel(KernelCache cache) {
         }
         String release = String.valueOf(banner.group(1));
         Path copiedModules = cache.ownKernelsDirectory().resolve("modules-" + release);
-        Directories.whole(copiedModules, to -> {
+        Directories.replaceAtomically(copiedModules, to -> {
             if (modules != null) {
                 new Modules(modules, release, cache.xz(), cache.scratch()).take(to);
             }

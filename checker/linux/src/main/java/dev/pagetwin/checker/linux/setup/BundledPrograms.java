@@ -35,7 +35,7 @@ record BundledPrograms(Path root) {
     }
 
     /** A program's shared libraries. Fails if one is missing. */
-    private List<Path> needed(String program) {
+    private List<Path> librariesOf(String program) {
         String libraries = Directories.parent(loader()).toString();
         String listing = new Subprocess(
                         loader().toString(), "--list", "--library-path", libraries, root + "/" + program)
@@ -54,7 +54,7 @@ record BundledPrograms(Path root) {
         copy(loader(), to.resolve("lib/ld.so"));
         for (String program : programs) {
             String name = Directories.name(Path.of(program));
-            for (Path library : needed(program)) {
+            for (Path library : librariesOf(program)) {
                 copy(library, to.resolve("lib").resolve(Directories.name(library)));
             }
             copy(root.resolve(program), to.resolve("bin").resolve(name));

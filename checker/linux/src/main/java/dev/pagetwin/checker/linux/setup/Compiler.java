@@ -89,7 +89,7 @@ final class Compiler {
     /** Throws {@link SetupException} unless this gcc and the binutils beside it work in the sandbox. */
     static Toolchain trial(Path gcc, Sandbox sandbox, Path scratch) {
         String prefix = gcc.toString().replaceFirst("gcc$", "");
-        Directories.beside(scratch, directory -> {
+        Directories.withTemporary(scratch, directory -> {
             List<String> command = List.of("sh", "-ec", TRIAL, prefix, Toolchain.FLAGS, String.join(" ", OPTIONS));
             new Subprocess(sandbox.writing(directory).wrap(command))
                     .in(directory)
@@ -106,7 +106,7 @@ final class Compiler {
      * @throws SetupException with the compiler's first error
      */
     static void compile(String compiler, List<String> options, Map<String, String> sources, Path output, Path scratch) {
-        Directories.beside(scratch, directory -> {
+        Directories.withTemporary(scratch, directory -> {
             List<String> command = new ArrayList<>(List.of(compiler, "-o", "output"));
             command.addAll(options);
             for (Map.Entry<String, String> source : sources.entrySet()) {

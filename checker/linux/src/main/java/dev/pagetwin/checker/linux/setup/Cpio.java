@@ -27,7 +27,7 @@ public final class Cpio {
      */
     public Cpio() {
         directory("dev");
-        entry("dev/console", CONSOLE, CONSOLE_MAJOR, CONSOLE_MINOR, new byte[0]);
+        addEntry("dev/console", CONSOLE, CONSOLE_MAJOR, CONSOLE_MINOR, new byte[0]);
     }
 
     /**
@@ -36,7 +36,7 @@ public final class Cpio {
      * @throws UncheckedIOException if the path is already in the archive, or the archive is finished
      */
     public Cpio directory(String path) {
-        entry(path, DIRECTORY, 0, 0, new byte[0]);
+        addEntry(path, DIRECTORY, 0, 0, new byte[0]);
         return this;
     }
 
@@ -46,7 +46,7 @@ public final class Cpio {
      * @throws UncheckedIOException if the path is already in the archive, or the archive is finished
      */
     public Cpio file(String path, byte[] content) {
-        entry(path, PROGRAM, 0, 0, content);
+        addEntry(path, PROGRAM, 0, 0, content);
         return this;
     }
 
@@ -64,7 +64,7 @@ public final class Cpio {
         return bytes.toByteArray();
     }
 
-    private void entry(String path, int mode, int major, int minor, byte[] content) {
+    private void addEntry(String path, int mode, int major, int minor, byte[] content) {
         CpioArchiveEntry entry = new CpioArchiveEntry(path, content.length);
         entry.setMode(mode);
         entry.setNumberOfLinks(1);

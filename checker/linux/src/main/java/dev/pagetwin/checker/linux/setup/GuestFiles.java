@@ -60,7 +60,7 @@ record GuestFiles(KernelCache cache) {
         members.forEach(archive::file);
         if (mke2fs != null) {
             for (Disk disk : Disk.values()) {
-                Directories.beside(cache.scratch(), work -> {
+                Directories.withTemporary(cache.scratch(), work -> {
                     Path image = makeFileSystem(disk.image(), disk.arguments(), mke2fs, work);
                     archive.file(disk.image(), Files.readAllBytes(image));
                 });
@@ -77,7 +77,7 @@ record GuestFiles(KernelCache cache) {
                         + Protocol.COMMAND_DISK_MEGABYTES + "M";
         Path mke2fs = mke2fs();
         if (mke2fs != null) {
-            Directories.beside(cache.scratch(), work -> {
+            Directories.withTemporary(cache.scratch(), work -> {
                 try (InputStream disk = Files.newInputStream(makeFileSystem("disk", arguments, mke2fs, work))) {
                     archive.file(Protocol.COMMAND_DISK, disk.readNBytes(WORK_DISK_METADATA_BYTES));
                 }

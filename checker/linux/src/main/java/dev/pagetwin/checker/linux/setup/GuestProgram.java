@@ -70,7 +70,7 @@ record GuestProgram(KernelCache cache, CSources sources, List<String> options) {
     /** Caches the file that {@code writer} makes as the build of a compiler version, and returns its directory. */
     Path store(String compilerVersion, Consumer<Path> writer) {
         Path directory = directoryFor(compilerVersion);
-        Directories.whole(directory, staged -> {
+        Directories.replaceAtomically(directory, staged -> {
             writer.accept(fileIn(staged));
             Files.writeString(staged.resolve(COMPILER_FILE), compilerVersion);
             Checksums.record(staged);

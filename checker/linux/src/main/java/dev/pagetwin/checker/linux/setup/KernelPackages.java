@@ -49,7 +49,7 @@ final class KernelPackages {
     static Path unpack(KernelCache cache, Path archive) {
         Path root = cache.ownKernelsDirectory().resolve(Digest.of(Directories.bytes(archive)));
         if (!Checksums.intact(root)) {
-            Directories.whole(root, to -> {
+            Directories.replaceAtomically(root, to -> {
                 Apt.unpack(List.of(archive), to, cache.scratch());
                 Checksums.record(to);
             });

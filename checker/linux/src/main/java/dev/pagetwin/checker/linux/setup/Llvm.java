@@ -69,7 +69,7 @@ public record Llvm(String variable, Path clang, Path lld) {
     /** Returns a toolchain that builds kernels with these tools, or throws {@link SetupException} if they do not work in its sandbox. */
     Toolchain addTo(Toolchain gnu, Path scratch) {
         Sandbox sandbox = gnu.sandbox().running(clang).running(lld);
-        Directories.beside(scratch, directory -> {
+        Directories.withTemporary(scratch, directory -> {
             List<String> command = List.of("sh", "-ec", TRIAL, clang.toString(), lld.toString());
             new Subprocess(sandbox.writing(directory).wrap(command))
                     .in(directory)

@@ -102,7 +102,7 @@ public record Mirror(@Nullable String url, Path keyring, boolean expired) {
         }
         Path root = scratch.resolve(packageName);
         if (!Files.exists(root)) {
-            Directories.whole(root, to -> {
+            Directories.replaceAtomically(root, to -> {
                 Subprocess.Result result = new Subprocess(hostApt(), "-q", "download", packageName)
                         .in(to)
                         .run(scratch, Duration.ofMinutes(5));

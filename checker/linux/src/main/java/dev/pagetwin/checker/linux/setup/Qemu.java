@@ -89,7 +89,7 @@ final class Qemu {
 
     /** Makes the user's QEMU the cached one. */
     static void use(Path program, Path directory) {
-        Directories.whole(directory, to -> Files.createSymbolicLink(to.resolve(PROGRAM), program));
+        Directories.replaceAtomically(directory, to -> Files.createSymbolicLink(to.resolve(PROGRAM), program));
     }
 
     /** Downloads Debian's QEMU with its libraries, and xz for decompressing modules. */

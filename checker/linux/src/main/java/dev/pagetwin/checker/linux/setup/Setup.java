@@ -454,7 +454,7 @@ public final class Setup {
         String version = Qemu.version(program, cache.scratch());
         VmHost candidate = new VmHost(
                 sandboxFor(program, cache.qemuDirectory()), program, QemuVersion.parse(version), plugin.file());
-        Directories.beside(cache.scratch(), work -> Qemu.trial(candidate, work));
+        Directories.withTemporary(cache.scratch(), work -> Qemu.trial(candidate, work));
         return candidate.withVersions(
                 new ToolVersions(version, ToolVersions.UNKNOWN.executorCompiler(), plugin.compiler()));
     }
@@ -493,7 +493,7 @@ public final class Setup {
         Apt apt = apt(offer.suite(), "arm64");
         Apt.PackageVersion image = offer.offered();
         String name = wanted.name(image.version());
-        List<Apt.PackageVersion> parts = apt.following(image.name(), wanted.parts());
+        List<Apt.PackageVersion> parts = apt.withKernelDependencies(image.name(), wanted.parts());
         reportFetched("kernel " + name, apt.installExactly(parts, cache.directoryOf(name), (root, to) -> {
             KernelPackages.keep(cache, root, image.name().substring("linux-image-".length()), to);
             Checksums.record(to);

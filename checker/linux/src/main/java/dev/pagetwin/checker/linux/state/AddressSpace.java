@@ -289,7 +289,7 @@ public final class AddressSpace {
         }
         reading.addAll(readBack(own));
         reading.addAll(readFileBack());
-        if (memory.hugetlb() || made(CallType.MLOCK)) {
+        if (memory.hugetlb() || hasCalled(CallType.MLOCK)) {
             reading.add(byAny(memory.hugetlb() || memory.unchecked() ? CallType.MUNMAP_ALL : CallType.VMLCK));
         }
         return reading;
@@ -320,12 +320,12 @@ public final class AddressSpace {
                 reading.add(on(Call.of(CallType.MPROTECT), page));
             }
             Call byGuest = on(Call.of(CallType.GUEST_LDG), page);
-            if (made(CallType.GUEST_STG) && memory.defines(byGuest)) {
+            if (hasCalled(CallType.GUEST_STG) && memory.defines(byGuest)) {
                 reading.add(byGuest);
             }
             reading.add(on(Call.of(CallType.READ), page));
         }
-        if (made(CallType.UFFD_REGISTER)) {
+        if (hasCalled(CallType.UFFD_REGISTER)) {
             reading.addAll(probeWriteProtection(windows, pages));
         }
         return reading;
@@ -359,11 +359,11 @@ public final class AddressSpace {
             ranges.forEach(range -> evicting.add(on(Call.of(CallType.PAGEOUT), range)));
             evicting.addAll(awaitIo());
             // A page stays in the swap cache after asynchronous I/O, and stays mapped if KSM has shared it.
-            if ((memory.setup().has(Arg.SLOW_IO) || made(CallType.KSM)) && kernel.has(Feature.MEMCG)) {
+            if ((memory.setup().has(Arg.SLOW_IO) || hasCalled(CallType.KSM)) && kernel.has(Feature.MEMCG)) {
                 Call age = byAny(CallType.INSPECT).with(Arg.WALK, "clear_refs");
                 int pages = ranges.stream().mapToInt(Range::len).max().orElse(1);
                 Call reclaim = byAny(CallType.RECLAIM).with(Arg.LEN, pages);
-                evicting.addAll(made(CallType.KSM) ? List.of(age, reclaim) : List.of(reclaim));
+                evicting.addAll(hasCalled(CallType.KSM) ? List.of(age, reclaim) : List.of(reclaim));
             }
         }
         return evicting;
@@ -374,7 +374,7 @@ public final class AddressSpace {
         return memory.setup().has(Arg.SLOW_IO) ? List.of(byAny(CallType.SLEEP).with(Arg.WAIT, IO_TIME)) : List.of();
     }
 
-    private boolean made(CallType type) {
+    private boolean hasCalled(CallType type) {
         return calls.stream().anyMatch(call -> call.type() == type);
     }
 

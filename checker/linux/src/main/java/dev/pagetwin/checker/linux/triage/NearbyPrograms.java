@@ -41,7 +41,7 @@ final class NearbyPrograms {
         edits.add(nearby::dropped);
         edits.add(nearby::narrowed);
         suspects.forEach(call -> edits.add(() -> nearby.added(call)));
-        edits.add(nearby::moved);
+        edits.add(nearby::withOneStepMoved);
         nearby.callsToAdd().forEach(call -> edits.add(() -> nearby.added(call)));
         return edits.stream()
                 .flatMap(edit -> edit.get().stream())
@@ -75,7 +75,7 @@ final class NearbyPrograms {
         return programs;
     }
 
-    private List<Program> moved() {
+    private List<Program> withOneStepMoved() {
         List<Program> programs = new ArrayList<>();
         for (int from = 0; from < steps.size(); from++) {
             for (int to = 0; to < steps.size(); to++) {

@@ -34,11 +34,11 @@ public record Regressions(Runner tested, Runner base, Capabilities kernel, Stop 
             return judgement;
         }
         // Shrinking may slip into a difference that timing explains.
-        Judgement shrunk = confirm(Shrinker.shrink(tested, kernel, stop, judgement.finding(), this::again));
+        Judgement shrunk = confirm(Shrinker.shrink(tested, kernel, stop, judgement.finding(), this::reproduce));
         return shrunk instanceof Judgement.New ? shrunk : judgement;
     }
 
-    private @Nullable Finding again(Finding finding) {
+    private @Nullable Finding reproduce(Finding finding) {
         Finding found = in(finding.earlier(), finding.program());
         return found != null && found.failure().sameAs(finding.failure()) ? found : null;
     }
@@ -46,7 +46,7 @@ public record Regressions(Runner tested, Runner base, Capabilities kernel, Stop 
     private Judgement confirm(Finding finding) {
         List<Finding> repeats = new ArrayList<>();
         Predicate<Finding> repeatsWithPatch = variant -> {
-            Finding repeated = again(variant);
+            Finding repeated = reproduce(variant);
             if (repeated != null) {
                 repeats.add(repeated);
             }
@@ -55,7 +55,7 @@ public record Regressions(Runner tested, Runner base, Capabilities kernel, Stop 
         Stream<Finding> variants = Disturbance.SWEEP.stream().map(disturbance -> disturbance.applyTo(finding));
         return switch (Noise.decide(variants, this::onBase, repeatsWithPatch, REPEATS, stop)
                 .cause()) {
-            case PATCH -> new Judgement.New(Objects.requireNonNullElse(again(finding), repeats.get(0)));
+            case PATCH -> new Judgement.New(Objects.requireNonNullElse(reproduce(finding), repeats.get(0)));
             case BASE -> new Judgement.Known(finding, Judgement.Rule.OTHER_FRAMES);
             case CHANCE -> new Judgement.Unconfirmed(finding, Judgement.Reason.DEPENDS_ON_TIMING);
             case UNKNOWN -> new Judgement.Unconfirmed(finding, Judgement.Reason.INTERRUPTED);

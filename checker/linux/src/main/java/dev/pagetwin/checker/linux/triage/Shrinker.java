@@ -49,7 +49,7 @@ public final class Shrinker {
     private final Runner runner;
     private final Capabilities kernel;
     private final Stop stop;
-    /** The failure as a candidate has it, or null. */
+    /** Runs a candidate, and returns its failure or null. */
     private final Function<Finding, @Nullable Finding> test;
 
     private final Predicate<Finding> known;
@@ -82,7 +82,7 @@ public final class Shrinker {
     }
 
     /**
-     * The smallest finding that was reached within a fixed amount of work, or until {@code stop}. It repeats.
+     * The smallest finding that was reached within a fixed amount of work, or until {@code stop}. The result reproduces.
      *
      * @param start a finding that repeats
      * @param wanted a further condition on each smaller finding
@@ -151,7 +151,7 @@ public final class Shrinker {
         return attempt(earlier, edited);
     }
 
-    /** Runs a candidate, and goes on from it if it fails. Returns whether it has. */
+    /** Runs a candidate, and adopts it if it still fails. Returns whether it was adopted. */
     private boolean attempt(List<Program> before, Program edited) {
         if (isOutOfBudget()) {
             return false;

@@ -154,9 +154,9 @@ public final class Timing {
         for (int steps : outwards(maxSteps).toArray()) {
             for (int allocations : outwards(maxAllocations).toArray()) {
                 variants.add(finding.with(finding.program()
-                        .map(call -> moved(call, Arg.FAIL_NTH, allocations))
-                        .map(call -> moved(call, Arg.DELAY, steps * COMMON_STEP))
-                        .map(call -> moved(call, Arg.RESUME, steps * COMMON_STEP))));
+                        .map(call -> shifted(call, Arg.FAIL_NTH, allocations))
+                        .map(call -> shifted(call, Arg.DELAY, steps * COMMON_STEP))
+                        .map(call -> shifted(call, Arg.RESUME, steps * COMMON_STEP))));
             }
         }
         return variants.stream();
@@ -167,7 +167,7 @@ public final class Timing {
         return IntStream.rangeClosed(1, 2 * max + 1).map(i -> i % 2 == 0 ? i / 2 : -(i / 2));
     }
 
-    private static Call moved(Call call, Arg arg, int by) {
+    private static Call shifted(Call call, Arg arg, int by) {
         return call.has(arg) ? call.with(arg, Math.max(1, Math.min(arg.max(), call.get(arg) + by))) : call;
     }
 

@@ -44,14 +44,14 @@ public final class Protocol {
     /** How many pages {@code observe} reports: the first, a middle and the last one of its range. */
     public static final int SAMPLES = 3;
 
-    /** In place of a file's path: the plugin answers with the number of the kernel's own page tables. */
+    /** A pseudo path. Reading it makes the plugin count the kernel's own page tables. */
     public static final String KERNEL_PAGE_TABLES = "/plugin/kernel_page_tables";
 
-    /** In place of a block's count: it stands for this outcome of the changed branch at its start. */
+    /** A pseudo length of a block, which reports the outcome of the changed branch at its start. */
     static final int BRANCH_NOT_TAKEN = 1 << 16;
 
     static final int BRANCH_TAKEN = 2 << 16;
-    /** In the initramfs: the path and the arguments of a user's program, each followed by a NUL. */
+    /** The initramfs file with the path and arguments of a user's program, each followed by a NUL. */
     public static final String COMMAND_FILE = "command";
 
     /** The most bytes in {@link #COMMAND_FILE}. */

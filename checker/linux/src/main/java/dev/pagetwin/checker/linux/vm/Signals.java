@@ -18,6 +18,7 @@ public final class Signals {
 
     /** How a process ended, from its wait status: {@code was killed by SIGBUS}. */
     public static String ending(long status) {
+        // WTERMSIG is in bits 0 to 6, and WEXITSTATUS in bits 8 to 15.
         int signal = (int) (status & 0x7f);
         return signal == 0 ? "exited with code " + (status >> 8 & 0xff) : "was killed by " + name(signal);
     }

@@ -16,7 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 public class PromiseTest {
-    /** These use no page under test, so no strategy draws them. */
+    /** These calls use no page under test, so no strategy draws them. */
     public static final Set<CallType> ONLY_IN_PROMISES = EnumSet.range(CallType.MTE_STATE, CallType.MTE_REFUSAL);
 
     @Test

@@ -18,7 +18,7 @@ class BuildCacheTest {
     Path directory;
 
     /** An entry of 1,000 bytes that was last used at this second. */
-    private Path entry(String path, int time) throws IOException {
+    private Path createEntry(String path, int time) throws IOException {
         Path entry = directory.resolve(path);
         StateFiles.write(entry.resolve("file"), "x".repeat(1000));
         return Files.setLastModifiedTime(entry, FileTime.fromMillis(1000L * time));
@@ -32,10 +32,10 @@ class BuildCacheTest {
 
     @Test
     void evictsTheLeastRecentlyUsedAndNothingElse() throws IOException {
-        List<Path> foreign = List.of(entry("private/bug", 0), entry("ci-tree", 0));
-        Path usedAgain = entry("builds/kernels/a", 1);
-        Path oldLayout = entry("builds/workspaces/6.12-0123abcd", 2);
-        Path log = entry("builds/logs/b", 3);
+        List<Path> foreign = List.of(createEntry("private/bug", 0), createEntry("ci-tree", 0));
+        Path usedAgain = createEntry("builds/kernels/a", 1);
+        Path oldLayout = createEntry("builds/workspaces/6.12-0123abcd", 2);
+        Path log = createEntry("builds/logs/b", 3);
         try (BuildCache cache = new BuildCache(directory)) {
             cache.use(BuildCache.Kind.KERNELS, "a");
         }
@@ -56,7 +56,7 @@ class BuildCacheTest {
 
     @Test
     void keepsWhatAnotherProcessUsesUntilItDies() throws Exception {
-        Path kernel = entry("builds/kernels/a", 1);
+        Path kernel = createEntry("builds/kernels/a", 1);
         String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
         Process other = new ProcessBuilder(
                         java,

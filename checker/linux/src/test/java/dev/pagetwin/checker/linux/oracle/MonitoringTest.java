@@ -33,8 +33,8 @@ class MonitoringTest {
 
     @Test
     void aWrongValueSaysMoreThanABrokenInvariant() {
-        assertThat(failures("orphaned-tags on mlock", "mlock; read")).containsExactly("NoLeakedTagStorage 3");
-        assertThat(failures("orphaned-tags on mlock; lost-data on read", "mlock; read"))
+        assertThat(failures("leaked-tags on mlock", "mlock; read")).containsExactly("NoLeakedTagStorage 3");
+        assertThat(failures("leaked-tags on mlock; lost-data on read", "mlock; read"))
                 .containsExactly("lost data 4");
     }
 

@@ -70,12 +70,13 @@ class StateChecksTest {
                 GuestState.NO_SLOT);
     }
 
-    private static <T> List<T> all(Class<T> type, List<Object> parts) {
+    private static <T> List<T> partsOfType(Class<T> type, List<Object> parts) {
         return parts.stream().filter(type::isInstance).map(type::cast).toList();
     }
 
     private static StateChecks check(List<Object> parts) {
-        GuestState state = new GuestState(all(Frame.class, parts), all(Slot.class, parts), all(Mapping.class, parts));
+        GuestState state = new GuestState(
+                partsOfType(Frame.class, parts), partsOfType(Slot.class, parts), partsOfType(Mapping.class, parts));
         return StateChecks.of(new TreeMap<>(Map.of(3, state)));
     }
 

@@ -9,7 +9,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class LockChangeTest {
-    private static LockChange in(String before, String after) {
+    private static LockChange lockChange(String before, String after) {
         return LockChange.firstIn(List.of(new Series.FileChange(
                 "mm/a.c",
                 "spin_lock(a);\n" + before,
@@ -32,8 +32,8 @@ class LockChangeTest {
                 "lockdep_assert_held(a);"
             })
     void findsAddedAndDeletedLocking(String line) {
-        assertThat(in("a++;", line)).isNotNull();
-        assertThat(in(line, "a++;")).isNotNull();
+        assertThat(lockChange("a++;", line)).isNotNull();
+        assertThat(lockChange(line, "a++;")).isNotNull();
     }
 
     @ParameterizedTest
@@ -49,7 +49,7 @@ class LockChangeTest {
                 "lock = 1;"
             })
     void ignoresOtherLines(String line) {
-        assertThat(in("a++;", line)).isNull();
+        assertThat(lockChange("a++;", line)).isNull();
     }
 
     @Test

@@ -59,15 +59,15 @@ class KernelCacheTest {
     @Test
     void createsDirectoriesAtomically() {
         Path whole = directory.resolve("whole");
-        assertThatThrownBy(() -> Directories.whole(whole, temporary -> {
+        assertThatThrownBy(() -> Directories.replaceAtomically(whole, temporary -> {
                     Files.writeString(temporary.resolve("half"), "half");
                     throw new IOException("the disk is full");
                 }))
                 .isInstanceOf(SetupException.class)
                 .hasMessage(whole + ": cannot be written, the disk is full");
         assertThat(directory).isEmptyDirectory();
-        Directories.whole(whole, temporary -> Files.writeString(temporary.resolve("a"), "old"));
-        Directories.whole(whole, temporary -> Files.writeString(temporary.resolve("b"), "new"));
+        Directories.replaceAtomically(whole, temporary -> Files.writeString(temporary.resolve("a"), "old"));
+        Directories.replaceAtomically(whole, temporary -> Files.writeString(temporary.resolve("b"), "new"));
         assertThat(Directories.files(directory)).containsExactly(whole.resolve("b"));
     }
 

@@ -70,7 +70,7 @@ public record FakeBug(
         /** A clean PTE is made old by a plain store. */
         PLAIN_STORE,
         /** A free swap slot has saved tags after the call. */
-        ORPHANED_TAGS,
+        LEAKED_TAGS,
         /** The file keeps a block. */
         KEPT_BLOCK,
         /** From then on the first 16 pages have valid PTEs. This is no bug, nor are the next two. */

@@ -8,32 +8,32 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /**
- * Speaks the plugin's protocol without a kernel. The last kernel parameter selects a fault. Its whole state is a clock,
+ * Speaks the plugin's protocol without a kernel. The last kernel parameter selects a defect. Its whole state is a clock,
  * which each call advances by one, and which a setup reports as its start.
  */
 public final class FakeQemu {
     /** Longer than any probe of a feature. */
     public static final int FAILING_CALLS = 8;
 
-    private final String fault;
+    private final String defect;
     private final long[] snapshots = new long[Protocol.Snapshot.values().length];
     private long clock;
     private int nextCall;
     private boolean warned;
 
-    private FakeQemu(String fault) {
-        this.fault = fault;
+    private FakeQemu(String defect) {
+        this.defect = defect;
     }
 
     public static void main(String[] args) throws IOException, InterruptedException {
-        String fault = args[List.of(args).indexOf("-append") + 1].replaceFirst(".* ", "");
+        String defect = args[List.of(args).indexOf("-append") + 1].replaceFirst(".* ", "");
         read(read(4).getInt());
         refuseSettings(read(read(4).getInt()));
-        if (fault.equals("no-snapshots")) {
+        if (defect.equals("no-snapshots")) {
             send(Protocol.Message.LACKING, ByteBuffer.wrap("a symbol".getBytes(StandardCharsets.US_ASCII)));
         }
-        finish(fault.equals("panic") ? panic() : Protocol.Message.READY);
-        FakeQemu qemu = new FakeQemu(fault);
+        finish(defect.equals("panic") ? panic() : Protocol.Message.READY);
+        FakeQemu qemu = new FakeQemu(defect);
         while (true) {
             qemu.serve(read(Protocol.read("").length));
         }
@@ -45,13 +45,13 @@ public final class FakeQemu {
             case RUN -> finish(run(request.getInt(), argument));
             case HOOKS -> read(2 * Integer.BYTES * read(Integer.BYTES).getInt());
             case SAVE -> {
-                if (fault.equals("no-snapshots") || fault.equals("fatal-save")) {
+                if (defect.equals("no-snapshots") || defect.equals("fatal-save")) {
                     System.exit(1);
                 }
                 snapshots[argument] = clock * Protocol.MAX_CALLS + nextCall;
             }
             case RESTORE -> {
-                if (!fault.equals("inexact-restore")) {
+                if (!defect.equals("inexact-restore")) {
                     clock = snapshots[argument] / Protocol.MAX_CALLS;
                 }
                 nextCall = (int) (snapshots[argument] % Protocol.MAX_CALLS);
@@ -64,7 +64,7 @@ public final class FakeQemu {
     private Protocol.Message run(int calls, int pause) throws IOException, InterruptedException {
         read(calls * Integer.BYTES * (1 + Arg.values().length));
         if (nextCall == 0) {
-            long result = fault.equals("no-swap") ? -22 : 0;
+            long result = defect.equals("no-swap") ? -22 : 0;
             send(
                     Protocol.Message.RESULT,
                     Protocol.buffer(new byte[32]).putLong(result).putLong(clock));
@@ -105,8 +105,8 @@ public final class FakeQemu {
     }
 
     private Protocol.Message misbehave() throws IOException, InterruptedException {
-        String now = fault;
-        if (fault.equals("warn-then-kill")) {
+        String now = defect;
+        if (defect.equals("warn-then-kill")) {
             now = warned ? "kill" : "warn";
         }
         warned = true;

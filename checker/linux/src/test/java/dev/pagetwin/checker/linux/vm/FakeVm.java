@@ -169,7 +169,7 @@ public final class FakeVm implements Vm {
     }
 
     private static void monitor(Answer answer, int index, Effect effect) {
-        if (effect == Effect.ORPHANED_TAGS) {
+        if (effect == Effect.LEAKED_TAGS) {
             answer.send(Protocol.Message.STATE, index, 0, 1, 12, GuestState.Use.FREE.ordinal(), 0, 1, 0);
         } else if (effect == Effect.NO_FLUSH || effect == Effect.PLAIN_STORE) {
             long header = 12L << 48 | 1 << 24 | 12 << 8;

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Runs the tests of {@code src/test/c}, of which the plugin's get a fake guest. */
+/** Runs the tests of {@code src/test/c}, where the plugin's tests get a fake guest. */
 class PluginTest {
     /** The linker drops the functions that no test reaches, with their calls of QEMU. */
     private static final String SCRIPT =
@@ -25,7 +25,7 @@ class PluginTest {
     private static final List<String> LAYERS =
             List.of("host", "snapshot", "guest", "fastpath", "state", "monitor", "footprint", "hooks", "plugin");
 
-    private static final Path KERNEL = Path.of(System.getProperty("pagetwin.root"), "checker/linux");
+    private static final Path MODULE = Path.of(System.getProperty("pagetwin.root"), "checker/linux");
 
     /**
      * Links one file of the plugin. The file sees no header of a later file, and the linker must find all but QEMU's
@@ -47,7 +47,7 @@ class PluginTest {
 
     @Test
     void filesHaveNoDependencyCycle() throws IOException {
-        assertThat(KERNEL.resolve("src/main/c/plugin").toFile().list((parent, name) -> name.endsWith(".c")))
+        assertThat(MODULE.resolve("src/main/c/plugin").toFile().list((parent, name) -> name.endsWith(".c")))
                 .hasSameSizeAs(LAYERS);
         for (String layer : LAYERS) {
             run(LINK_SCRIPT, layer);
@@ -69,7 +69,7 @@ class PluginTest {
     private void run(String script, String argument) throws IOException {
         Files.writeString(directory.resolve("protocol.h"), Protocol.header());
         Subprocess.Result result = new Subprocess(List.of("sh", "-c", script + " 2>&1", directory.toString(), argument))
-                .in(KERNEL)
+                .in(MODULE)
                 .run(directory, Duration.ofMinutes(1));
         assertThat(result.succeeded()).as("%s: %s", argument, result).isTrue();
     }

@@ -30,7 +30,7 @@ class QemuVmTest {
     @TempDir
     private Path cache;
 
-    private Vm boot(String fault) throws IOException {
+    private Vm boot(String defect) throws IOException {
         FakeCache.fill(cache);
         return new Setup(
                         KernelCache.at(cache),
@@ -41,7 +41,7 @@ class QemuVmTest {
                 .withoutSandbox()
                 .prepare(List.of("6.12"), null)
                 .vm()
-                .withParameters(fault)
+                .withParameters(defect)
                 .boot(SHORT.setup());
     }
 
@@ -49,7 +49,7 @@ class QemuVmTest {
         return Files.readAllLines(cache.resolve("pids")).size();
     }
 
-    /** Advances it by 4. */
+    /** Reads the fake's clock by running a program, which advances it by 4. */
     private static long clock(Vm vm) {
         return vm.run(SHORT, /* profile= */ false).completion(0).start();
     }
@@ -61,8 +61,8 @@ class QemuVmTest {
         "inexact-restore, two runs from one snapshot differ, 5",
         "fatal-save, QEMU ended with exit code 1, 5"
     })
-    void restoresWithAndWithoutSnapshots(String fault, String reason, int boots) throws IOException {
-        try (Vm vm = boot(fault)) {
+    void restoresWithAndWithoutSnapshots(String defect, String reason, int boots) throws IOException {
+        try (Vm vm = boot(defect)) {
             assertThat(String.valueOf(vm.slowBecause())).contains(String.valueOf(reason));
             vm.reset();
             long initial = clock(vm);
@@ -81,8 +81,8 @@ class QemuVmTest {
 
     @ParameterizedTest
     @CsvSource({"stall, STALLED", "late-panic, PANICKED"})
-    void aCrashCostsNoBoot(String fault, Trace.End end) throws IOException {
-        try (Vm vm = boot(fault)) {
+    void aCrashCostsNoBoot(String defect, Trace.End end) throws IOException {
+        try (Vm vm = boot(defect)) {
             long initial = clock(vm);
             assertThat(vm.run(FAILING, /* profile= */ false).end()).isEqualTo(end);
             assertThatThrownBy(vm::settle).isInstanceOf(GuestException.class);
@@ -102,8 +102,8 @@ class QemuVmTest {
 
     @ParameterizedTest
     @CsvSource({"none", "no-snapshots"})
-    void aPausedProgramHasSeveralContinuations(String fault) throws IOException {
-        try (Vm vm = boot(fault)) {
+    void aPausedProgramHasSeveralContinuations(String defect) throws IOException {
+        try (Vm vm = boot(defect)) {
             Trace prefix = vm.runTo(SHORT, 2, /* profile= */ false);
             assertThat(prefix.end()).isEqualTo(Trace.End.PAUSED);
             vm.save();

@@ -28,7 +28,7 @@ final class Choices {
     Object read(Word word) throws CexException {
         Integer index = byText.get(word.text());
         if (index == null) {
-            throw word.not(described());
+            throw word.unexpected(described());
         }
         return values.get(index);
     }

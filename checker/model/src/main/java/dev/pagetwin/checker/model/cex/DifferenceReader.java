@@ -22,7 +22,7 @@ final class DifferenceReader {
         String spec = side(columns, 1, "spec", line);
         String impl = side(columns, 2, "impl", line);
         if (columns.size() > 3) {
-            throw columns.get(3).not("the end of the line");
+            throw columns.get(3).unexpected("the end of the line");
         }
         return new Difference(path, spec, impl);
     }
@@ -30,17 +30,17 @@ final class DifferenceReader {
     private static String side(List<Word> columns, int index, String side, Line line) throws CexException {
         Word word = index < columns.size() ? columns.get(index) : line.end();
         if (!word.text().startsWith(side + " ")) {
-            throw word.not("two spaces, " + side + " and a value");
+            throw word.unexpected("two spaces, " + side + " and a value");
         }
         return column(word.from(side.length() + 1), "a value", Texts.SIDE);
     }
 
     private static String column(Word word, String expected, int longest) throws CexException {
         if (!Texts.isAscii(word.text())) {
-            throw word.not(expected + " in ASCII");
+            throw word.unexpected(expected + " in ASCII");
         }
         if (word.text().length() > longest) {
-            throw word.not(word.text().length() + " characters", "at most " + longest);
+            throw word.unexpected(word.text().length() + " characters", "at most " + longest);
         }
         return word.text();
     }

@@ -31,7 +31,7 @@ final class Fields {
         if (!head.is(name)) {
             int other = NAMES.indexOf(head.text());
             String found = (other < read ? "a second field " : "field ") + head.text();
-            throw other < 0 ? head.not(expected) : head.not(found, expected);
+            throw other < 0 ? head.unexpected(expected) : head.unexpected(found, expected);
         }
         read++;
         return words;
@@ -57,7 +57,7 @@ final class Fields {
         Words words = next();
         Word word = words.next();
         if (!Texts.isDesign(word.text())) {
-            throw word.not("the name of a design (a-z, 0-9, - and ., at most " + Texts.NAME + ")");
+            throw word.unexpected("the name of a design (a-z, 0-9, - and ., at most " + Texts.NAME + ")");
         }
         words.end();
         return word.text();
@@ -66,14 +66,14 @@ final class Fields {
     /** Validates a token as a name. */
     static String name(Word word, String expected) throws CexException {
         if (!Texts.isName(word.text())) {
-            throw word.not(expected + " (a-z, 0-9 and -, at most " + Texts.NAME + ")");
+            throw word.unexpected(expected + " (a-z, 0-9 and -, at most " + Texts.NAME + ")");
         }
         return word.text();
     }
 
     static String preset(Word word) throws CexException {
         if (!Texts.isPreset(word.text())) {
-            throw word.not("the name of a preset (a-z, 0-9, - and +, at most " + Texts.NAME + ")");
+            throw word.unexpected("the name of a preset (a-z, 0-9, - and +, at most " + Texts.NAME + ")");
         }
         return word.text();
     }
@@ -82,7 +82,7 @@ final class Fields {
     String text(String expected) throws CexException {
         Word phrase = next().phrase();
         if (phrase.isEnd()) {
-            throw phrase.not(expected);
+            throw phrase.unexpected(expected);
         }
         bounded(phrase, Texts.length(phrase.text()));
         return phrase.text();
@@ -91,7 +91,7 @@ final class Fields {
     /** Rejects a value too long for a canonical line. */
     static void bounded(Word value, int length) throws CexException {
         if (length > Texts.VALUE) {
-            throw value.not(length + " characters", "at most " + Texts.VALUE);
+            throw value.unexpected(length + " characters", "at most " + Texts.VALUE);
         }
     }
 
@@ -110,6 +110,6 @@ final class Fields {
                 return value;
             }
         }
-        throw word.not(Arrays.stream(choices).map(text).collect(Collectors.joining(" or ")));
+        throw word.unexpected(Arrays.stream(choices).map(text).collect(Collectors.joining(" or ")));
     }
 }

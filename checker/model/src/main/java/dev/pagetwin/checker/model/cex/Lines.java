@@ -131,7 +131,7 @@ final class Lines {
         Line line = line(rows.get(next));
         if (next < rows.size() - 1 || !line.text().isEmpty()) {
             check(line);
-            throw line.words().rest().not("the end of the file");
+            throw line.words().rest().unexpected("the end of the file");
         }
         if (!damage.isEmpty()) {
             throw line.error(0, damage, "the end of the file");

@@ -108,12 +108,14 @@ final class Parser {
         Words words = lines.next(expected).words();
         Word head = words.next();
         if (!head.is("cex") || head.at() > 0) {
-            throw head.not(expected);
+            throw head.unexpected(expected);
         }
         Word version = words.next();
         if (!version.is(String.valueOf(Printer.VERSION))) {
             String newest = "version " + Printer.VERSION + ", which this tool reads";
-            throw version.isEnd() ? version.not(newest) : version.not("version " + version.found(), newest);
+            throw version.isEnd()
+                    ? version.unexpected(newest)
+                    : version.unexpected("version " + version.found(), newest);
         }
     }
 
@@ -134,7 +136,7 @@ final class Parser {
         int slots = sizes.get(SIZES.indexOf("slots"));
         int devices = word.number(2, Math.min(slots, 29));
         if (slots % (devices << sizes.get(SIZES.indexOf("order"))) != 0) {
-            throw word.not("a number of swap devices that divides " + slots + " slots evenly");
+            throw word.unexpected("a number of swap devices that divides " + slots + " slots evenly");
         }
         return devices;
     }
@@ -142,7 +144,7 @@ final class Parser {
     private static int cont(Word word) throws CexException {
         int cont = word.number(1, 1024);
         if (Integer.bitCount(cont) != 1) {
-            throw word.not("a power of two");
+            throw word.unexpected("a power of two");
         }
         return cont;
     }
@@ -178,13 +180,13 @@ final class Parser {
         try {
             List<Region> regions = RegionText.parse(word.text(), ratio, sizes.get(SIZES.indexOf("pages")));
             if (regions == null) {
-                throw word.not(RegionText.EXPECTED);
+                throw word.unexpected(RegionText.EXPECTED);
             }
             return regions;
         } catch (IllegalArgumentException e) {
             String[] parts =
                     String.valueOf(e.getMessage()).replaceFirst("^region: ", "").split(", expected ", 2);
-            throw word.not("a region that " + parts[0], parts[parts.length - 1]);
+            throw word.unexpected("a region that " + parts[0], parts[parts.length - 1]);
         }
     }
 
@@ -223,10 +225,10 @@ final class Parser {
 
     private static void property(Word word, String name, List<String> broken) throws CexException {
         if (!Texts.isProperty(name)) {
-            throw word.not("the name of a property" + (broken.isEmpty() ? ", or none" : ""));
+            throw word.unexpected("the name of a property" + (broken.isEmpty() ? ", or none" : ""));
         }
         if (broken.contains(name)) {
-            throw word.not("a second " + name, "another property");
+            throw word.unexpected("a second " + name, "another property");
         }
         broken.add(name);
     }
@@ -235,7 +237,7 @@ final class Parser {
         Word phrase = fields.next().phrase();
         Minimal minimal = Minimal.parse(phrase.text());
         if (minimal == null) {
-            throw phrase.not("such as '9 of 41 steps, no step can be dropped' or '9 steps, shortest possible'");
+            throw phrase.unexpected("such as '9 of 41 steps, no step can be dropped' or '9 steps, shortest possible'");
         }
         return minimal;
     }
@@ -243,7 +245,7 @@ final class Parser {
     private void rule() throws CexException {
         Line line = lines.next(Printer.RULE);
         if (!line.text().equals(Printer.RULE)) {
-            throw line.words().rest().not(Printer.RULE);
+            throw line.words().rest().unexpected(Printer.RULE);
         }
     }
 
@@ -252,13 +254,13 @@ final class Parser {
         Words words = fields.next();
         Word step = words.next();
         if (!step.is("step")) {
-            throw step.not("step " + steps);
+            throw step.unexpected("step " + steps);
         }
         Word number = words.next();
         boolean hasHarm = lines.hasField("harm");
         int last = hasHarm ? number.number(1, steps) : steps;
         if (!number.is(String.valueOf(last))) {
-            throw number.not(last + ", the last step");
+            throw number.unexpected(last + ", the last step");
         }
         words.end();
         return last;
@@ -270,7 +272,7 @@ final class Parser {
         if (!parts.matches()
                 || !String.valueOf(last).equals(parts.group(1))
                 || !Texts.isText(String.valueOf(parts.group(3)), Texts.DESCRIPTION)) {
-            throw phrase.not("such as 'step " + last + ", NoLostTags: the tags that A stored at v0 are lost'");
+            throw phrase.unexpected("such as 'step " + last + ", NoLostTags: the tags that A stored at v0 are lost'");
         }
         Fields.bounded(phrase, Texts.length(phrase.text()));
         return new Harm(String.valueOf(parts.group(2)), String.valueOf(parts.group(3)));

@@ -107,7 +107,7 @@ public final class Printer {
         if (table.stream().allMatch(row -> row.length() <= Texts.WIDTH)) {
             table.forEach(this::line);
         } else {
-            differences.forEach(this::apart);
+            differences.forEach(this::printOnSeparateLines);
         }
         Counterexample.End end = cex.end();
         if (end != null) {
@@ -120,7 +120,7 @@ public final class Printer {
     }
 
     /** Prints a wide difference with its path and two values on separate lines. */
-    private void apart(Difference d) {
+    private void printOnSeparateLines(Difference d) {
         line("  " + d.path());
         for (String side : List.of("spec " + d.spec(), "impl " + d.impl())) {
             List<String> rows = Texts.filled("", side, Texts.WIDTH - Texts.FIELD);

@@ -67,7 +67,7 @@ public final class StepFile {
             } else if (steps.isEmpty()) {
                 settings.read(keyword, words);
             } else {
-                throw keyword.not("a step; settings come before the first step");
+                throw keyword.unexpected("a step; settings come before the first step");
             }
         }
         if (steps.isEmpty() || steps.size() > Texts.STEPS) {

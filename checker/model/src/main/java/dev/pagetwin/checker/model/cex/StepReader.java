@@ -47,10 +47,11 @@ final class StepReader {
     /** Whether the steps would parse once printed: arguments in bounds, result values of one digit. */
     static boolean reads(Bounds bounds, List<Step> steps) {
         StepReader reader = new StepReader(bounds);
-        return steps.stream().allMatch(step -> RESULTS.containsKey(step.result().text()) && reader.within(step.op()));
+        return steps.stream()
+                .allMatch(step -> RESULTS.containsKey(step.result().text()) && reader.isWithinBounds(step.op()));
     }
 
-    private boolean within(Op op) {
+    private boolean isWithinBounds(Op op) {
         return Ops.kindOf(op).args().stream().allMatch(arg -> choices(arg).has(arg.of(op)));
     }
 
@@ -63,14 +64,14 @@ final class StepReader {
         do {
             Line line = lines.next("a description");
             if (!line.text().startsWith("#")) {
-                throw line.words().next().not("a description: '# ' and a sentence");
+                throw line.words().next().unexpected("a description: '# ' and a sentence");
             }
             Word text = new Word(line, 0, line.text()).from(line.text().startsWith("# ") ? 2 : 1);
             if (description.isEmpty() && text.text().isBlank()) {
-                throw text.not("a description");
+                throw text.unexpected("a description");
             }
             if (Texts.length(text.text()) > Texts.DESCRIPTION) {
-                throw text.not(
+                throw text.unexpected(
                         "a description of " + Texts.length(text.text()) + " characters",
                         "at most " + Texts.DESCRIPTION);
             }
@@ -98,15 +99,15 @@ final class StepReader {
             throw line.error(0, "a space", "step " + expected + either);
         }
         if (!number.is(String.valueOf(expected))) {
-            throw number.not("step " + expected + either);
+            throw number.unexpected("step " + expected + either);
         }
         if (expected > Texts.STEPS) {
-            throw number.not("at most " + Texts.STEPS + " steps");
+            throw number.unexpected("at most " + Texts.STEPS + " steps");
         }
         Op op = op(words);
         Word equals = words.next();
         if (!equals.is("=")) {
-            throw equals.not("= and the result");
+            throw equals.unexpected("= and the result");
         }
         return new Step(op, result(words.phrase()));
     }
@@ -115,7 +116,7 @@ final class StepReader {
         OpKind kind = Ops.named(name.text());
         if (kind == null) {
             String near = name.isEnd() ? null : Suggestion.of(name.text(), NAMES);
-            throw name.not("an operation" + (near == null ? ", such as " + NAMES.get(0) : ": " + near + "?"));
+            throw name.unexpected("an operation" + (near == null ? ", such as " + NAMES.get(0) : ": " + near + "?"));
         }
         return kind;
     }
@@ -134,7 +135,7 @@ final class StepReader {
     static Result result(Word phrase) throws CexException {
         Result result = RESULTS.get(phrase.text());
         if (result == null) {
-            throw phrase.not("a result: ok, a hexadecimal digit, failed ERRNO or rejected reason");
+            throw phrase.unexpected("a result: ok, a hexadecimal digit, failed ERRNO or rejected reason");
         }
         return result;
     }

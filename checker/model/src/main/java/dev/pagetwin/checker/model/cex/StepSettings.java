@@ -34,11 +34,11 @@ final class StepSettings {
             } else if (word.text().contains("=")) {
                 word.assignTo(sizes, Parser.SIZES);
             } else if (preset != null) {
-                throw word.not("only one preset");
+                throw word.unexpected("only one preset");
             } else {
                 preset = Presets.named(word.text());
                 if (preset == null) {
-                    throw word.not("a preset; see pagetwin list presets");
+                    throw word.unexpected("a preset; see pagetwin list presets");
                 }
             }
         } while (words.hasMore());
@@ -59,7 +59,7 @@ final class StepSettings {
         Bounds bounds = Parser.bounds(completed(Parser.SIZES, sizes, defaults), parsed);
         Word claim = profile.get("claim");
         if (claim != null && bounds.regions().isEmpty()) {
-            throw claim.not("claim= without tag storage", "ratio= and regions= in the bounds");
+            throw claim.unexpected("claim= without tag storage", "ratio= and regions= in the bounds");
         }
         return bounds;
     }

@@ -5,7 +5,7 @@ import java.util.Map;
 
 /** A token and its position. The empty token marks the end of the line. */
 record Word(Line line, int at, String text) {
-    private static final int QUOTED = 40;
+    private static final int MAX_QUOTED_LENGTH = 40;
 
     boolean isEnd() {
         return text.isEmpty();
@@ -21,12 +21,12 @@ record Word(Line line, int at, String text) {
     }
 
     /** A parse error at this token. */
-    CexException not(String expected) {
+    CexException unexpected(String expected) {
         return line.error(at, found(), expected);
     }
 
     /** A parse error with a custom description of this token. */
-    CexException not(String found, String expected) {
+    CexException unexpected(String found, String expected) {
         return line.error(at, found, expected);
     }
 
@@ -35,18 +35,18 @@ record Word(Line line, int at, String text) {
         if (text.isEmpty()) {
             return line.text().isEmpty() ? "an empty line" : "the end of the line";
         }
-        boolean fits = Texts.length(text) <= QUOTED;
-        return "'" + (fits ? text : text.substring(0, text.offsetByCodePoints(0, QUOTED)) + "...") + "'";
+        boolean fits = Texts.length(text) <= MAX_QUOTED_LENGTH;
+        return "'" + (fits ? text : text.substring(0, text.offsetByCodePoints(0, MAX_QUOTED_LENGTH)) + "...") + "'";
     }
 
     /** Adds this {@code key=value} to the values. The key must be one of the keys, and must not repeat. */
     void assignTo(Map<String, Word> values, List<String> keys) throws CexException {
         String key = text.substring(0, Math.max(0, text.indexOf('=')));
         if (!keys.contains(key)) {
-            throw not(keys.isEmpty() ? "no argument" : "one of " + String.join("=, ", keys) + "=");
+            throw unexpected(keys.isEmpty() ? "no argument" : "one of " + String.join("=, ", keys) + "=");
         }
         if (values.put(key, from(key.length() + 1)) != null) {
-            throw not("a second " + key + "=", "only one");
+            throw unexpected("a second " + key + "=", "only one");
         }
     }
 
@@ -55,7 +55,7 @@ record Word(Line line, int at, String text) {
         boolean digits = text.matches("0|[1-9][0-9]{0,8}");
         int value = digits ? Integer.parseInt(text) : -1;
         if (value < least || value > most) {
-            throw not("a number from " + least + " to " + most);
+            throw unexpected("a number from " + least + " to " + most);
         }
         return value;
     }

@@ -48,7 +48,7 @@ final class Words {
     void end() throws CexException {
         Word next = next();
         if (!next.isEnd()) {
-            throw next.not("the end of the line");
+            throw next.unexpected("the end of the line");
         }
     }
 
@@ -60,7 +60,7 @@ final class Words {
         String name = equals < 0 ? "" : word.text().substring(0, equals);
         if (!name.equals(key)) {
             boolean again = keys.subList(0, index).contains(name);
-            throw again ? word.not("a second " + name + "=", key + "=") : word.not(key + "=");
+            throw again ? word.unexpected("a second " + name + "=", key + "=") : word.unexpected(key + "=");
         }
         return word.from(equals + 1);
     }

@@ -36,7 +36,7 @@ record WrittenStep(
         for (String key : keys) {
             boolean required = REQUIRED.contains(key) || (key.equals("prot") && name.is("mprotect"));
             if (required && !arguments.containsKey(key)) {
-                throw word.not(key + "=");
+                throw word.unexpected(key + "=");
             }
         }
         return new WrittenStep(line, kind, arguments, word.isEnd() ? null : StepReader.result(words.phrase()));

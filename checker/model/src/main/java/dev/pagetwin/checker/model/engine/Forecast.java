@@ -11,7 +11,7 @@ final class Forecast {
     private Forecast() {}
 
     /** The estimated number of remaining states if growth keeps slowing at its current rate; -1 if unknown. */
-    static long left(long[] levels) {
+    static long remainingStates(long[] levels) {
         int n = levels.length;
         if (n < 3 || levels[n - 3] == 0 || levels[n - 2] == 0) {
             return -1;

@@ -2,7 +2,9 @@ package dev.pagetwin.checker.model.engine;
 
 /** Hashes state keys. The upper bits select the partition, the lower 32 the slot in its table. */
 final class Hash {
+    /** Two odd multipliers with well-mixed bits. The first is 2^64 divided by the golden ratio. */
     private static final long A = 0x9E3779B97F4A7C15L;
+
     private static final long B = 0xD6E8FEB86659FD93L;
 
     private Hash() {}

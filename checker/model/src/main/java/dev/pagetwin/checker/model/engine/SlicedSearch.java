@@ -82,7 +82,12 @@ public final class SlicedSearch {
         long distinct = totals.distinct();
         double seconds = (System.nanoTime() - started) / 1e9;
         observer.at(new SearchProgress(
-                totals.depth(), frontier, distinct, distinct / seconds, bytes, Forecast.left(totals.levels())));
+                totals.depth(),
+                frontier,
+                distinct,
+                distinct / seconds,
+                bytes,
+                Forecast.remainingStates(totals.levels())));
     }
 
     /** The search result. Call once {@link #hasMore} is false. */

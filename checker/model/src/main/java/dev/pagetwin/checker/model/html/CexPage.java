@@ -53,7 +53,7 @@ public final class CexPage {
         model.put("differences", cex.divergence().differences());
         model.put("why", cex.why());
         model.put("description", paragraphs());
-        model.put("again", again());
+        model.put("again", replayNote());
         model.put("about", CexText.about(cex).entrySet());
         model.put("found", report.found().stream().map(OpText::of).toList());
         model.put("removed", report.found().isEmpty() ? "" : removed());
@@ -91,7 +91,7 @@ public final class CexPage {
     }
 
     /** A warning if the replay differs from the recorded failure; otherwise empty. */
-    private String again() {
+    private String replayNote() {
         Divergence now = report.recording().divergence();
         if (CexReportJson.matchesRecording(cex, report.recording())) {
             return "";

@@ -96,8 +96,8 @@ public final class Plots {
         double left = 70;
         double top = 16;
         double right = 150;
-        double mostX = most(curves, 0);
-        double mostY = most(curves, 1);
+        double mostX = maximum(curves, 0);
+        double mostY = maximum(curves, 1);
         Svg svg = new Svg(left + width + right, top + height + 34, label);
         svg.line("axis", left, top, left, top + height);
         svg.line("axis", left, top + height, left + width, top + height);
@@ -126,7 +126,7 @@ public final class Plots {
         return svg.done();
     }
 
-    private static double most(Map<String, List<double[]>> curves, int axis) {
+    private static double maximum(Map<String, List<double[]>> curves, int axis) {
         double most = curves.values().stream()
                 .flatMap(List::stream)
                 .mapToDouble(p -> p[axis])

@@ -203,7 +203,7 @@ public final class RunPages {
         sections.add(explored(report));
         sections.add(levels(report));
         sections.add(preconditions(report));
-        sections.add(taken(report));
+        sections.add(operationCounts(report));
         speed(sections, throughput, "new states per second");
         List<String> notes = new ArrayList<>(List.of(report.subject()));
         notes.addAll(report.notes());
@@ -259,7 +259,7 @@ public final class RunPages {
         return properties(met);
     }
 
-    private static Section taken(ExploreReport report) {
+    private static Section operationCounts(ExploreReport report) {
         Map<String, Long> totals = new TreeMap<>();
         report.rows().forEach(row -> row.taken().forEach((name, n) -> totals.merge(name, n, Long::sum)));
         List<String> presets = report.rows().stream()

@@ -46,7 +46,7 @@ final class Cells {
                 out.put(
                         mm + " " + va,
                         vma(vma),
-                        entry(space == null ? null : space.ptes().get(va))
+                        entryText(space == null ? null : space.ptes().get(va))
                                 + (space == null || space.leafOf(va) == null ? "" : " PMD-mapped"),
                         pin(space == null ? null : space.pins().get(va)));
             }
@@ -54,7 +54,7 @@ final class Cells {
         m.pages().forEach((pfn, page) -> out.page(pfn.symbol(), page, m.folios().get(pfn)));
         m.slots().forEach((id, slot) -> out.put(id.symbol(), ValueText.text(slot.state()), expected(slot)));
         for (var offset : m.bounds().offsetIds()) {
-            out.put(offset.symbol(), entry(m.file().entries().get(offset)));
+            out.put(offset.symbol(), entryText(m.file().entries().get(offset)));
         }
         m.devices().forEach((id, device) -> {
             String number = m.bounds().devices() == 1 ? "" : " " + id;
@@ -86,7 +86,7 @@ final class Cells {
                 + offsetText;
     }
 
-    private static String entry(@Nullable FileEntry entry) {
+    private static String entryText(@Nullable FileEntry entry) {
         if (entry instanceof FileEntry.Resident r) {
             return "-> " + r.page();
         }
@@ -101,7 +101,7 @@ final class Cells {
         };
     }
 
-    private static String entry(@Nullable Pte pte) {
+    private static String entryText(@Nullable Pte pte) {
         if (pte instanceof Pte.Present p) {
             String flags = (p.tagged() ? " tagged" : "") + (p.dirty() ? " dirty" : "");
             return "-> " + p.page() + " " + ValueText.text(p.prot()) + flags + age(p.age());

@@ -69,13 +69,13 @@ public record CheckReport(
     /** The reason for the verdict. */
     public String conclusion() {
         return switch (verdict()) {
-            case PASS, REPRODUCED -> holds();
+            case PASS, REPRODUCED -> passMessage();
             case FAIL -> diverges();
             case INCONCLUSIVE, SKIP -> incomplete();
         };
     }
 
-    private String holds() {
+    private String passMessage() {
         String bugs = replayed.onTarget() ? replayed.counts() : Phrases.count(replayed.caught(), "bug") + " caught";
         return Phrases.count(coverage.steps(), "random step") + " in " + Phrases.count(presets.size(), "preset")
                 + " without a divergence, " + bugs;

@@ -43,10 +43,10 @@ public final class CheckText {
             text.blocks();
             text.races(races);
             List<String> never = report.neverReached();
-            text.say("never reached", never);
+            text.addSection("never reached", never);
             List<String> unmet = report.neverMet();
             if (!never.containsAll(unmet)) {
-                text.say("preconditions not met", unmet);
+                text.addSection("preconditions not met", unmet);
             }
         }
         text.lines.add("");
@@ -55,37 +55,37 @@ public final class CheckText {
 
     private void compared() {
         long presets = report.presets().stream().filter(row -> row.runs() > 0).count();
-        say(
+        addSection(
                 "compared",
                 "the design " + report.design() + " with the specification, step by step: "
                         + Phrases.count(report.coverage().steps(), "random step") + " in "
                         + Phrases.count(presets, "small model") + " (presets), seed " + report.seed()
                         + String.format(Locale.ROOT, ", %.0f s", report.nanos() / 1e9));
         if (report.divergence() == null) {
-            say(
+            addSection(
                     "checked",
                     "after every step, on both sides: data and tags read, pages, PTEs, swap slots, and "
                             + CheckReport.properties().count() + " properties");
         }
-        report.notes().forEach(note -> say("note", note));
+        report.notes().forEach(note -> addSection("note", note));
     }
 
     private void next() {
         if (!report.neverPossible().isEmpty()) {
-            say(
+            addSection(
                     "never ran",
                     String.join(", ", report.neverPossible()) + "; the design or its presets may rule these out");
         }
-        say("not covered", "larger models, and kernel code other than the target");
+        addSection("not covered", "larger models, and kernel code other than the target");
         if (report.replayed().onTarget()) {
             return;
         }
         lines.add("");
-        say("your kernel", "pagetwin setup, then pagetwin check --kernel 6.12");
-        say("your file", "pagetwin replay FILE.cex [--kernel 6.12]");
-        say("your class", "pagetwin check --design org.example.MyTags --classpath mytags.jar");
-        say("your C", "pagetwin check --source mteswap.c");
-        say("all tables", "pagetwin check --verbose, or --html DIR");
+        addSection("your kernel", "pagetwin setup, then pagetwin check --kernel 6.12");
+        addSection("your file", "pagetwin replay FILE.cex [--kernel 6.12]");
+        addSection("your class", "pagetwin check --design org.example.MyTags --classpath mytags.jar");
+        addSection("your C", "pagetwin check --source mteswap.c");
+        addSection("all tables", "pagetwin check --verbose, or --html DIR");
     }
 
     private void presets() {
@@ -139,22 +139,23 @@ public final class CheckText {
     private void bugs() {
         Replayed replayed = report.replayed();
         if (replayed.onTarget()) {
-            say("replay", replayed.countsAndReasons());
+            addSection("replay", replayed.countsAndReasons());
             return;
         }
-        say(
+        addSection(
                 "bugs caught",
                 replayed.caught() + " of " + replayed.bugs().size() + ", by " + replayed.held() + " of "
                         + Phrases.count(replayed.files(), "counterexample"));
         replayed.skips()
-                .forEach((reason, count) -> say("skipped", Phrases.count(count, "counterexample") + ": " + reason));
+                .forEach((reason, count) ->
+                        addSection("skipped", Phrases.count(count, "counterexample") + ": " + reason));
     }
 
-    private void say(String heading, List<String> items) {
+    private void addSection(String heading, List<String> items) {
         lines.addAll(Wrap.words(heading + "  ", items.isEmpty() ? "none" : String.join(", ", items)));
     }
 
-    private void say(String heading, String text) {
+    private void addSection(String heading, String text) {
         lines.addAll(Wrap.words(heading + " ".repeat(14 - heading.length()), text));
     }
 

@@ -31,7 +31,7 @@ final class ExploreText {
         if (report.verdict() != Verdict.FAIL) {
             report.progress().forEach(line -> lines.addAll(Wrap.words("", line)));
             lines.add("");
-            lines.addAll(missed());
+            lines.addAll(coverageGaps());
             lines.add("");
             lines.addAll(Wrap.words("never reached  ", list(report.neverReached())));
             int total = report.rejections();
@@ -79,7 +79,7 @@ final class ExploreText {
     }
 
     /** Coverage gaps per preset. */
-    private List<String> missed() {
+    private List<String> coverageGaps() {
         Table table =
                 new Table("not reached in", ">operations", ">arguments", ">preconditions", ">races", ">rejections");
         for (ExplorationResult row : report.rows()) {

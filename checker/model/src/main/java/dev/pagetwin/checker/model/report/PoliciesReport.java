@@ -33,11 +33,12 @@ public record PoliciesReport(PolicyComparison comparison) {
         List<String> lines = new ArrayList<>(Wrap.words("", model()));
         for (Workload workload : Workload.values()) {
             lines.add("");
-            Wrap.words("", workload.text() + ": " + workload.what()).forEach(line -> lines.add(paint.strong(line)));
+            Wrap.words("", workload.text() + ": " + workload.description())
+                    .forEach(line -> lines.add(paint.strong(line)));
             lines.addAll(table(workload).lines(paint));
             comparison.rows(workload).stream()
                     .filter(row -> !row.holds())
-                    .forEach(row -> lines.addAll(Wrap.words("", row.policy() + ": " + wrong(row))));
+                    .forEach(row -> lines.addAll(Wrap.words("", row.policy() + ": " + verdictText(row))));
         }
         lines.add("");
         lines.addAll(Wrap.words("", COLUMNS));
@@ -108,7 +109,7 @@ public record PoliciesReport(PolicyComparison comparison) {
         return String.format(Locale.ROOT, "%.1f%%", 100 * share);
     }
 
-    private static String wrong(PolicyMeasurement row) {
+    private static String verdictText(PolicyMeasurement row) {
         Divergence divergence = row.wrong();
         return divergence == null ? "PASS" : divergence.summary() + ", at " + row.at();
     }
@@ -175,7 +176,7 @@ public record PoliciesReport(PolicyComparison comparison) {
                     row.description(),
                     row.steps(),
                     row.holds() ? "PASS" : "FAIL",
-                    row.holds() ? null : wrong(row),
+                    row.holds() ? null : verdictText(row),
                     row.holds() ? MetricsJson.of(row) : null);
         }
     }

@@ -20,7 +20,7 @@ final class RaceCoverageText {
     /** A one-line summary. */
     static String summary(RaceCoverage races) {
         int[] possible = {0};
-        races.each((race, n) -> possible[0] += ImpossibleRaces.why(race) == null ? 1 : 0);
+        races.forEach((race, n) -> possible[0] += ImpossibleRaces.why(race) == null ? 1 : 0);
         return races.reached() + " of " + possible[0] + " possible races were reached";
     }
 
@@ -59,7 +59,7 @@ final class RaceCoverageText {
 
     private static Map<String, String> reasons(RaceCoverage races) {
         Map<String, String> reasons = new TreeMap<>();
-        races.each((race, n) -> {
+        races.forEach((race, n) -> {
             String why = ImpossibleRaces.why(race);
             if (why != null) {
                 reasons.merge(why, race.toString(), (a, b) -> a + ", " + b);

@@ -75,7 +75,7 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
                 Reserved reserved = question.reserved(way);
                 int beyond = question.beyond(way);
                 String past = beyond == 0 ? "" : ", " + beyond + " past the end";
-                cells.add(marked(reserved, question.block(), past));
+                cells.add(reservationText(reserved, question.block(), past));
             }
             table.row(cells.toArray());
         }
@@ -97,7 +97,7 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
                     first == last ? String.valueOf(first) : first + "-" + last,
                     row.everywhere() ? "any" : words(row.tagPages()),
                     row.needed()));
-            row.reserved().forEach(reserved -> cells.add(marked(reserved, 1, "")));
+            row.reserved().forEach(reserved -> cells.add(reservationText(reserved, 1, "")));
             table.row(cells.toArray());
         }
         return table;
@@ -123,7 +123,7 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
         return numbers.stream().map(String::valueOf).collect(Collectors.joining(", "));
     }
 
-    private static String marked(Reserved reserved, int blockSize, String past) {
+    private static String reservationText(Reserved reserved, int blockSize, String past) {
         String number = String.valueOf(reserved.blocks() * blockSize);
         String missing = reserved.missing() == 0 ? "" : "-" + reserved.missing() * blockSize;
         String surplus = reserved.surplus() == 0 ? "" : "+" + reserved.surplus() * blockSize;

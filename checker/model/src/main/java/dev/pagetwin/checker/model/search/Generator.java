@@ -224,7 +224,7 @@ public final class Generator {
             boolean tells = left != 0;
             int tries = Math.min(TRIES, 2 * choices.length);
             for (int i = 0; i < tries && (!tells || left != 0); i++) {
-                Candidate c = any(choices);
+                Candidate c = pick(choices);
                 if (suits(c, limit)) {
                     Rejection rejection = c.op().guard(m);
                     if (rejection == null) {
@@ -245,10 +245,10 @@ public final class Generator {
          */
         private Op nearMiss(Machine m) {
             boolean first = ++misses % FIRST_ONE_IN == 0;
-            Op best = any(anyKind()).op();
+            Op best = pick(anyKind()).op();
             int most = Weights.interest(best.guard(m));
             for (int i = 0; i < TRIES; i++) {
-                Op op = any(anyKind()).op();
+                Op op = pick(anyKind()).op();
                 int interest = first && most > 0 ? 0 : Weights.interest(op.guard(m));
                 if (interest > most) {
                     best = op;
@@ -262,7 +262,7 @@ public final class Generator {
             return candidates.get(random.nextInt(candidates.size()));
         }
 
-        private Candidate any(Candidate[] choices) {
+        private Candidate pick(Candidate[] choices) {
             return choices[random.nextInt(choices.length)];
         }
 

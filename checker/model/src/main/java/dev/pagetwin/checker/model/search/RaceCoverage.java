@@ -54,7 +54,7 @@ public final class RaceCoverage implements Serializable {
     /** Races that were never covered and are not known to be impossible. */
     public List<Race> neverReached() {
         List<Race> never = new ArrayList<>();
-        each((race, n) -> {
+        forEach((race, n) -> {
             if (n == 0 && ImpossibleRaces.why(race) == null) {
                 never.add(race);
             }
@@ -65,7 +65,7 @@ public final class RaceCoverage implements Serializable {
     /** Races that occurred although {@link ImpossibleRaces} rules them out. Should be empty. */
     public List<Race> reachedThoughImpossible() {
         List<Race> wrong = new ArrayList<>();
-        each((race, n) -> {
+        forEach((race, n) -> {
             if (n > 0 && ImpossibleRaces.why(race) != null) {
                 wrong.add(race);
             }
@@ -76,20 +76,20 @@ public final class RaceCoverage implements Serializable {
     /** The number of distinct races covered. */
     public int reached() {
         int[] n = {0};
-        each((race, count) -> n[0] += count > 0 ? 1 : 0);
+        forEach((race, count) -> n[0] += count > 0 ? 1 : 0);
         return n[0];
     }
 
     /** Receives a race and its count. */
     public interface Visitor {
-        void see(Race race, long n);
+        void visit(Race race, long n);
     }
 
     /** Visits every combination, ordered by in-progress activity, then by operation. */
-    public void each(Visitor visitor) {
+    public void forEach(Visitor visitor) {
         for (int i = 0; i < taken.length; i++) {
             for (int j = 0; j < taken[i].length; j++) {
-                visitor.see(new Race(InFlight.ALL.get(i), Ops.KINDS.get(j)), taken[i][j]);
+                visitor.visit(new Race(InFlight.ALL.get(i), Ops.KINDS.get(j)), taken[i][j]);
             }
         }
     }

@@ -37,7 +37,7 @@ final class Drop {
     }
 
     /** Removes any two or three operations, since a call and its later steps depend on each other. */
-    static boolean few(ShortestRun best) {
+    static boolean smallGroups(ShortestRun best) {
         boolean taken = false;
         for (int i = 0; i < best.size() && best.isShort(); i++) {
             for (int j = i + 1; j < best.size() && !best.exhausted(); j++) {

@@ -25,26 +25,26 @@ public final class Minimiser {
                 Drop::chunks,
                 Rename::byFirstUse,
                 Rename::pairs,
-                values::one,
+                values::singleArguments,
                 values::everywhere,
                 new Reorder(simplicity)::run);
         List<Pass> expensive = List.of(
                 Drop::ranges,
-                Drop::few,
-                values::two,
+                Drop::smallGroups,
+                values::argumentPairs,
                 Reorder::anywhere,
                 Rename::inRanges,
                 new InsertedSteps(bounds, simplicity)::run,
                 new CombinedEdits(values)::run);
         boolean again = true;
         while (again) {
-            again = any(cheap, best) || first(expensive, best);
+            again = runEach(cheap, best) || first(expensive, best);
         }
         return new MinimisedRun(best.ops(), best.run(), best.trials(), ops.size(), best.exhausted());
     }
 
     /** Runs all passes; returns whether any made progress. */
-    private static boolean any(List<Pass> passes, ShortestRun best) {
+    private static boolean runEach(List<Pass> passes, ShortestRun best) {
         boolean taken = false;
         for (Pass pass : passes) {
             taken |= pass.run(best);

@@ -41,7 +41,7 @@ final class Rename {
             if (types.contains(id.getClass())) {
                 int index = used.getOrDefault(id.getClass(), 0);
                 used.put(id.getClass(), index + 1);
-                names.put(id, like(id, index));
+                names.put(id, withIndex(id, index));
             }
         }
         return ops.stream()
@@ -54,7 +54,7 @@ final class Rename {
     }
 
     /** The id of the same type with this number. */
-    private static Id like(Id id, int index) {
+    private static Id withIndex(Id id, int index) {
         if (id instanceof MmId) {
             return MmId.of(index);
         }
@@ -115,7 +115,7 @@ final class Rename {
         List<Id> lower = new ArrayList<>();
         boolean spare = true;
         for (int index = 0; index < id.index(); index++) {
-            Id other = like(id, index);
+            Id other = withIndex(id, index);
             boolean known = used.contains(other);
             if (known || spare) {
                 lower.add(other);

@@ -54,7 +54,7 @@ final class Values {
     }
 
     /** Changes one argument to a simpler value, or one that makes later steps redundant. */
-    boolean one(ShortestRun best) {
+    boolean singleArguments(ShortestRun best) {
         boolean taken = false;
         for (int i = 0; i < best.size(); i++) {
             for (OpKind.Arg arg : args(best, i)) {
@@ -70,25 +70,25 @@ final class Values {
     }
 
     /** Changes two arguments of one operation, such as a page fault's page and write flag. */
-    boolean two(ShortestRun best) {
+    boolean argumentPairs(ShortestRun best) {
         boolean taken = false;
         for (int i = 0; i < best.size() && best.isShort(); i++) {
             List<OpKind.Arg> args = args(best, i);
             for (int first = 0; first < args.size(); first++) {
                 for (int second = first + 1; second < args.size(); second++) {
-                    taken |= two(best, i, args.get(first), args.get(second));
+                    taken |= argumentPairs(best, i, args.get(first), args.get(second));
                 }
             }
         }
         return taken;
     }
 
-    private boolean two(ShortestRun best, int place, OpKind.Arg first, OpKind.Arg second) {
+    private boolean argumentPairs(ShortestRun best, int place, OpKind.Arg first, OpKind.Arg second) {
         boolean taken = false;
         List<Id> used = Edit.ids(best.ops());
         for (@Nullable Object firstValue : alternatives(best, place, first)) {
             for (@Nullable Object other : alternatives(best, place, second)) {
-                boolean known = known(firstValue, used) && known(other, used);
+                boolean known = introducesNoId(firstValue, used) && introducesNoId(other, used);
                 if (known && has(best, place, first) && has(best, place, second) && !best.exhausted()) {
                     Op op = Edit.with(Edit.with(best.ops().get(place), first, firstValue), second, other);
                     taken |= best.offer(Edit.with(best.ops(), place, op));
@@ -98,7 +98,7 @@ final class Values {
         return taken;
     }
 
-    private static boolean known(@Nullable Object value, List<Id> used) {
+    private static boolean introducesNoId(@Nullable Object value, List<Id> used) {
         return !(value instanceof Id id) || used.contains(id);
     }
 

@@ -201,7 +201,7 @@ final class Abstraction {
                 spec.bounds(),
                 IdMap.of(spec.bounds().mmIds(), id -> view.alive(id.index()) ? mm(id, spec) : null),
                 new SharedFile(
-                        IdMap.of(spec.bounds().offsetIds(), id -> entry(id.index())),
+                        IdMap.of(spec.bounds().offsetIds(), id -> fileEntry(id.index())),
                         spec.file().ghost()),
                 IdMap.of(spec.bounds().pfns(), id -> isHead(id.index()) ? folio(id.index()) : null),
                 IdMap.of(spec.bounds().pfns(), pages::apply),
@@ -271,7 +271,7 @@ final class Abstraction {
 
     private boolean agreesOnFile(Machine spec) {
         for (Offset offset : spec.bounds().offsetIds()) {
-            if (!Objects.equals(entry(offset.index()), spec.file().entries().get(offset))) {
+            if (!Objects.equals(fileEntry(offset.index()), spec.file().entries().get(offset))) {
                 return false;
             }
         }
@@ -382,7 +382,7 @@ final class Abstraction {
                 view.vmaWipeOnFork(mm, va));
     }
 
-    private @Nullable FileEntry entry(int offset) {
+    private @Nullable FileEntry fileEntry(int offset) {
         int slot = view.fileSlot(offset);
         Pfn page = pfn(view.filePage(offset));
         if (page != null) {

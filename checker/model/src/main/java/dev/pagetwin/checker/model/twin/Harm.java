@@ -209,7 +209,7 @@ public record Harm(String property, String words) {
     }
 
     /** A page taken away despite an extra reference. */
-    static Harm taken(String step) {
+    static Harm stolenPage(String step) {
         return new Harm("Agreement", step + " takes away a page that is still referenced");
     }
 

@@ -90,7 +90,7 @@ public final class ImpactRun {
         }
         boolean held = isBusy(op) && spec.result() instanceof Result.Failed && answer.equals(Result.OK.text());
         if (held) {
-            return new ImpactRun(other, before, Harm.taken(Ops.kindOf(op).name()));
+            return new ImpactRun(other, before, Harm.stolenPage(Ops.kindOf(op).name()));
         }
         Machine stored = stored(op, before, spec, answer);
         if (stored == null) {

@@ -47,10 +47,10 @@ public final class ValueText {
                     ? "none"
                     : collection.stream().map(ValueText::text).collect(Collectors.joining("; "));
         }
-        return value instanceof Record r ? record(r) : value.toString();
+        return value instanceof Record r ? recordText(r) : value.toString();
     }
 
-    private static String record(Record value) {
+    private static String recordText(Record value) {
         StringBuilder text = new StringBuilder(OpKind.kebab(value.getClass().getSimpleName()));
         for (RecordComponent component : Records.components(value)) {
             Object part = Records.get(value, component);

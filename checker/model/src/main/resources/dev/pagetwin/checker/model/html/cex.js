@@ -112,7 +112,8 @@
     return values;
   }
 
-  const said = place => place === -1 ? "none" : place === -2 ? "cannot be read" : text(place);
+  const SPECIAL_VALUES = new Map([[-1, "none"], [-2, "cannot be read"]]);
+  const said = place => SPECIAL_VALUES.get(place) ?? text(place);
 
   function state() {
     const now = gathered(data.states, at, 2);

@@ -24,7 +24,7 @@ class ErrorTest {
     }
 
     private static final String REGIONS =
-            "regions such as 0+8:8+2/1: first page + pages, first page + pages of tag " + "storage / pages of a block";
+            "regions such as 0+8:8+2/1: first page + pages, first page + pages of tag storage / pages of a block";
 
     private static final List<Row> HEADER = List.of(
             row("version", "cex 2", "cex 3", "1:5: found version '3', expected version 2, which this tool reads"),
@@ -459,7 +459,7 @@ class ErrorTest {
     void theParserKnowsTheLimitsOfBounds() {
         String[] names = {"mms", "vas", "pages", "slots", "granules", "tags", "data"};
         for (int i = 0; i < names.length; i++) {
-            int most = most(names[i]);
+            int most = parserLimit(names[i]);
             int[] n = {1, 1, 1, 1, 1, 1, 1};
             n[i] = most;
             assertThat(bounds(n)).isNotNull();
@@ -468,7 +468,7 @@ class ErrorTest {
         }
     }
 
-    private static int most(String name) {
+    private static int parserLimit(String name) {
         String text = Samples.TEXT.replaceFirst(name + "=\\d+", name + "=0");
         String message = catchThrowableOfType(CexException.class, () -> Counterexamples.parse("f.cex", text))
                 .getMessage();

@@ -97,7 +97,7 @@ class FormatTest {
     @Test
     void fitsExceptionMessagesOnOneLine() throws CexException {
         var raw = new Difference("exception", "", "IllegalState: a\tb\r\n  \u00e9 " + "very ".repeat(100) + "long");
-        Counterexample cex = found(new Divergence(FailureClass.CRASH, 2, List.of(raw), List.of()));
+        Counterexample cex = counterexampleOf(new Divergence(FailureClass.CRASH, 2, List.of(raw), List.of()));
         Difference clean = cex.divergence().differences().get(0);
         assertThat(clean.spec()).isEqualTo("empty");
         assertThat(clean.impl())
@@ -109,7 +109,7 @@ class FormatTest {
 
     @Test
     void aFreshCounterexampleHasAllItsFields() throws CexException {
-        Counterexample cex = found(new Divergence(
+        Counterexample cex = counterexampleOf(new Divergence(
                 FailureClass.DIVERGENCE, 2, List.of(new Difference("device", "on", "off")), List.of("NoLostTags")));
         assertThat(cex.title()).isEqualTo("diverges at step 2: device: spec on, impl off (breaks NoLostTags)");
         assertThat(cex.bug()).isNull();
@@ -139,9 +139,9 @@ class FormatTest {
         assertThatIllegalArgumentException().isThrownBy(() -> cex.withDescription(List.of(), "why"));
         assertThatIllegalArgumentException().isThrownBy(() -> cex.withDescription(List.of("x".repeat(99)), "why"));
         assertThatIllegalArgumentException().isThrownBy(() -> cex.withBug("none"));
-        assertThatIllegalArgumentException().isThrownBy(() -> found(null));
+        assertThatIllegalArgumentException().isThrownBy(() -> counterexampleOf(null));
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> found(new Divergence(FailureClass.CRASH, 1, List.of(), List.of())));
+                .isThrownBy(() -> counterexampleOf(new Divergence(FailureClass.CRASH, 1, List.of(), List.of())));
     }
 
     @Test
@@ -166,7 +166,7 @@ class FormatTest {
                         cex.why()));
     }
 
-    private static Counterexample found(Divergence divergence) {
+    private static Counterexample counterexampleOf(Divergence divergence) {
         Bounds bounds = new Bounds(1, 1, 1, 1, 1, 1, 1, Profile.DEFAULT);
         Run run = new Run(List.of(new Swapon(), new Swapoff()), List.of(Result.OK, Result.OK), divergence);
         return Counterexample.found(

@@ -103,13 +103,13 @@ final class Samples {
                 size(256),
                 size(16),
                 size(16),
-                new Profile(one(SaveAt.values()), random.nextBoolean(), one(Device.values())));
+                new Profile(pick(SaveAt.values()), random.nextBoolean(), pick(Device.values())));
         if (!random.nextBoolean()) {
             bounds = bounds.withOffsets(size(1024));
         }
         bounds = bounds.withOrder(random.nextInt(2));
         if (random.nextInt(3) == 0) {
-            bounds = bounds.withProfile(bounds.profile().withClaim(one(Profile.Claim.values())));
+            bounds = bounds.withProfile(bounds.profile().withClaim(pick(Profile.Claim.values())));
             bounds = bounds.withRegions(regions(bounds.pages()));
         }
         List<Step> steps = steps(bounds);
@@ -121,19 +121,19 @@ final class Samples {
                 random.nextBoolean() ? null : name(),
                 name(),
                 bounds,
-                one(Compare.values()),
-                new Minimal(steps.size(), from, one(Claim.values())),
+                pick(Compare.values()),
+                new Minimal(steps.size(), from, pick(Claim.values())),
                 text(60),
                 description(),
                 steps,
-                new Divergence(one(FailureClass.values()), steps.size(), differences(), broken()),
+                new Divergence(pick(FailureClass.values()), steps.size(), differences(), broken()),
                 random.nextBoolean() ? null : end(bounds),
                 random.nextInt(4) == 0 ? "" : text(60));
     }
 
     private End end(Bounds bounds) {
         List<Step> steps = random.nextBoolean() ? List.of() : steps(bounds);
-        return new End(steps, new Harm(one(PROPERTIES), "x".repeat(1 + random.nextInt(40))));
+        return new End(steps, new Harm(pick(PROPERTIES), "x".repeat(1 + random.nextInt(40))));
     }
 
     /** Consecutive regions, as many as fit. */
@@ -176,8 +176,8 @@ final class Samples {
         return switch (random.nextInt(4)) {
             case 0 -> Result.OK;
             case 1 -> new Result.Value(random.nextInt(16));
-            case 2 -> new Result.Failed(one(Errno.values()));
-            default -> new Result.Rejected(one(Rejection.values()));
+            case 2 -> new Result.Failed(pick(Errno.values()));
+            default -> new Result.Rejected(pick(Rejection.values()));
         };
     }
 
@@ -213,14 +213,14 @@ final class Samples {
     }
 
     private String name() {
-        return one(new String[] {"a", "mte", "freed-slot-keeps-tags", "x1-2-y", "0"});
+        return pick(new String[] {"a", "mte", "freed-slot-keeps-tags", "x1-2-y", "0"});
     }
 
     private int size(int most) {
         return random.nextBoolean() ? 1 + random.nextInt(Math.min(4, most)) : 1 + random.nextInt(most);
     }
 
-    private <T> T one(T[] choices) {
+    private <T> T pick(T[] choices) {
         return choices[random.nextInt(choices.length)];
     }
 }

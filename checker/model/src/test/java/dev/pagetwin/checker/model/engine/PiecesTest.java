@@ -44,7 +44,7 @@ class PiecesTest {
 
     @Test
     void theForecastFollowsTheRatio() {
-        assertThat(Forecast.left(new long[] {1, 10, 100})).isEqualTo(-1);
-        assertThat(Forecast.left(new long[] {400, 200, 100})).isBetween(95L, 100L);
+        assertThat(Forecast.remainingStates(new long[] {1, 10, 100})).isEqualTo(-1);
+        assertThat(Forecast.remainingStates(new long[] {400, 200, 100})).isBetween(95L, 100L);
     }
 }

@@ -95,7 +95,7 @@ class SlicesTest {
         }
     }
 
-    private static SearchResult here(Model model) throws IOException {
+    private static SearchResult searchLocally(Model model) throws IOException {
         return new Search(model, Options.defaults()).run();
     }
 
@@ -106,10 +106,10 @@ class SlicesTest {
             Model model = new Dials(5, 6, form);
             assertThat(sliced(model, slices))
                     .as("%s", form)
-                    .hasToString(here(model).toString());
+                    .hasToString(searchLocally(model).toString());
         }
         Model tangle = new Tangle(3000, 4, 1);
-        assertThat(sliced(tangle, slices)).hasToString(here(tangle).toString());
+        assertThat(sliced(tangle, slices)).hasToString(searchLocally(tangle).toString());
     }
 
     @ParameterizedTest
@@ -124,7 +124,7 @@ class SlicesTest {
                     new Dials(4, 5, form, 334, 333))) {
                 SearchResult found = sliced(bad, slices);
                 assertThat(found.status()).isEqualTo(SearchResult.Status.VIOLATED);
-                assertThat(found).hasToString(here(bad).toString());
+                assertThat(found).hasToString(searchLocally(bad).toString());
             }
         }
     }
@@ -150,7 +150,7 @@ class SlicesTest {
         for (Model model : List.of(
                 new Dials(5, 6, Dials.Form.FIXED), new Dials(5, 6, Dials.Form.VARIABLE), new Tangle(3000, 4, 1))) {
             assertThat(sliced(model, slices, mishaps(new Random(slices))))
-                    .hasToString(here(model).toString());
+                    .hasToString(searchLocally(model).toString());
         }
     }
 
@@ -280,6 +280,6 @@ class SlicesTest {
                 .within(bug.shortest() + 4));
         SearchResult result = sliced(model, 7);
         assertThat(result.violation().ofProgress()).isTrue();
-        assertThat(result).hasToString(here(model).toString());
+        assertThat(result).hasToString(searchLocally(model).toString());
     }
 }

@@ -58,7 +58,7 @@ class PagesInBrowserTest {
     }
 
     /** All accessibility violations that axe reports, including best practices. */
-    private static List<String> faults() {
+    private static List<String> accessibilityViolations() {
         browser.eval(axe + "; 0");
         JsonArray found = browser.eval(
                         "axe.run().then(r => r.violations.map(v => v.id + ': ' + v.nodes.map(n => n.html)))")
@@ -133,7 +133,7 @@ class PagesInBrowserTest {
             browser.scheme(scheme);
             open("accessible", Pages.page(Pages.of("mte", "unuse-forgets-restore")), "#step-6");
             browser.eval("document.querySelectorAll('details').forEach(d => { d.open = true; })");
-            assertThat(faults()).as("%s, %d", scheme, width).isEmpty();
+            assertThat(accessibilityViolations()).as("%s, %d", scheme, width).isEmpty();
             assertThat(browser.eval("document.documentElement.scrollWidth").getAsInt())
                     .isLessThanOrEqualTo(width);
             browser.eval("document.querySelectorAll('details').forEach(d => { d.open = false; }); scrollTo(0, 0)");
@@ -168,7 +168,7 @@ class PagesInBrowserTest {
                 browser.scheme(scheme);
                 String address = open("run-" + run.command(), run.html(), "");
                 browser.eval("document.querySelectorAll('details').forEach(d => { d.open = true; })");
-                assertThat(faults())
+                assertThat(accessibilityViolations())
                         .as("%s, %s, %d", run.command(), scheme, width)
                         .isEmpty();
                 assertThat(browser.eval("document.documentElement.scrollWidth").getAsInt())

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.model.review;
 
 import static dev.pagetwin.checker.model.review.Regions.region;
-import static dev.pagetwin.checker.model.review.Regions.up;
+import static dev.pagetwin.checker.model.review.Regions.roundUp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.model.review.BlockReservation.Formula;
@@ -228,7 +228,7 @@ class BlockReservationTest {
     private static List<Integer> aligned(int start, int block, int pages) {
         List<Integer> firsts = new ArrayList<>();
         Set<Integer> offsets = new HashSet<>();
-        int first = up(start, pages);
+        int first = roundUp(start, pages);
         while (offsets.add((first - start) % (Region.RATIO * block))) {
             firsts.add(first);
             first += pages;

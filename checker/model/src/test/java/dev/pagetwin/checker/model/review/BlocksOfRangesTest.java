@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.model.review;
 
 import static dev.pagetwin.checker.model.review.Regions.region;
-import static dev.pagetwin.checker.model.review.Regions.up;
+import static dev.pagetwin.checker.model.review.Regions.roundUp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.model.review.BlockReservation.Formula;
@@ -43,9 +43,9 @@ class BlocksOfRangesTest {
             for (int start = 0; start < Region.RATIO; start++) {
                 for (int order = 0; order < ORDERS; order++) {
                     int pages = 1 << order;
-                    int last = up(start, pages) + block * pages;
+                    int last = roundUp(start, pages) + block * pages;
                     Region region = region(start, last + pages - start, block);
-                    check(region, up(start, pages), pages);
+                    check(region, roundUp(start, pages), pages);
                     check(region, last - pages, pages);
                     check(region, last, pages);
                     assertThat(OURS.in(region).fits(last + 1, pages)).isFalse();
@@ -57,7 +57,7 @@ class BlocksOfRangesTest {
     @ParameterizedTest
     @CsvSource({"4, 1", "4, 2", "4, 3", "3, 2", "1, 1", "5, 4"})
     void otherRatiosMatchTheSpecification(int ratio, int block) {
-        Region region = new Region(3, 300, 303, up((300 + ratio - 1) / ratio, block), block, ratio);
+        Region region = new Region(3, 300, 303, roundUp((300 + ratio - 1) / ratio, block), block, ratio);
         for (int first = 3; first < 303; first++) {
             for (int pages = 1; first + pages <= 303 && pages <= 40; pages++) {
                 check(region, first, pages);

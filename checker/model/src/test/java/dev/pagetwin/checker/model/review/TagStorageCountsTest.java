@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.model.review;
 
-import static dev.pagetwin.checker.model.review.Regions.up;
+import static dev.pagetwin.checker.model.review.Regions.roundUp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.model.review.BlockReservation.Formula;
@@ -99,7 +99,7 @@ class TagStorageCountsTest {
     }
 
     private static Storage reserved(Formula way, int start, int block, int order, int first) {
-        int pages = up(Math.max(first + 2 * (1 << order), Region.RATIO * block * 40), Region.RATIO * block);
+        int pages = roundUp(Math.max(first + 2 * (1 << order), Region.RATIO * block * 40), Region.RATIO * block);
         Region region = new Region(start, pages, start + pages, pages / Region.RATIO, block, Region.RATIO);
         Storage storage = new Storage(region, way.in(region));
         storage.reserve(first, 1 << order);
@@ -154,7 +154,7 @@ class TagStorageCountsTest {
     void referenceCountsBalanceForWholeAndPerPageFrees() {
         everywhere(SIZES, (block, order, first) -> {
             for (int start : new int[] {0, 8, 16}) {
-                int at = first + up(start, 1 << order);
+                int at = first + roundUp(start, 1 << order);
                 assertThat(freedWhole(OURS, start, block, order, at)).isEqualTo(Outcome.BALANCED);
                 assertThat(freedPageByPage(OURS, start, block, order, at)).isEqualTo(Outcome.BALANCED);
             }

@@ -41,7 +41,7 @@ class SavedTagStoreTest {
         return Arguments.of(name, maker);
     }
 
-    /** Tags with few runs or many, so that every way to keep a record is taken. */
+    /** Tags with few runs or many, so that every encoding is used. */
     private static byte[] tags(Random random, int size) {
         byte[] packed = new byte[size];
         int borders = 1 << random.nextInt(9);

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 class SlotIndexTest {
     private static final int STEPS = 300_000;
 
-    /** Two devices, near and far places, and neighbours. */
+    /** A random key on one of two devices, close to one of four offsets that lie far apart. */
     private static long key(Random random) {
         long device = (long) (random.nextBoolean() ? 0 : 28) << 58;
         long place = switch (random.nextInt(4)) {

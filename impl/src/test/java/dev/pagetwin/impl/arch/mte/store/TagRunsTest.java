@@ -55,12 +55,12 @@ class TagRunsTest {
             Arrays.fill(code, 3 + size, 3 + size + 9, (byte) 0);
             dirty();
             runs.decode(code, 3, size + 9, decoded);
-            same();
+            assertRoundTrip();
             if (bits <= Long.SIZE) {
                 long inline = runs.inline();
                 dirty();
                 runs.decode(inline, decoded);
-                same();
+                assertRoundTrip();
             }
             return bits;
         }
@@ -69,7 +69,7 @@ class TagRunsTest {
             Arrays.fill(decoded, (byte) 0x5a);
         }
 
-        private void same() {
+        private void assertRoundTrip() {
             if ((granules & 1) != 0) {
                 decoded[granules >> 1] &= 0xf;
             }

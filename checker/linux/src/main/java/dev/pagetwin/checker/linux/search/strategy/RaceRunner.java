@@ -46,7 +46,7 @@ record RaceRunner(Worker worker, State state, Dice dice) {
                 .with(Arg.GRANULE, thread);
     }
 
-    /** Runs a race with one random preemption, or on one CPU at times with two. Returns whether it has passed. */
+    /** Runs a race with one random preemption; on one CPU, sometimes with two. Returns whether it has passed. */
     boolean runRandomSchedule(Race race) {
         int latency = worker.latency(race.cpus());
         Profile first = worker.profile(race.path(), race.calls().get(0));

@@ -92,7 +92,7 @@ class FaultHandler {
             return End.MAPPED;
         }
         if (!m.pagesOf(page).stream().allMatch(m::taggable)) {
-            return left(twin.step(new Storage.Evacuate(mm, va)), mm, va, page);
+            return afterFailedClaim(twin.step(new Storage.Evacuate(mm, va)), mm, va, page);
         }
         twin.must(new Storage.Reserve(mm, va));
         Result last = Result.OK;
@@ -103,7 +103,7 @@ class FaultHandler {
             twin.must(new Storage.Map(mm, va));
             return End.MAPPED;
         }
-        return left(last, mm, va, page);
+        return afterFailedClaim(last, mm, va, page);
     }
 
     private Result claimed(MmId mm, Reserving call) {
@@ -125,7 +125,7 @@ class FaultHandler {
     }
 
     /** Handles a failure to reserve tag storage for the page's current frame. */
-    private End left(Result why, MmId mm, Va va, Pfn page) {
+    private End afterFailedClaim(Result why, MmId mm, Va va, Pfn page) {
         if (!why.equals(new Result.Failed(Errno.EBUSY))) {
             return End.SIGNAL;
         }
@@ -152,14 +152,14 @@ class FaultHandler {
             }
             taken.add(place);
         }
-        boolean done = taken.size() == places.size() && copied(page, tagged || wanted(page));
+        boolean done = taken.size() == places.size() && tryCopy(page, tagged || needsTagStorage(page));
         taken.forEach(place -> twin.must(new Migrate.Remap(place.mm(), place.va())));
         twin.must(new Migrate.Finish(page));
         moved += done ? 1 : 0;
         return done;
     }
 
-    private boolean copied(Pfn page, boolean tagged) {
+    private boolean tryCopy(Pfn page, boolean tagged) {
         Pfn to = frames.target(tagged);
         if (!(twin.step(new Migrate.Copy(page, to)) instanceof Result.Ok)) {
             return false;
@@ -172,7 +172,7 @@ class FaultHandler {
     }
 
     /** Whether the page has tags or reserved tag storage. */
-    private boolean wanted(Pfn page) {
+    private boolean needsTagStorage(Pfn page) {
         Machine m = twin.machine();
         return m.pagesOf(page).stream()
                 .anyMatch(frame -> m.page(frame).tagged() || m.page(frame).reserved());

@@ -64,8 +64,9 @@ final class Policies {
 
         private Choice forTags(Test test) {
             Choice own = first(frame -> test.fits(frame) && holdsTags(block(frame)), ordinary(), cma());
-            Choice whole =
-                    own.refused() ? first(frame -> test.fits(frame) && whole(block(frame)), ordinary(), cma()) : own;
+            Choice whole = own.refused()
+                    ? first(frame -> test.fits(frame) && isEntirelyFree(block(frame)), ordinary(), cma())
+                    : own;
             Choice empty =
                     whole.refused() ? first(frame -> test.fits(frame) && ready(frame), ordinary(), cma()) : whole;
             return empty.refused() ? first(test, ordinary(), cma()) : empty;
@@ -73,12 +74,12 @@ final class Policies {
 
         private Choice forData() {
             FreeList[] lists = {storage(), ordinary(), cma()};
-            Choice own = first(frame -> !holdsTags(block(frame)) && !whole(block(frame)), lists);
+            Choice own = first(frame -> !holdsTags(block(frame)) && !isEntirelyFree(block(frame)), lists);
             // Any tag storage still available belongs to a whole block, so it already precedes the other kind.
             return own.refused() ? first(frame -> true, lists) : own;
         }
 
-        private boolean whole(@PfnNo int block) {
+        private boolean isEntirelyFree(@PfnNo int block) {
             for (int i = 0; i < frames(); i++) {
                 if (block(Ids.pfn(i)) == block && !free(Ids.pfn(i))) {
                     return false;

@@ -77,7 +77,7 @@ final class PolicyTwin {
         if (divergence != null) {
             throw new DivergedException(divergence, op);
         }
-        usage.look(twin.machine());
+        usage.sample(twin.machine());
         return twin.result();
     }
 
@@ -119,7 +119,7 @@ final class PolicyTwin {
             }
         }
 
-        private void look(Machine m) {
+        private void sample(Machine m) {
             Map<Pfn, Boolean> used = new LinkedHashMap<>();
             for (Pfn frame : frames) {
                 total++;

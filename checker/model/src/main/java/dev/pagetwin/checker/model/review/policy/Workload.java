@@ -57,7 +57,7 @@ public enum Workload {
     }
 
     /** A one-line description. */
-    public String what() {
+    public String description() {
         return description;
     }
 

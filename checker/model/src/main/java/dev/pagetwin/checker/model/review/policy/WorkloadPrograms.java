@@ -127,12 +127,12 @@ final class WorkloadPrograms {
     private void begin() {
         for (int program = 0; program < Size.PROGRAMS; program++) {
             start(program, 0);
-            grow(program, wanted(program));
+            grow(program, wantedPages(program));
         }
     }
 
     private void grow(int program, int pages) {
-        for (int i = 0; i < pages && written[program] < wanted(program); i++) {
+        for (int i = 0; i < pages && written[program] < wantedPages(program); i++) {
             access(mm(program), Va.of(written[program]++));
         }
     }
@@ -145,7 +145,7 @@ final class WorkloadPrograms {
             grow(program, PACE);
         }
         int program = random.nextInt(Size.PROGRAMS);
-        Va va = Va.of(random.nextInt(wanted(program)));
+        Va va = Va.of(random.nextInt(wantedPages(program)));
         int drawn = random.nextInt(100);
         int until = 1 + tick + random.nextInt(PIN_TICKS);
         boolean longTerm = random.nextInt(LONG_PINS) == 0;
@@ -162,7 +162,7 @@ final class WorkloadPrograms {
         }
     }
 
-    private int wanted(int program) {
+    private int wantedPages(int program) {
         return workload.wanted(program, size);
     }
 
@@ -185,14 +185,14 @@ final class WorkloadPrograms {
             twin.must(new Mmap(mm, Va.of(0), tagged, Prot.RW, /* mte= */ true));
             firstTagged();
         }
-        int rest = wanted(program) - tagged;
+        int rest = wantedPages(program) - tagged;
         if (rest > 0) {
             twin.must(new Mmap(mm, Va.of(tagged), rest, Prot.RW, /* mte= */ false));
         }
     }
 
     private int tagged(int program, double time) {
-        return (int) Math.round(wanted(program) * workload.tagged(program, time));
+        return (int) Math.round(wantedPages(program) * workload.tagged(program, time));
     }
 
     private void end(MmId mm) {
@@ -240,7 +240,7 @@ final class WorkloadPrograms {
     private void access(MmId mm, Va va) {
         boolean tagged = m().mm(mm).vmas().at(va).mte();
         boolean fresh = !m().mm(mm).ptes().has(va);
-        if ((fresh && (!allocated(mm, va, tagged) || !tagged)) || !opened(mm, va)) {
+        if ((fresh && (!allocated(mm, va, tagged) || !tagged)) || !resolveFaults(mm, va)) {
             return;
         }
         if (m().mm(mm).presentAt(va).prot() != Prot.RW) {
@@ -263,7 +263,7 @@ final class WorkloadPrograms {
     }
 
     /** Handles tag storage faults, which may kill the process. Returns whether the PTE is now accessible. */
-    private boolean opened(MmId mm, Va va) {
+    private boolean resolveFaults(MmId mm, Va va) {
         for (int i = 0; i < FAULTS && waits(mm, va); i++) {
             waits++;
             if (faults.handle(mm, va) == End.SIGNAL) {

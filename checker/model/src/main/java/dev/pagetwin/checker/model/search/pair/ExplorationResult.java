@@ -28,7 +28,7 @@ public record ExplorationResult(
         Question question, SearchResult outcome, @Nullable List<Op> failing, long bytes, long nanos) {
     /** Whether every reachable state was visited. */
     public boolean isExhausted() {
-        return outcome.status() == SearchResult.Status.EXHAUSTED && cut() == 0;
+        return outcome.status() == SearchResult.Status.EXHAUSTED && statesAtDepthLimit() == 0;
     }
 
     /** The comparison with which {@link #failing} replays. */
@@ -68,7 +68,7 @@ public record ExplorationResult(
     }
 
     /** The number of states left unexpanded at the depth limit. */
-    public long cut() {
+    public long statesAtDepthLimit() {
         return counter(CoverageCounters.CUT);
     }
 
@@ -165,11 +165,11 @@ public record ExplorationResult(
 
     /** The count of each declared rejection, keyed by operation and reason. */
     public Map<String, Long> rejections() {
-        Set<String> left = taken().keySet();
+        Set<String> enabled = taken().keySet();
         Map<String, Long> counts = new LinkedHashMap<>();
         for (int kind = 0; kind < Ops.KINDS.size(); kind++) {
             OpKind opKind = Ops.KINDS.get(kind);
-            for (Rejection reason : left.contains(opKind.name()) ? opKind.rejections() : Set.<Rejection>of()) {
+            for (Rejection reason : enabled.contains(opKind.name()) ? opKind.rejections() : Set.<Rejection>of()) {
                 counts.put(opKind.name() + " " + reason.text(), counter(CoverageCounters.rejection(kind, reason)));
             }
         }
@@ -193,16 +193,16 @@ public record ExplorationResult(
     }
 
     /** Receives an operation, its kind and its execution count. */
-    private interface Taken {
-        void see(OpKind kind, Op op, long n);
+    private interface ActionVisitor {
+        void visit(OpKind kind, Op op, long n);
     }
 
-    private void eachAction(Taken visitor) {
+    private void eachAction(ActionVisitor visitor) {
         List<List<Op>> alphabet = question.preset().alphabet();
         int action = 0;
         for (int kind = 0; kind < alphabet.size(); kind++) {
             for (Op op : alphabet.get(kind)) {
-                visitor.see(
+                visitor.visit(
                         Ops.KINDS.get(kind), op, outcome.actions().get(action++).taken());
             }
         }

@@ -19,7 +19,7 @@ final class FolioPermutations {
     static List<int[]> orders(int count, int order) {
         int whole = count >> order;
         List<int[]> orders = new ArrayList<>();
-        for (int[] groups : factorial(whole) > MAX ? usual(whole) : Permutations.all(whole)) {
+        for (int[] groups : factorial(whole) > MAX ? identityOnly(whole) : Permutations.all(whole)) {
             int[] numbers = new int[count];
             for (int i = 0; i < count; i++) {
                 int group = i >> order;
@@ -39,7 +39,7 @@ final class FolioPermutations {
                 .toList();
     }
 
-    private static List<int[]> usual(int count) {
+    private static List<int[]> identityOnly(int count) {
         return List.of(IntStream.range(0, count).toArray());
     }
 

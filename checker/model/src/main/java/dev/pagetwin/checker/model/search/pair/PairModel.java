@@ -13,23 +13,23 @@ import java.util.stream.Stream;
  */
 public final class PairModel implements Model {
     /** Cache capacity: a sixteenth of the heap at 32 bytes per state. Older states are evicted. */
-    private static final int MAX_JUDGED =
+    private static final int MAX_CHECKED_STATES =
             (int) Math.min(1 << 26, Long.highestOneBit(Runtime.getRuntime().maxMemory() / 16 / 32));
 
     private final Question question;
     private final ActionTable moves;
     private final List<String> actions;
     private final List<String> counters;
-    private final CheckedStateCache judged;
+    private final CheckedStateCache checkedStates;
 
     /** @throws IllegalArgumentException if the preset has too many operations */
     public PairModel(Question question) {
-        this(question, MAX_JUDGED);
+        this(question, MAX_CHECKED_STATES);
     }
 
-    /** @param judged the capacity of the cache of compared states, a power of two; does not affect counts */
-    PairModel(Question question, int judged) {
-        this.judged = new CheckedStateCache(judged);
+    /** @param capacity the capacity of the cache of compared states, a power of two; does not affect counts */
+    PairModel(Question question, int capacity) {
+        this.checkedStates = new CheckedStateCache(capacity);
         this.question = question;
         this.moves = new ActionTable(question.preset());
         this.actions = moves.names();
@@ -74,8 +74,8 @@ public final class PairModel implements Model {
     @Override
     public Expander expander() {
         return question.design() == null
-                ? new SpecExpander(question, moves, judged.forAnotherWorker())
-                : new PairExpander(question, moves, question.design(), judged.forAnotherWorker());
+                ? new SpecExpander(question, moves, checkedStates.forAnotherWorker())
+                : new PairExpander(question, moves, question.design(), checkedStates.forAnotherWorker());
     }
 
     /** The operation that an action stands for. */

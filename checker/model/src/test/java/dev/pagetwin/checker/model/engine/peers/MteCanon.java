@@ -120,7 +120,7 @@ final class MteCanon {
         int n = usedFolios;
         for (int value = (1 << at.tagBits + at.refBits) - 1; value > 0 && n < folios; value--) {
             for (int f = 0; f < folios; f++) {
-                if (names[f + 1] == 0 && both(s, at.folioTag(f), at.folioRef(f)) == value) {
+                if (names[f + 1] == 0 && packTagAndRefcount(s, at.folioTag(f), at.folioRef(f)) == value) {
                     r |= put(value, at.folioTag(n), at.folioRef(n));
                     n++;
                 }
@@ -129,7 +129,7 @@ final class MteCanon {
         n = usedSlots;
         for (int value = (1 << at.tagBits + at.refBits) - 1; value > 0 && n < slots; value--) {
             for (int x = 0; x < slots; x++) {
-                if (names[folios + 1 + x] == 0 && both(s, at.space(x), at.slotRef(x)) == value) {
+                if (names[folios + 1 + x] == 0 && packTagAndRefcount(s, at.space(x), at.slotRef(x)) == value) {
                     r |= put(value, at.space(n), at.slotRef(n));
                     n++;
                 }
@@ -138,7 +138,7 @@ final class MteCanon {
         return r;
     }
 
-    private int both(long s, int tag, int ref) {
+    private int packTagAndRefcount(long s, int tag, int ref) {
         return (int) (s >>> tag & (1L << at.tagBits) - 1) << at.refBits | (int) (s >>> ref & (1L << at.refBits) - 1);
     }
 

@@ -70,12 +70,12 @@ class CheckedStateCacheTest {
     void resultDoesNotDependOnCacheSizeOrWorkerCount() throws IOException {
         Question question =
                 Question.all(PRESET, Reference.MTE, /* symmetry= */ true).within(9);
-        String withSmallCache = found(question, 2, 1);
-        assertThat(found(question, 1 << 16, 1)).isEqualTo(withSmallCache);
-        assertThat(found(question, 1 << 16, 4)).isEqualTo(withSmallCache);
+        String withSmallCache = searchResult(question, 2, 1);
+        assertThat(searchResult(question, 1 << 16, 1)).isEqualTo(withSmallCache);
+        assertThat(searchResult(question, 1 << 16, 4)).isEqualTo(withSmallCache);
     }
 
-    private static String found(Question question, int remembered, int workers) throws IOException {
+    private static String searchResult(Question question, int remembered, int workers) throws IOException {
         return new Search(
                         new PairModel(question, remembered), Options.defaults().withWorkers(workers))
                 .run()

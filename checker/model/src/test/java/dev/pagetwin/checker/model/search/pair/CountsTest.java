@@ -57,11 +57,11 @@ public class CountsTest {
                 .isEmpty();
         assertThat(explored.rejections().keySet())
                 .as("reasons that kinds declare")
-                .containsAll(given(explored));
+                .containsAll(rejectionsGiven(explored));
     }
 
     /** The rejections that were given, declared or not. */
-    private static List<String> given(ExplorationResult explored) {
+    private static List<String> rejectionsGiven(ExplorationResult explored) {
         String group = "rejected ";
         return explored.coverageCounts().entrySet().stream()
                 .filter(entry -> entry.getKey().startsWith(group) && entry.getValue() > 0)
@@ -193,7 +193,9 @@ public class CountsTest {
                 Question.all(preset, Designs.reference(), /* symmetry= */ true).within(5), Options.defaults());
         assertThat(cut.depth()).isEqualTo(5);
         assertThat(cut.isExhausted()).isFalse();
-        assertThat(cut.cut()).isEqualTo(cut.outcome().levels().get(5)).isPositive();
+        assertThat(cut.statesAtDepthLimit())
+                .isEqualTo(cut.outcome().levels().get(5))
+                .isPositive();
     }
 
     @Test

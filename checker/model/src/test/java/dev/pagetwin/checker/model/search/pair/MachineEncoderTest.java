@@ -38,7 +38,7 @@ class MachineEncoderTest {
     void everyComponentSurvivesARoundTripBetweenOtherWords() throws ReflectiveOperationException {
         MachineDecoder decoder = new MachineDecoder(BOUNDS);
         for (int i = 0; i < 200; i++) {
-            Machine machine = (Machine) any(Machine.class);
+            Machine machine = (Machine) randomValue(Machine.class);
             long[] words = encode(machine);
             long[] padded = new long[words.length + 5];
             Arrays.fill(padded, -1);
@@ -70,7 +70,7 @@ class MachineEncoderTest {
         return Arrays.copyOf(bits.array(), bits.words());
     }
 
-    private Object any(Class<?> type) throws ReflectiveOperationException {
+    private Object randomValue(Class<?> type) throws ReflectiveOperationException {
         if (type == Bounds.class) {
             return BOUNDS;
         } else if (type == Tags.class) {
@@ -82,21 +82,21 @@ class MachineEncoderTest {
         } else if (type.isEnum()) {
             return oneOf(type.getEnumConstants());
         } else if (type.isSealed()) {
-            return any(oneOf(type.getPermittedSubclasses()));
+            return randomValue(oneOf(type.getPermittedSubclasses()));
         }
         List<Object> values = new ArrayList<>();
         List<Class<?>> types = new ArrayList<>();
         for (RecordComponent component : type.getRecordComponents()) {
-            values.add(any(component));
+            values.add(randomValue(component));
             types.add(component.getType());
         }
         return type.getConstructor(types.toArray(Class<?>[]::new)).newInstance(values.toArray());
     }
 
-    private Object any(RecordComponent component) throws ReflectiveOperationException {
+    private Object randomValue(RecordComponent component) throws ReflectiveOperationException {
         if (component.getType() != IdMap.class) {
             boolean absent = component.getAnnotatedType().isAnnotationPresent(Nullable.class) && random.nextInt(4) == 0;
-            return absent ? null : any(component.getType());
+            return absent ? null : randomValue(component.getType());
         }
         Type[] keyAndValue = ((ParameterizedType) component.getGenericType()).getActualTypeArguments();
         boolean total = TOTAL.contains(component.getDeclaringRecord().getSimpleName() + "." + component.getName());
@@ -104,7 +104,7 @@ class MachineEncoderTest {
         List<Object> values = new ArrayList<>();
         for (int i = 0; i < IDS; i++) {
             ids.add((Id) ((Class<?>) keyAndValue[0]).getConstructor(int.class).newInstance(i));
-            values.add(total || random.nextInt(4) > 0 ? any((Class<?>) keyAndValue[1]) : null);
+            values.add(total || random.nextInt(4) > 0 ? randomValue((Class<?>) keyAndValue[1]) : null);
         }
         return IdMap.of(ids, id -> values.get(id.index()));
     }

@@ -52,7 +52,7 @@ class RejectionTest {
         }
     }
 
-    private static Divergence found(Design design) throws IOException {
+    private static Divergence findDivergence(Design design) throws IOException {
         List<Op> failing = Objects.requireNonNull(
                 Exploration.of(Question.all(PRESET, design, /* symmetry= */ true), Options.defaults())
                         .failing());
@@ -63,13 +63,13 @@ class RejectionTest {
 
     @Test
     void findsARejectionThatChangesHiddenState() throws IOException {
-        Divergence divergence = found(design(true));
+        Divergence divergence = findDivergence(design(true));
         assertThat(divergence.failure()).isEqualTo(FailureClass.DIVERGENCE);
         assertThat(divergence.differences().get(0).path()).isEqualTo("internal state");
     }
 
     @Test
     void aWrongReasonIsFound() throws IOException {
-        assertThat(found(design(false)).differences().get(0).path()).isEqualTo("result");
+        assertThat(findDivergence(design(false)).differences().get(0).path()).isEqualTo("result");
     }
 }
