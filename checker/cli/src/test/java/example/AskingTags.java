@@ -2,7 +2,7 @@ package example;
 
 import dev.pagetwin.impl.arch.mte.MteSwapTags;
 
-/** A design of somebody else, which needs memory below a spin lock. */
+/** A user's design that allocates memory under a spinlock. */
 public class AskingTags extends MteSwapTags {
     @Override
     public void swapRestore(int slot, int pfn) {

@@ -2,7 +2,7 @@ package example;
 
 import dev.pagetwin.impl.arch.mte.MteSwapTags;
 
-/** A design of somebody else, with an index that is wrong. */
+/** A user's design with an out-of-bounds index. */
 public class BeyondTags extends MteSwapTags {
     private final int[] restored = new int[1];
 

@@ -2,7 +2,7 @@ package example;
 
 import dev.pagetwin.impl.arch.mte.MteSwapTags;
 
-/** A design of somebody else, which waits for what never comes. */
+/** A user's design with an infinite loop. */
 public class EndlessTags extends MteSwapTags {
     @Override
     public void swapRestore(int slot, int pfn) {

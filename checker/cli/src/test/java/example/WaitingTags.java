@@ -3,7 +3,7 @@ package example;
 import dev.pagetwin.impl.arch.mte.MteSwapTags;
 import java.util.concurrent.Semaphore;
 
-/** A design of somebody else, which takes a lock again that it has. */
+/** A user's design that deadlocks by taking its lock twice. */
 public class WaitingTags extends MteSwapTags {
     private final Semaphore lock = new Semaphore(1);
 

@@ -19,7 +19,7 @@ enum {
 };
 
 #define SHARED_ADDRESS 0x500000UL
-/* For mappings that last for one call. It lies apart from any range under test. */
+/* The address of mappings that last for one call, apart from any range under test. */
 #define HELPER_PAGES 0x10000000UL
 #define BOUNDARY (1UL << 32)
 /* The extra size of a wide mapping, and the distance that mremap.far moves it. */

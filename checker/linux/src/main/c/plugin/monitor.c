@@ -50,7 +50,7 @@ struct table {
 	u8 cpus;
 	u16 asid;
 	u16 root;
-	/* The next in its unit, since roots can be smaller than a page, or the next free one. */
+	/* The next table in this unit (roots can be smaller than a page), or in the free list. */
 	u16 next;
 	u32 entries;
 };
@@ -66,7 +66,7 @@ static struct state {
 	u8 unordered;
 	u16 asids[MAX_CPUS];
 	u8 switched[MAX_CPUS];
-	/* Whether it has changed a valid entry since its last EVENT_UNLOCK. */
+	/* Whether each CPU has changed a valid entry since its last EVENT_UNLOCK. */
 	u8 updating[MAX_CPUS];
 	/* Each CPU's revoking call, from its SVC until the kernel stack tells its thread. */
 	struct event revoking[MAX_CPUS];
@@ -263,7 +263,7 @@ static void drop(struct table *table, int report)
 		struct table *child = below(table, i, entry);
 
 		if (report && entry & PTE_VALID)
-			report_store(table, i, contents[i], 0, 1);
+			report_store(table, i, contents[i], 0, /* atomic= */ 1);
 		if (child)
 			drop(child, report);
 	}
@@ -304,7 +304,7 @@ static struct table *follow(struct table model, int report)
 	if (!contents)
 		return NULL;
 	if (table)
-		drop(table, 0);
+		drop(table, /* report= */ 0);
 	self = unused_table();
 	table = &state->tables[self];
 	*table = model;
@@ -316,7 +316,7 @@ static struct table *follow(struct table model, int report)
 	memcpy(copy_of(table), contents, table->entries * sizeof(u64));
 	for (u64 i = 0; i < table->entries; i++) {
 		if (report && contents[i] & PTE_VALID)
-			report_store(table, i, 0, contents[i], 1);
+			report_store(table, i, 0, contents[i], /* atomic= */ 1);
 		follow_link(table, i, report);
 	}
 	return table;
@@ -345,7 +345,7 @@ static int is_empty(const struct table *table)
 	return 1;
 }
 
-/* For a table that has got a second link, as in mremap, and has now lost its first. */
+/* Reports the entries of a table that was linked twice, as in mremap, and lost its first link. */
 static void report_unlinked(const struct table *table, u64 index, u64 link)
 {
 	const struct table *moved = table_at(output_of(link));
@@ -357,7 +357,7 @@ static void report_unlinked(const struct table *table, u64 index, u64 link)
 		u64 entry = copy_of(moved)[i];
 
 		if (entry & PTE_VALID)
-			report_store(&old, i, entry, 0, 1);
+			report_store(&old, i, entry, 0, /* atomic= */ 1);
 		if (is_link(&old, entry))
 			report_unlinked(&old, i, entry);
 	}
@@ -368,7 +368,7 @@ static int is_clean(u64 descriptor)
 	return descriptor & PTE_VALID && descriptor & PTE_DBM && descriptor & PTE_READ_ONLY;
 }
 
-/* An entry has got this value. */
+/* Handles a store of this value to a page table entry. */
 static void change(u64 address, u64 now, int atomic)
 {
 	struct table *table = table_at(address);
@@ -389,17 +389,17 @@ static void change(u64 address, u64 now, int atomic)
 		return;
 	child = below(table, index, was);
 	if (child)
-		drop(child, 1);
+		drop(child, /* report= */ 1);
 	else if (is_link(table, was))
 		report_unlinked(table, index, was);
-	follow_link(table, index, 1);
+	follow_link(table, index, /* report= */ 1);
 	/* The address space has ended, and its root will be freed. */
 	if (!now && table == &state->tables[table->root] && is_empty(table)) {
 		struct event event = located(EVENT_END);
 
 		event.asid = table->asid;
 		record(&event);
-		drop(table, 0);
+		drop(table, /* report= */ 0);
 	}
 }
 
@@ -430,6 +430,12 @@ static int may_be_table(u64 va)
 	return first_in_unit[unit];
 }
 
+/* Bit 55 selects TTBR1. The bits above it may be a tag. */
+static int is_kernel_address(u64 va)
+{
+	return va >> 55 & 1;
+}
+
 static int starts_page(u64 va)
 {
 	return va % (1UL << page_bits) == 0;
@@ -457,7 +463,7 @@ static __attribute__((noinline)) void access_table(u32 access, u64 va, int atomi
 /* An atomic operation comes here after its load, and again after its store. */
 static void on_access(unsigned int cpu, u32 access, u64 va, void *data)
 {
-	if (page_bits && va >> 55 & 1 && may_be_table(va)) {
+	if (page_bits && is_kernel_address(va) && may_be_table(va)) {
 		begin((u64)data & -sizeof(u32));
 		access_table(access, va, (u64)data & ATOMIC);
 	}
@@ -467,12 +473,12 @@ static void on_copy(unsigned int cpu, u32 access, u64 va, void *data)
 {
 	if (page_bits && starts_page(va)) {
 		begin((u64)data & -sizeof(u32));
-		report_fill(EVENT_FILL, translate(kernel_tables(), va, 0), 1);
+		report_fill(EVENT_FILL, translate(kernel_tables(), va, 0), /* whole_page= */ 1);
 	}
 	on_access(cpu, access, va, data);
 }
 
-/* For callbacks that get the instruction as their data. */
+/* Reads a register operand, in a callback that gets its instruction as data. */
 static u64 operand(void *word, int lowest_bit)
 {
 	int number = (u64)word >> lowest_bit & 31;
@@ -516,21 +522,21 @@ static void on_fill(unsigned int cpu, void *data)
 	u64 va = page_bits ? operand(data, word >> 24 == 0xd9 ? 5 : 0) : 0;
 	int ends_clearing =
 		clears_data(word) && va + ZVA_SIZE == state->clearing + (1UL << page_bits);
-	int clears_table = va >> 55 & 1 && clears_data(word) && may_be_table(va);
+	int clears_table = is_kernel_address(va) && clears_data(word) && may_be_table(va);
 	int starts_tags = starts_page(va) && (writes_all_tags(word) || writes_tag(word));
 	u64 address;
 
 	if (starts_page(va) && clears_data(word))
 		state->clearing = va;
-	if (!(va >> 55 & 1) || !(ends_clearing || clears_table || starts_tags))
+	if (!is_kernel_address(va) || !(ends_clearing || clears_table || starts_tags))
 		return;
 	begin_at(data);
 	address = translate(kernel_tables(), va, 0) & -ZVA_SIZE;
 	for (u64 at = address; clears_table && at < address + ZVA_SIZE; at += sizeof(u64))
-		change(at, 0, 0);
+		change(at, 0, /* atomic= */ 0);
 	if (ends_clearing) {
 		state->clearing = 0;
-		report_fill(EVENT_FILL, address, 1);
+		report_fill(EVENT_FILL, address, /* whole_page= */ 1);
 	}
 	if (starts_tags) {
 		state->unordered = 1;
@@ -750,15 +756,15 @@ static cpu_callback *callback_for(u32 word)
 	/* A DSB that orders stores. */
 	if ((word & 0xfffff2ff) == 0xd503329f)
 		return on_dsb;
-	if ((word & 0xffffffc0) == 0xd5182000)
+	if ((word & 0xffffffc0) == 0xd5182000 /* MSR TTBR0_EL1 or TTBR1_EL1 */)
 		return on_ttbr;
-	if ((word & ~31U) == 0xd5385200)
+	if ((word & ~31U) == 0xd5385200 /* MRS ESR_EL1 */)
 		return on_syndrome;
 	if (unlocks(word))
 		return on_unlock;
 	if (word == WFI)
 		return on_wfi;
-	if (word == 0xd69f03e0)
+	if (word == 0xd69f03e0 /* ERET */)
 		return on_eret;
 	return clears_data(word) || writes_all_tags(word) || writes_tag(word) ? on_fill : NULL;
 }
@@ -774,7 +780,7 @@ static int is_atomic(u32 word)
  * copy_to_user() in QEMU 10.0 runs past a wrong tag. */
 static int is_plain_store(u32 word)
 {
-	if ((word & 0xffe00c00) == 0xf8000800)
+	if ((word & 0xffe00c00) == 0xf8000800 /* STTR */)
 		return 0;
 	return (word & 0xfec00000) == 0xf8000000 || (word & 0xfe400000) == 0xa8000000 ||
 	       (word & 0xffe00000) == 0xc8800000;

@@ -100,7 +100,7 @@ static u64 vector_time;
 /* How often the profiled call was in each context. A loop would repeat one many times. */
 static u8 visits[CONTEXTS];
 
-/* For a racing call with resume_flush. No timer of the guest can stop a CPU under a spinlock. */
+/* The state of a race with resume_flush. No guest timer can stop a CPU under a spinlock. */
 static struct race {
 	void *racer;
 	int call, flushes_left, invalidating;

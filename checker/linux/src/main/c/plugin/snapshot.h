@@ -48,7 +48,7 @@ void pass_turn(void *host_pc);
  * runs again. The initial state is saved first, and once. */
 void snapshot_save(int cpu, int snapshot, void *host_pc) __attribute__((noreturn));
 
-/* For any callback from translated code. Restoring the initial state drops the saved point. */
+/* Works in any callback from translated code. Restoring the initial state drops the saved point. */
 void snapshot_restore(int cpu, int snapshot) __attribute__((noreturn));
 
 #pragma GCC visibility pop

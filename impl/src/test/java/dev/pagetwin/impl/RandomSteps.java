@@ -143,7 +143,7 @@ public final class RandomSteps {
         return steps.get(random.nextInt(steps.size())).applyAsLong(k);
     }
 
-    /** Steps, one after the other, and what they answered, as one number. */
+    /** Runs random steps, and returns a hash of their results. */
     public long run(Kernel k, int count) {
         long answers = 0;
         for (int i = 0; i < count; i++) {

@@ -45,12 +45,18 @@ public record Bounds(
     /** The maximum folio order: {@code PMD_ORDER} with 4K pages. */
     public static final int MAX_ORDER = 9;
 
+    /** Address spaces are named A to Z. */
+    public static final int MAX_MMS = 26;
+
+    /** The swap type has five bits, and Linux reserves some values for other entries ({@code MAX_SWAPFILES}). */
+    public static final int MAX_DEVICES = 29;
+
     /**
      * @throws IllegalArgumentException if a bound is out of range, the devices do not divide the slots, {@code cont} is
      *     neither 0 nor a power of two, or the regions fail {@link Region#requireApart}
      */
     public Bounds {
-        check("mms", mms, 26);
+        check("mms", mms, MAX_MMS);
         check("vas", vas, 1024);
         check("pages", pages, 1024);
         check("slots", slots, 1024);
@@ -63,7 +69,7 @@ public record Bounds(
         if (order < 0 || order > MAX_ORDER || 1 << order > pages) {
             throw new IllegalArgumentException("order=" + order + " is not 0 to " + MAX_ORDER + ", or exceeds pages");
         }
-        check("devices", devices, 29);
+        check("devices", devices, MAX_DEVICES);
         if (devices > 1 && slots % (devices << order) != 0) {
             throw new IllegalArgumentException("devices=" + devices + " do not divide slots=" + slots
                     + " evenly, each with room for whole folios of order=" + order);

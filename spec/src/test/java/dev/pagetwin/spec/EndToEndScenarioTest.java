@@ -44,7 +44,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Lemmas over several steps: what becomes of a program's data and tags. */
+/** Follows a program's data and tags through scenarios of several steps. */
 class EndToEndScenarioTest {
     private static final int OLD = 0xa;
     private static final int NEW = 0xb;
@@ -398,7 +398,7 @@ class EndToEndScenarioTest {
                 .readsTag(A, V0, 0);
     }
 
-    // ---- slots and pages come back
+    // ---- freeing slots and pages
 
     @Test
     void munmapOfASwappedPageFreesItsSlotThroughTheSlotCache() {
@@ -480,7 +480,7 @@ class EndToEndScenarioTest {
                 .readsTag(A, V1, NEW);
     }
 
-    // ---- what a path finds changed
+    // ---- races that a path must notice
 
     @Test
     void cowMapNoticesThatReclaimTookThePte() {

@@ -64,7 +64,10 @@ class MachinePropertyTest {
         return walks(Presets.DEFAULT);
     }
 
-    /** The same, but not with hundreds of granules or dozens of addresses: there are too many operations to try all. */
+    /**
+     * Random runs in the presets without hundreds of granules or dozens of addresses: there are too many operations to
+     * try all.
+     */
     @Provide
     Arbitrary<Walk> scaledWalks() {
         return walks(Presets.DEFAULT.stream()

@@ -108,7 +108,7 @@ public record Renaming(List<Integer> mms, List<Integer> pages, List<Integer> slo
         return Tags.of(renamed);
     }
 
-    // ---- what has names in it
+    // ---- values that contain ids
 
     public Machine machine(Machine m) {
         return new Machine(

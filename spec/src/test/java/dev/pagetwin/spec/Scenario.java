@@ -32,8 +32,8 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * A machine on its way: each step says what it expects, and after each step every invariant holds. A scenario does not
- * change, so several can go on from one.
+ * A fluent test script: each step states its expected result, and after each step every invariant holds. A scenario
+ * does not change, so several can go on from one.
  */
 public final class Scenario {
     public static final Profile SYNC = new Profile(SaveAt.WRITEBACK, /* slotCache= */ true, Device.SYNC);
@@ -109,7 +109,7 @@ public final class Scenario {
         return this;
     }
 
-    /** Something else about the machine: what the function finds is this. */
+    /** Asserts that a query on the machine has the expected value. */
     public <T> Scenario shows(Function<Machine, T> look, T expected) {
         assertThat(look.apply(machine)).as("in %s", machine).isEqualTo(expected);
         return this;
@@ -159,7 +159,7 @@ public final class Scenario {
         return then(new Ldg(mm, va, 0), new Result.Value(tag));
     }
 
-    /** fork, every entry copied. */
+    /** Runs a fork to its end. */
     public Scenario fork(MmId mm, MmId child) {
         Scenario s = then(new Fork(mm, child));
         while (s.call(mm) != null) {
@@ -173,7 +173,7 @@ public final class Scenario {
         return then(new Cow.Reuse(mm, va));
     }
 
-    /** mprotect of one page, its entry changed. */
+    /** Runs an mprotect of one page to its end. */
     public Scenario protect(MmId mm, Va va, Prot prot, boolean mte) {
         Scenario s = then(new Mprotect(mm, va, 1, prot, mte));
         while (s.call(mm) != null) {
@@ -218,7 +218,7 @@ public final class Scenario {
         return then(new Reclaim.Putback(page));
     }
 
-    /** The page that one entry maps goes out, all the way. */
+    /** Swaps out the page that a PTE maps, and drops it from the swap cache. */
     public Scenario swapOut(MmId mm, Va va, SlotId slot) {
         Pfn page = machine.mm(mm).presentAt(va).page();
         return addToSwap(page, slot).unmap(mm, va).write(page).drop(page);
@@ -236,7 +236,7 @@ public final class Scenario {
         return then(new SwapIn.Lookup(mm, va)).then(new SwapIn.Map(mm));
     }
 
-    /** The page that one entry maps is isolated by migration, and the entry is a migration entry. */
+    /** Isolates the page that a PTE maps for migration, and installs a migration entry. */
     public Scenario migrateUnmap(MmId mm, Va va) {
         Pfn page = machine.mm(mm).presentAt(va).page();
         return then(new Migrate.Isolate(page)).then(new Migrate.Unmap(mm, va));

@@ -147,7 +147,7 @@ class TagStorageQueriesTest {
         assertThat(m.unavailableForData(P9)).isFalse();
     }
 
-    // ---- what cannot be one machine
+    // ---- invalid regions
 
     static Stream<Arguments> impossible() {
         return Stream.of(

@@ -25,9 +25,9 @@ final class ChangeRuns extends PteRuns {
     // ---- mprotect
 
     /** Applies the VMA's protection to present PTEs, initialising tags as needed. Returns the number processed. */
-    int protect(Mprotect path, int mm, @VpnNo int va, int most) {
+    int protect(Mprotect path, int mm, @VpnNo int va, int max) {
         int at = tables.index(mm, va);
-        int n = k.mms.vmaRunLength(mm, va, room(at, most));
+        int n = k.mms.vmaRunLength(mm, va, room(at, max));
         byte vma = k.mms.vma(mm, va);
         boolean quick = hookAffectsTaggedOnly();
         boolean makesWritable = !VmaFlags.shared(vma) && VmaFlags.prot(vma) == Prot.RW;
@@ -104,10 +104,10 @@ final class ChangeRuns extends PteRuns {
     // ---- mremap
 
     /** Moves PTEs of one kind to an empty destination. Returns the number moved. */
-    int move(int mm, @VpnNo int va, @VpnNo int destination, int most) {
+    int move(int mm, @VpnNo int va, @VpnNo int destination, int max) {
         int from = tables.index(mm, va);
         int to = tables.index(mm, destination);
-        int n = room(to, room(from, most));
+        int n = room(to, room(from, max));
         boolean pins = !k.mms.noPins();
         long first = words[from];
         boolean swapped = PteCodec.isSwap(first);

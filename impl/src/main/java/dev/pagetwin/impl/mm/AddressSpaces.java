@@ -102,22 +102,22 @@ public final class AddressSpaces {
         return vmas[mm * vas + Objects.checkIndex(va, vas)];
     }
 
-    /** The number of consecutive pages from {@code va} with equal VMA flags, capped at {@code most}. */
-    public int vmaRunLength(int mm, @VpnNo int va, int most) {
+    /** The number of consecutive pages from {@code va} with equal VMA flags, capped at {@code max}. */
+    public int vmaRunLength(int mm, @VpnNo int va, int max) {
         int at = mm * vas + va;
-        int differs = Arrays.mismatch(vmas, at, at + most - 1, vmas, at + 1, at + most);
-        return differs < 0 ? most : differs + 1;
+        int differs = Arrays.mismatch(vmas, at, at + max - 1, vmas, at + 1, at + max);
+        return differs < 0 ? max : differs + 1;
     }
 
     /**
-     * The number of consecutive pages from {@code va} whose PTEs fork copies, capped at {@code most}.
+     * The number of consecutive pages from {@code va} whose PTEs fork copies, capped at {@code max}.
      *
      * @throws IndexOutOfBoundsException if the range reaches outside the address space
      */
-    public int copied(int mm, @VpnNo int va, int most) {
+    public int copied(int mm, @VpnNo int va, int max) {
         int n = 0;
-        while (n < most && VmaFlags.copied(vma(mm, Ids.vpn(va + n)))) {
-            n += vmaRunLength(mm, Ids.vpn(va + n), most - n);
+        while (n < max && VmaFlags.copied(vma(mm, Ids.vpn(va + n)))) {
+            n += vmaRunLength(mm, Ids.vpn(va + n), max - n);
         }
         return n;
     }

@@ -334,7 +334,7 @@ public final class Calls {
         if (kind[mm] < 0 || kind[mm] >= KINDS.length || reason[mm] < 0 || reason[mm] >= REASONS.length) {
             return "the call is of no known kind";
         }
-        int most = is(mm, CallKind.RESERVING) ? MAX_TRIES : g.vas() + 1;
+        int max = is(mm, CallKind.RESERVING) ? MAX_TRIES : g.vas() + 1;
         boolean inside = in(va[mm], g.vas())
                 && in(last[mm] + 1, g.vas() + 1)
                 && in(child[mm], g.mms())
@@ -343,7 +343,7 @@ public final class Calls {
                 && in(page[mm] + 1, g.frames() + 1)
                 && in(slot[mm], g.slots())
                 && in(to[mm], g.vas())
-                && in(len[mm], most)
+                && in(len[mm], max)
                 && in(size[mm], g.vas() + 1);
         if (!inside) {
             return "the call has an out-of-range argument";

@@ -33,11 +33,13 @@ final class FrameWords {
     static final long ONE_MAPPING = 1L << MAPPINGS;
     static final long FLAGS = 0xff;
     static final long ORDER = 0xfL << 8;
-    static final long LOCK = 7L << 12;
+    static final int LOCK_AT = 12;
+    static final long LOCK = 7L << LOCK_AT;
     static final int DATA_AT = 16;
     static final long DATA = 0xfL << DATA_AT;
     static final long COUNTS = 0xffffL << REFERENCES;
-    static final long SLOT = -1L << 36;
+    static final int SLOT_AT = 36;
+    static final long SLOT = -1L << SLOT_AT;
 
     private static final int OVERFLOWED = 255;
 
@@ -67,11 +69,11 @@ final class FrameWords {
     }
 
     int lock(int i) {
-        return (int) (words[i] >>> 12) & 7;
+        return (int) (words[i] >>> LOCK_AT) & 7;
     }
 
     void setLock(int i, int value) {
-        words[i] = words[i] & ~LOCK | (long) value << 12;
+        words[i] = words[i] & ~LOCK | (long) value << LOCK_AT;
     }
 
     int data(int i) {
@@ -84,11 +86,11 @@ final class FrameWords {
 
     /** The slot, or {@link Ids#NO_SLOT}. */
     int slot(int i) {
-        return (int) (words[i] >>> 36) - 1;
+        return (int) (words[i] >>> SLOT_AT) - 1;
     }
 
     void setSlot(int i, int value) {
-        words[i] = words[i] & ~SLOT | value + 1L << 36;
+        words[i] = words[i] & ~SLOT | value + 1L << SLOT_AT;
     }
 
     boolean has(int i, int flag) {

@@ -47,11 +47,11 @@ public final class TagMemory {
         this(geometry, FLAT);
     }
 
-    TagMemory(Geometry geometry, int most) {
+    TagMemory(Geometry geometry, int max) {
         granules = geometry.granules();
         tagBytes = geometry.tagBytes();
         frames = geometry.frames();
-        direct = tagBytes < LINK_BYTES || (long) frames * tagBytes <= most;
+        direct = tagBytes < LINK_BYTES || (long) frames * tagBytes <= max;
         flat = new byte[direct ? Math.multiplyExact(frames, tagBytes) : 0];
         where = new int[direct ? 0 : frames];
         Arrays.fill(where, ~0);

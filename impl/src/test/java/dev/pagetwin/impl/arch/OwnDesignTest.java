@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-/** A design that somebody brings along: how much it takes, and what it may leave out. */
+/** The hooks that a user's design must implement, and the ones that it may leave out. */
 class OwnDesignTest {
     /** The smallest store that keeps its promises. */
     public static class OwnStore extends Mte {

@@ -114,12 +114,12 @@ class BulkTest {
                     prepare(whole, g);
                 }
                 before.run(whole, fresh ? 0 : random.nextInt(random.nextBoolean() ? 8 : 120));
-                int most = random.nextInt(4) == 0 ? 4 : g.vas();
+                int max = random.nextInt(4) == 0 ? 4 : g.vas();
                 steps.restore(whole.snapshot());
                 Call randomCall = Call.values()[random.nextInt(Call.values().length)];
                 Call setUp = j == 0 ? Call.POPULATE : Call.SET_TAGS;
                 Call call = fresh ? setUp : randomCall;
-                Numbers drawn = Numbers.of(g, random, most, fresh);
+                Numbers drawn = Numbers.of(g, random, max, fresh);
                 Numbers numbers = fresh && j == 1 ? last : drawn;
                 last = numbers;
                 long answer = bulk(call, whole.bulk(), numbers);
@@ -191,11 +191,11 @@ class BulkTest {
             int slot,
             int device,
             int value) {
-        static Numbers of(Geometry g, Random r, int most, boolean first) {
+        static Numbers of(Geometry g, Random r, int max, boolean first) {
             int va = r.nextInt(3) == 0 ? 0 : r.nextInt(g.vas());
-            int len = 1 + r.nextInt(Math.min(most, g.vas() - va));
+            int len = 1 + r.nextInt(Math.min(max, g.vas() - va));
             int to = r.nextInt(4) == 0 ? Ids.NO_VPN : r.nextInt(g.vas());
-            int size = to == Ids.NO_VPN || r.nextBoolean() ? len : 1 + r.nextInt(Math.min(most, g.vas() - to));
+            int size = to == Ids.NO_VPN || r.nextBoolean() ? len : 1 + r.nextInt(Math.min(max, g.vas() - to));
             if (to == Ids.NO_VPN) {
                 size = 1 + r.nextInt(g.vas() - va);
             }
@@ -251,7 +251,7 @@ class BulkTest {
         };
     }
 
-    // ---- what it costs
+    // ---- costs
 
     private static final int PAGES = 100_000;
 
@@ -264,16 +264,16 @@ class BulkTest {
         assertThat(bulk.populate(0, 0, PAGES, 0, 7)).isEqualTo(ResultCode.OK);
         ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
         long thread = Thread.currentThread().getId();
-        long least = Long.MAX_VALUE;
+        long min = Long.MAX_VALUE;
         for (int i = 0; i < 40; i++) {
             long before = threads.getThreadAllocatedBytes(thread);
             long answers = bulk.fork(0, 1) | bulk.exit(1);
-            least = Math.min(least, threads.getThreadAllocatedBytes(thread) - before);
+            min = Math.min(min, threads.getThreadAllocatedBytes(thread) - before);
             assertThat(answers).isEqualTo(ResultCode.OK);
         }
         long asking = threads.getThreadAllocatedBytes(thread);
         asking = threads.getThreadAllocatedBytes(thread) - asking;
-        assertThat(least).isEqualTo(asking);
+        assertThat(min).isEqualTo(asking);
     }
 
     @Test

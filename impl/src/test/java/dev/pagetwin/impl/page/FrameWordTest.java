@@ -18,7 +18,7 @@ class FrameWordTest {
     private final FrameWords parts = new FrameWords(1);
     private final Random random = new Random(5);
 
-    /** Mostly what an ordinary page has. */
+    /** A random frame word, biased towards the flags of an ordinary page. */
     private long word() {
         parts.keep(0, 0);
         for (int flag = 1; flag < 256; flag <<= 1) {

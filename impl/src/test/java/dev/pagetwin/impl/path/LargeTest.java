@@ -40,7 +40,7 @@ class LargeTest {
         return k;
     }
 
-    /** The same, unmapped for reclaim. */
+    /** The folio of {@link #owner}, unmapped for reclaim. */
     private static Kernel unmapped() {
         Kernel k = owner();
         ok(k.reclaim.addToSwap(6, 0));

@@ -38,7 +38,7 @@ class MigrateTest {
         return k;
     }
 
-    /** The same, its entry a migration entry. */
+    /** A tagged page whose PTE is a migration entry. */
     private static Kernel unmapped() {
         Kernel k = tagged(new MteSwapTags());
         ok(k.migrate.isolate(0));

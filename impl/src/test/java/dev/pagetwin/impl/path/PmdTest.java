@@ -12,7 +12,7 @@ import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.id.Rejection;
 import org.junit.jupiter.api.Test;
 
-/** A folio of four pages, mapped by one entry, in the second of ten ranges. */
+/** A folio of four pages, mapped by one PMD, in the second of ten ranges. */
 class PmdTest {
     private static final Geometry SMALL = new Geometry(2, 40, 12, 4, 3, 0, 2);
     private static final int FIRST = 36;

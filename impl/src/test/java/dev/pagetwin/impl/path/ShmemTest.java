@@ -41,7 +41,7 @@ class ShmemTest {
         return k;
     }
 
-    /** The same, the page in slot 0. */
+    /** A tagged shmem page, swapped out to slot 0. */
     private static Kernel swapped(ArchHooks design) {
         Kernel k = tagged(design);
         ok(k.pageout.isolate(0));

@@ -22,6 +22,7 @@ public enum ContpteRule {
 
     /** The entries in a block, with pages of 2^pageBits bytes, at the level where an entry covers 2^shift bytes. */
     public static int blockSize(int pageBits, int shift) {
+        // 4K pages have blocks of 16 entries, 64K pages of 32, and 16K pages of 128 PTEs or 32 PMDs.
         if (pageBits == 12) {
             return 16;
         }

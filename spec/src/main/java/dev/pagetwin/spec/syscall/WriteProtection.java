@@ -76,21 +76,21 @@ final class WriteProtection {
     }
 
     private static Memory count(Memory memory, Call call, Observation seen) throws Violation {
-        long least = call.len() - pagesThatMayBe(/* writeProtected= */ false, memory, call.range());
-        long most = pagesThatMayBe(/* writeProtected= */ true, memory, call.range());
+        long min = call.len() - pagesThatMayBe(/* writeProtected= */ false, memory, call.range());
+        long max = pagesThatMayBe(/* writeProtected= */ true, memory, call.range());
         long found = seen.result();
-        if (seen.mayFail() || least < found && found < most) {
+        if (seen.mayFail() || min < found && found < max) {
             return memory;
         }
-        if (found != least && found != most) {
-            List<Long> allowed = LongStream.rangeClosed(least, most).boxed().toList();
+        if (found != min && found != max) {
+            List<Long> allowed = LongStream.rangeClosed(min, max).boxed().toList();
             throw new Violation(
                     new Violation.Mismatch(Violation.Kind.WRONG_RESULT, 0, 0, found, allowed),
-                    "write-protected pages: found " + Errno.text(found) + ", expected " + least
-                            + (least < most ? " to " + most : ""));
+                    "write-protected pages: found " + Errno.text(found) + ", expected " + min
+                            + (min < max ? " to " + max : ""));
         }
         return memory.update(call.range(), page -> {
-            Set<Value> left = Sets.filter(page.now(), value -> value.writeProtected() == (found == most));
+            Set<Value> left = Sets.filter(page.now(), value -> value.writeProtected() == (found == max));
             return left.isEmpty() ? page : new Page(page.vma(), left);
         });
     }

@@ -101,7 +101,7 @@ class WitnessTest {
     private static final Scenario SHARED = OWNER.fork(A, B);
     private static final Scenario COPIED =
             SHARED.then(new Cow.Copy(A, V0, P1, /* busy= */ false)).then(new Cow.Map(A));
-    /** A page without anything stored, so that what is lost with it is nothing. */
+    /** A page that was never written, so losing it loses no content. */
     private static final Scenario BLANK = BOOT.untagged(A, V0, P0);
 
     private static final Scenario BLANK_SWAPPED = BLANK.swapOut(A, V0, S0);

@@ -83,7 +83,7 @@ class AccessTest extends PathTest {
     @Test
     void storesMakeThePteDirty() {
         Scenario clean = OWNER.swapOut(A, V0, S0).swapIn(A, V0, P0).reuse(A, V0);
-        // The write fault that opened the entry has made it dirty; a store keeps it so.
+        // The write fault that made the PTE writable has made it dirty; a store keeps it so.
         assertThat(clean.store(A, V0, 1).machine().mm(A).presentAt(V0).dirty()).isTrue();
         assertThat(clean.stg(A, V0, 1).machine().mm(A).presentAt(V0).dirty()).isTrue();
     }

@@ -50,7 +50,7 @@ class LargeTest extends PathTest {
                 .stg(A, V1, 6);
     }
 
-    /** The same, unmapped for reclaim. */
+    /** The folio of {@link #owner}, unmapped for reclaim. */
     static Scenario unmapped() {
         return owner().addToSwap(P0, S0).unmap(A, V0).unmap(A, V1);
     }

@@ -49,7 +49,7 @@ class MigrateTest extends PathTest {
     private static final Scenario SHARED = OWNER.fork(A, B);
     /** Mapped read-only, and in the swap cache: back from swap. */
     private static final Scenario BACK = OWNER.swapOut(A, V0, S0).swapIn(A, V0, P0);
-    /** In the swap cache, B still with a swap entry. */
+    /** A shared page in the swap cache, for which B still has a swap entry. */
     private static final Scenario HALF = SHARED.addToSwap(P0, S0).unmap(B, V0).putback(P0);
 
     private static final Scenario PLAIN = Scenario.boot().untagged(A, V0, P0).store(A, V0, 5);
@@ -362,7 +362,7 @@ class MigrateTest extends PathTest {
         childUnmapped.rejects(new Cow.Reuse(A, V0), Rejection.SHARED);
     }
 
-    // ---- what is refused
+    // ---- rejections
 
     @Override
     List<Row> rejections() {

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** mprotect: its steps; what the call itself refuses stands in {@link RangeCallsTest}. */
+/** The steps of mprotect. {@link RangeCallsTest} has the rejections of the call itself. */
 class MprotectTest extends PathTest {
     private static final Scenario PLAIN = Scenario.boot().untagged(A, V0, P0);
     private static final Scenario SHARED = PLAIN.fork(A, B);

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.TestFactory;
  * no, the situation names both reasons, and the table says which one is given.
  */
 abstract class PathTest {
-    /** One refusal: the operation, where, and what it answers. */
+    /** An operation, a state, and the rejection expected there. */
     record Row(Op op, String situation, Machine machine, Rejection expected) {
         String kind() {
             return Ops.kindOf(op).name();

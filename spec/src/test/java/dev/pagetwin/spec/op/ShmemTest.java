@@ -377,7 +377,7 @@ class ShmemTest extends PathTest {
         assertThat(m.free(P0)).isTrue();
     }
 
-    // ---- what is refused
+    // ---- rejections
 
     @Override
     List<Row> rejections() {

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
 class PresetTest {
-    /** With more there are millions of ways to call mremap, and what is frozen is taken away as everywhere. */
+    /** Larger presets are skipped, since they have millions of ways to call mremap. */
     private static final int MAX_VAS = 20;
 
     private static Stream<DynamicTest> forEachPreset(Consumer<Preset> check) {

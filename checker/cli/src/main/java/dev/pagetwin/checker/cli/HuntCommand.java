@@ -188,9 +188,9 @@ final class HuntCommand extends Command {
 
     private Progress progress(String label, long startNanos, Progress reporter) {
         long nanos = budgetOptions.time(DEFAULT).toNanos();
-        return (activity, steps, most) -> reporter.at(
+        return (activity, steps, max) -> reporter.at(
                 String.format(Locale.ROOT, "%s, %,d steps", label, steps),
-                most == Long.MAX_VALUE ? System.nanoTime() - startNanos : steps,
-                most == Long.MAX_VALUE ? nanos : most);
+                max == Long.MAX_VALUE ? System.nanoTime() - startNanos : steps,
+                max == Long.MAX_VALUE ? nanos : max);
     }
 }

@@ -133,9 +133,9 @@ public final class Main {
 
     /** The out-of-memory message. */
     static String fullHeap() {
-        long most = Runtime.getRuntime().maxMemory() >> 20;
+        long max = Runtime.getRuntime().maxMemory() >> 20;
         return String.format(
-                Locale.ROOT, "the heap of %,d MiB is full; PAGETWIN_JAVA_OPTS=-Xmx%dm gives more", most, 2 * most);
+                Locale.ROOT, "the heap of %,d MiB is full; PAGETWIN_JAVA_OPTS=-Xmx%dm gives more", max, 2 * max);
     }
 
     private static int internal(Pagetwin root, PrintWriter err, Throwable e) {

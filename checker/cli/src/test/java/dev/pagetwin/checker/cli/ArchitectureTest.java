@@ -33,8 +33,8 @@ class ArchitectureTest {
     private static final String ABSTRACTION = "dev.pagetwin.checker.model.twin.Abstraction";
 
     /**
-     * A root package holds what all below it use (Geometry), and beside it the façade, which uses all below it. So that
-     * this is no cycle, each façade counts as a slice of its own.
+     * A root package holds the types that all its subpackages use (Geometry), and beside it the façade, which uses all
+     * below it. So that this is no cycle, each façade counts as a slice of its own.
      */
     private static final Set<String> FACADES = Set.of("dev.pagetwin.impl.Kernel", KERNEL_VIEW);
 

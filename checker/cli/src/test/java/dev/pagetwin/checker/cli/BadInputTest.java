@@ -222,7 +222,7 @@ class BadInputTest {
                 .contains("'a b?[31m?c'");
     }
 
-    /** A design that nobody can make. */
+    /** A design without a public constructor. */
     public static final class Closed extends MteSwapTags {
         private Closed() {}
     }

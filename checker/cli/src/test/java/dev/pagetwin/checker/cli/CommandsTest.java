@@ -64,7 +64,7 @@ class CommandsTest {
         return JsonParser.parseString(result.out()).getAsJsonObject();
     }
 
-    /** The document without what the clock decides. */
+    /** The JSON output without its timings. */
     private static JsonObject timeless(CliRun result) {
         JsonObject json = json(result);
         assertThat(List.copyOf(json.keySet())).endsWith("timing");

@@ -6,7 +6,7 @@ import dev.pagetwin.checker.common.result.ExitCode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Without the engine on the class path, what asks for it says how to get it. */
+/** An option that needs a missing engine says how to get it. */
 class EngineTest {
     @ParameterizedTest
     @CsvSource(

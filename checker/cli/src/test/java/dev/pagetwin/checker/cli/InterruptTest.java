@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A command that is asked to stop tells what it has reached, and ends with 3. */
+/** An interrupted command reports its partial results, and exits with code 3. */
 class InterruptTest {
     private static final String BUG = "adi-save-does-nothing";
 

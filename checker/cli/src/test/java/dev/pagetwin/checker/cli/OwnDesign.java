@@ -2,5 +2,5 @@ package dev.pagetwin.checker.cli;
 
 import dev.pagetwin.impl.arch.mte.MteSaveAtUnmap;
 
-/** A design of somebody else's, which is right, and saves where it wants to. */
+/** A correct user's design that saves tags at unmap. */
 public final class OwnDesign extends MteSaveAtUnmap {}

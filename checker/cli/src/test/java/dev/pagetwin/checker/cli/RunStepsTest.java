@@ -23,8 +23,8 @@ class RunStepsTest {
 
     @Test
     void showsEveryStep() {
-        expect(0, "ldg mm=A va=v0 granule=0 = 7", CliRun.of("run", EXAMPLE));
-        expect(0, "1 REPRODUCED", CliRun.of("replay", EXAMPLE, "compressed-loses-longest-run"));
+        expect(ExitCode.PASS, "ldg mm=A va=v0 granule=0 = 7", CliRun.of("run", EXAMPLE));
+        expect(ExitCode.PASS, "1 REPRODUCED", CliRun.of("replay", EXAMPLE, "compressed-loses-longest-run"));
     }
 
     @ParameterizedTest
@@ -60,14 +60,20 @@ class RunStepsTest {
 
     @Test
     void writesACounterexampleThatReplays(@TempDir Path directory) {
-        expect(1, "FAIL", CliRun.of("run", EXAMPLE, "--design", "adi", "--out", directory));
-        expect(1, "at step", CliRun.of("replay", directory, "--design", "adi"));
+        expect(ExitCode.FAIL, "FAIL", CliRun.of("run", EXAMPLE, "--design", "adi", "--out", directory));
+        expect(ExitCode.FAIL, "at step", CliRun.of("replay", directory, "--design", "adi"));
     }
 
     @Test
     void keepsTheErrorsOfOtherFormats(@TempDir Path directory) throws IOException {
-        expect(2, "found no kernel", CliRun.of("run", Files.writeString(directory.resolve("a.litmus"), "mmap\n")));
-        expect(2, "'cex 2'", CliRun.of("replay", Files.writeString(directory.resolve("a.cex"), "1 mmap = ok\n---\n")));
-        expect(2, "found model steps", CliRun.of("run", EXAMPLE, "--kernel", "6.12"));
+        expect(
+                ExitCode.BAD_INPUT,
+                "found no kernel",
+                CliRun.of("run", Files.writeString(directory.resolve("a.litmus"), "mmap\n")));
+        expect(
+                ExitCode.BAD_INPUT,
+                "'cex 2'",
+                CliRun.of("replay", Files.writeString(directory.resolve("a.cex"), "1 mmap = ok\n---\n")));
+        expect(ExitCode.BAD_INPUT, "found model steps", CliRun.of("run", EXAMPLE, "--kernel", "6.12"));
     }
 }

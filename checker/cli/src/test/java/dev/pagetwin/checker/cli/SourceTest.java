@@ -20,7 +20,7 @@ class SourceTest {
     @TempDir
     private Path temp;
 
-    /** The store, with what the pattern matches replaced. */
+    /** Writes a copy of the tag store in which a pattern is replaced. */
     private Path store(String pattern, String replacement) throws IOException {
         try (InputStream in = SourceTest.class.getResourceAsStream("/source/tagstore.c")) {
             assertThat(in).isNotNull();

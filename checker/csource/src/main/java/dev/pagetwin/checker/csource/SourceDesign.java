@@ -123,7 +123,7 @@ public final class SourceDesign implements Design {
                     new SourceCompiler(clang, shim, directory.resolve(shim.name()), own, trees, coverage);
             compiler.make(
                     switch (shim) {
-                        case TAGS -> TagCalls.defines(128);
+                        case TAGS -> TagCalls.defines(TagCalls.MIN_TAG_BYTES);
                         case TABLES -> TablesInC.defines(2);
                         case ADI -> AdiInC.defines(1);
                     });

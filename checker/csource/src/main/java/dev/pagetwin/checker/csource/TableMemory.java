@@ -147,8 +147,8 @@ final class TableMemory implements Memory {
     }
 
     @Override
-    public int notify(int address, int most) {
-        return ram.notify(address, most);
+    public int notify(int address, int max) {
+        return ram.notify(address, max);
     }
 
     @Override

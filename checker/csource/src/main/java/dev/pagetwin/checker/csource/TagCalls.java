@@ -27,6 +27,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * the model: saving from {@link #SOURCE} sets a slot's saved tags, and restoring to {@link #SCRATCH} reads them.
  */
 final class TagCalls {
+    /** The packed tags of a 4K page, which is the smallest that kernel code expects. */
+    static final int MIN_TAG_BYTES = 128;
+
+    /** The position of the swap type in the stubs' {@code swp_entry_t}. */
+    private static final int SWAP_TYPE_SHIFT = 26;
+
     static final int SCRATCH = 0xfffff;
     static final int SOURCE = 0xffffe;
 
@@ -119,7 +125,7 @@ final class TagCalls {
     }
 
     private static int tagBytes(Geometry geometry) {
-        return Math.max(128, geometry.tagBytes());
+        return Math.max(MIN_TAG_BYTES, geometry.tagBytes());
     }
 
     @SuppressWarnings("nullness:method.invocation") // no callback runs before construction completes
@@ -222,7 +228,8 @@ final class TagCalls {
     }
 
     private long swapEntry(@SlotNo int at) {
-        return (long) env.geometry().swapDeviceOf(at) << 26 | env.geometry().offsetOnDevice(at);
+        return (long) env.geometry().swapDeviceOf(at) << SWAP_TYPE_SHIFT
+                | env.geometry().offsetOnDevice(at);
     }
 
     private static PageFlag flag(int bit) {
@@ -377,7 +384,9 @@ final class TagCalls {
             call(
                     "sync_tags",
                     pte,
-                    swapped ? 1L << 63 | (long) PteCodec.swapType(old) << 26 | PteCodec.swapOffset(old) : 0);
+                    swapped
+                            ? 1L << 63 | (long) PteCodec.swapType(old) << SWAP_TYPE_SHIFT | PteCodec.swapOffset(old)
+                            : 0);
         }
         return true;
     }

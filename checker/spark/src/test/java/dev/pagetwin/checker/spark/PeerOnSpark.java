@@ -24,13 +24,13 @@ final class PeerOnSpark {
         PeerSource source = new PeerSource(args[0], Integer.parseInt(args[1]), symmetry);
         ClusterOptions terms =
                 new ClusterOptions(args[3], Integer.parseInt(args[4]), null, Duration.ofSeconds(10), Map.of());
-        long[] most = {0};
-        ProgressListener observer = progress -> most[0] = Math.max(most[0], progress.memory());
+        long[] max = {0};
+        ProgressListener observer = progress -> max[0] = Math.max(max[0], progress.memory());
         try (SearchCluster cluster = new SparkEngine().connect(terms)) {
             SearchResult found = cluster.explore(source, observer);
             System.out.println(
                     source.model().name() + ": " + found.status() + " states=" + found.distinct() + " transitions="
-                            + found.transitions() + " levels=" + found.levels().size() + " bytes=" + most[0]);
+                            + found.transitions() + " levels=" + found.levels().size() + " bytes=" + max[0]);
         }
     }
 }

@@ -31,7 +31,7 @@ class ContpteAgeTest {
         k.checkRep();
     }
 
-    /** A folio over both blocks that nobody has accessed since. */
+    /** Maps a folio over both blocks, and clears its access flags. */
     private void old() {
         ok(k.mmap.mmap(0, 0, 4, Prot.RW, true));
         ok(k.large.fault(0, 0, 2, 0));

@@ -123,7 +123,7 @@ class TagLifeCycleTest {
         assertThat(hasRecord(k, 0)).isTrue();
     }
 
-    // ---- the record and its slot
+    // ---- saved tags and their slot
 
     @ParameterizedTest
     @MethodSource("stores")

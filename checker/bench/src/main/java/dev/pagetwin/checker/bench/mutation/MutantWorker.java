@@ -43,8 +43,8 @@ public final class MutantWorker {
         for (int i = 1; i < args.length; i++) {
             packages.add(mutants.of(args[i]));
         }
-        int most = packages.stream().mapToInt(List::size).max().orElse(0);
-        for (int i = 0; i < most; i++) {
+        int max = packages.stream().mapToInt(List::size).max().orElse(0);
+        for (int i = 0; i < max; i++) {
             for (int at = 0; at < packages.size(); at++) {
                 if (i < packages.get(at).size() && left-- <= 0) {
                     MutationDetails mutant = packages.get(at).get(i);

@@ -12,7 +12,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The tags of each distribution are what it says. */
+/** Each distribution generates the tags that it describes. */
 class TagDistributionTest {
     private static final int PAGES = 300;
 

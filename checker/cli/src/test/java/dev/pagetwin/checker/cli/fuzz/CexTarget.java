@@ -6,7 +6,7 @@ import dev.pagetwin.checker.model.cex.Counterexamples;
 import java.io.IOException;
 import java.util.List;
 
-/** The parser of counterexamples: what it reads is printed, and what is printed is read as the same. */
+/** Fuzzes the parser of counterexamples. An accepted input must survive printing and parsing again. */
 final class CexTarget implements FuzzTarget {
     @Override
     public String name() {

@@ -3,7 +3,7 @@ package dev.pagetwin.checker.cli.fuzz;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 
-/** Bytes as text that can be read and compared line by line: what is not ASCII or not visible is {@code \xNN}. */
+/** Bytes as text that can be read and compared line by line: any byte but printable ASCII becomes {@code \xNN}. */
 final class Escaped {
     private static final int HEX = 16;
 

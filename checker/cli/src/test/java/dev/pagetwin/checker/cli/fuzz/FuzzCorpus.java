@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The committed inputs, as text files that a diff can show. {@code crash-*} is what was once wrong and is fixed; the
+ * The committed inputs, as text files that a diff can show. {@code crash-*} are regression tests; the
  * others are the smallest that once reached something new.
  */
 public final class FuzzCorpus {

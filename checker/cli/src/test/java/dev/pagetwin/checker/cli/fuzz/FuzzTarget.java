@@ -3,8 +3,8 @@ package dev.pagetwin.checker.cli.fuzz;
 import java.util.List;
 
 /**
- * A reader of the tool, and what it may do with an input that somebody chose to harm it: read it, or refuse it with the
- * error that it declares. Whatever a target throws is a crash. A new reader is one more class in {@link FuzzTargets}.
+ * A parser under test. It must accept a hostile input, or reject it with its declared error. Whatever a target throws
+ * is a crash. A new reader is one more class in {@link FuzzTargets}.
  */
 public interface FuzzTarget {
     /** In one word: the option of {@code fuzz.sh}, and the directory of the corpus. */

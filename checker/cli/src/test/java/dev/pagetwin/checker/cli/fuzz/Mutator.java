@@ -7,7 +7,7 @@ import java.util.Random;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Damages inputs without looking at what they reach: what a build has time for. */
+/** Mutates inputs without coverage feedback, which is cheap enough for every build. */
 final class Mutator {
     private static final byte[] TELLING =
             "\n\0\r\t #=-+,.:;/\\019afxpsAB*<>&\"'\u00e9\u2028\uffff".getBytes(StandardCharsets.UTF_8);

@@ -18,7 +18,7 @@ import org.jsoup.nodes.Document;
 import org.jsoup.nodes.Element;
 import org.jsoup.parser.Parser;
 
-/** Reads what was written with the parsers of others, and complains about what they do not take. */
+/** Checks our output with third-party parsers. */
 public final class WellFormed {
     private static final XMLInputFactory XML = xmlFactory();
     private static final Pattern DOT_LINE =

@@ -62,6 +62,7 @@ public final class JunitXml {
         StringBuilder legal = new StringBuilder();
         text.codePoints().forEach(c -> {
             boolean control = c < ' ' && c != '\n' && c != '\t';
+            // XML 1.0 forbids lone surrogates and these two noncharacters.
             boolean illegal = c >= 0xd800 && c <= 0xdfff || c == 0xfffe || c == 0xffff;
             legal.appendCodePoint(control || illegal ? '?' : c);
         });

@@ -23,11 +23,11 @@ public record RunReport(String command, RunResult result) {
     private static final int FAILURES_SHOWN = 3;
 
     /** Every test; if quiet, only new failures. */
-    public List<String> listing(Colours paint, boolean quiet) {
+    public List<String> listing(Colours colours, boolean quiet) {
         List<String> lines = new ArrayList<>();
         result.tests().stream()
                 .filter(test -> !quiet || test.isNewFailure())
-                .forEach(test -> lines.addAll(lines(test, paint)));
+                .forEach(test -> lines.addAll(lines(test, colours)));
         if (!quiet) {
             lines.addAll(result.summary());
         }
@@ -38,12 +38,12 @@ public record RunReport(String command, RunResult result) {
      * What was tested, and the new failures: all that have a counterexample, and the first few others. Without any, the
      * first few inconclusive tests that have more to say than the last line.
      */
-    public List<String> summary(Colours paint) {
+    public List<String> summary(Colours colours) {
         List<List<String>> paragraphs = new ArrayList<>();
         int others = 0;
         for (TestResult test : result.tests()) {
             if (test.isNewFailure() && (test.counterexample() != null || ++others <= FAILURES_SHOWN)) {
-                paragraphs.add(lines(test, paint));
+                paragraphs.add(lines(test, colours));
             }
         }
         if (others > FAILURES_SHOWN) {
@@ -54,7 +54,7 @@ public record RunReport(String command, RunResult result) {
                 .filter(test -> result.verdict() == Verdict.INCONCLUSIVE && test.verdict() == Verdict.INCONCLUSIVE)
                 .filter(test -> !test.detail().isEmpty())
                 .limit(FAILURES_SHOWN)
-                .forEach(test -> paragraphs.add(lines(test, paint)));
+                .forEach(test -> paragraphs.add(lines(test, colours)));
         paragraphs.add(result.worstFirst() ? paragraphs.size() : 0, result.summary());
         return paragraphs.stream()
                 .filter(paragraph -> !paragraph.isEmpty())
@@ -63,10 +63,10 @@ public record RunReport(String command, RunResult result) {
     }
 
     /** One test with its details. */
-    public static List<String> lines(TestResult test, Colours paint) {
+    public static List<String> lines(TestResult test, Colours colours) {
         List<String> lines = new ArrayList<>();
         lines.add(Output.oneLine(test.name()) + ":");
-        Wrap.words("  ", Output.oneLine(test.text())).forEach(line -> lines.add(paint.verdict(test.verdict(), line)));
+        Wrap.words("  ", Output.oneLine(test.text())).forEach(line -> lines.add(colours.verdict(test.verdict(), line)));
         test.detail().lines().forEach(lines::add);
         if (test.counterexample() != null) {
             lines.add("written to " + test.counterexample());

@@ -48,7 +48,7 @@ public final class Table {
      * Formats the table within {@value Wrap#WIDTH} characters. Cells wrap at spaces; columns that still do not fit move
      * to another table below, which repeats the first column.
      */
-    public List<String> lines(Colours paint) {
+    public List<String> lines(Colours colours) {
         List<String> lines = new ArrayList<>();
         int next = 1;
         do {
@@ -65,7 +65,7 @@ public final class Table {
                 lines.add("");
             }
             wrapCells(headings.stream().map(Table::bare).toList(), widths)
-                    .forEach(line -> lines.add(paint.strong(line)));
+                    .forEach(line -> lines.add(colours.strong(line)));
             rows.forEach(row -> lines.addAll(wrapCells(row, widths)));
         } while (next < headings.size());
         return lines;

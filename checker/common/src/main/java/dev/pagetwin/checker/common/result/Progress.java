@@ -4,12 +4,12 @@ package dev.pagetwin.checker.common.result;
 @FunctionalInterface
 public interface Progress {
     /** Ignores progress. */
-    Progress NONE = (activity, steps, most) -> {};
+    Progress NONE = (activity, steps, max) -> {};
 
     /**
      * @param activity a short label for the current work
      * @param steps the steps done so far
-     * @param most the step limit, or {@link Long#MAX_VALUE} for a timed search
+     * @param max the step limit, or {@link Long#MAX_VALUE} for a timed search
      */
-    void at(String activity, long steps, long most);
+    void at(String activity, long steps, long max);
 }

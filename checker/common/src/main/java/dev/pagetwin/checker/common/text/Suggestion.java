@@ -11,11 +11,11 @@ public final class Suggestion {
     /** The name with the smallest edit distance; if none is close, one that contains the word; else null. */
     public static @Nullable String of(String word, List<String> names) {
         String best = null;
-        int least = Math.max(2, word.length() / 2) + 1;
+        int min = Math.max(2, word.length() / 2) + 1;
         for (String name : names) {
             int edits = edits(word, name);
-            if (edits < least) {
-                least = edits;
+            if (edits < min) {
+                min = edits;
                 best = name;
             }
         }

@@ -58,7 +58,7 @@ public record Comparison(List<Change> changes, List<CostChange> costs, int timed
         return transition.reach().differs() && transition.result() == Transition.Result.PASSED;
     }
 
-    /** Compares one such transition for each type of call on each path through the patch. */
+    /** Compares one pending transition for each type of call on each path through the patch. */
     private static void comparePending(Corpus corpus, Comparer comparer) {
         Set<CallOnPath> compared = new HashSet<>();
         for (Transition transition : corpus.transitions()) {

@@ -66,7 +66,7 @@ public record ConformanceReport(Conformance search, List<ModelLimit> limits) {
     }
 
     /** What was searched, how much each side has shown, and each difference. */
-    public List<String> lines(Colours paint) {
+    public List<String> lines(Colours colours) {
         Table spaces = new Table("space", ">states", ">calls", ">depth", "exhausted");
         for (Conformance.Searched space : search.searched) {
             spaces.row(space.space(), space.states(), space.calls(), space.depth(), space.exhausted() ? "yes" : "no");
@@ -75,7 +75,7 @@ public record ConformanceReport(Conformance search, List<ModelLimit> limits) {
         addCounts(sides, "states", search.inLinux.states(), search.inModel.states());
         addCounts(sides, "changes", search.inLinux.changes(), search.inModel.changes());
 
-        List<List<String>> paragraphs = new ArrayList<>(List.of(spaces.lines(paint), sides.lines(paint)));
+        List<List<String>> paragraphs = new ArrayList<>(List.of(spaces.lines(colours), sides.lines(colours)));
         limits.forEach(limit -> paragraphs.add(describe(limit)));
         unlisted().forEach(title -> paragraphs.add(describe(mismatches(title))));
         List<String> lines = new ArrayList<>();

@@ -69,22 +69,22 @@ final class LeakDetector {
 
     /** Takes the readings from the second on, and removes from {@code drift} the counters that come to rest. */
     private Reading confirm(Usage drift, int readings, Predicate<LeakCounter> doubted) {
-        Map<LeakCounter, Long> least = drift.counters();
+        Map<LeakCounter, Long> min = drift.counters();
         // The first reading has allocated too, such as the inodes of its files, so it is no basis for the second.
         Reading previous = readAfter(lastSetup);
         if (previous.crash() != null) {
             return previous;
         }
         int runsSoFar = 1;
-        for (int number = 2; number <= readings && least.keySet().stream().anyMatch(doubted); number++) {
+        for (int number = 2; number <= readings && min.keySet().stream().anyMatch(doubted); number++) {
             int runs = number <= BATCH_READINGS ? 1 : RUNS_PER_LATE_READING;
             Reading current = repeatAndRead(runsSoFar, runs);
             if (current.crash() != null) {
                 return current;
             }
             Map<LeakCounter, Long> latest = current.usage().driftSince(previous.usage());
-            least.keySet().retainAll(latest.keySet());
-            least.replaceAll((counter, amount) -> Math.min(amount, latest.getOrDefault(counter, amount)));
+            min.keySet().retainAll(latest.keySet());
+            min.replaceAll((counter, amount) -> Math.min(amount, latest.getOrDefault(counter, amount)));
             runsSoFar += runs;
             previous = current;
         }

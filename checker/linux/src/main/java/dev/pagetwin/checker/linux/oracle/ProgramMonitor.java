@@ -143,9 +143,9 @@ public final class ProgramMonitor {
             return "no leak check, since it poisons pages";
         }
         Usage usage = Usage.read(runner.vm(), settlingConsole);
-        Map<LeakCounter, Long> least = usage.driftSince(initial);
+        Map<LeakCounter, Long> min = usage.driftSince(initial);
         int runs = 1;
-        while (runs <= Runner.LEAK_READINGS && !least.isEmpty()) {
+        while (runs <= Runner.LEAK_READINGS && !min.isEmpty()) {
             runOnce(0);
             runs++;
             Usage before = usage;
@@ -153,11 +153,11 @@ public final class ProgramMonitor {
             Map<LeakCounter, Long> latest = usage.driftSince(before);
             // The second run frees some of what the first has left, which would hide a small leak.
             if (runs > 2 || !passes()) {
-                least.keySet().retainAll(latest.keySet());
+                min.keySet().retainAll(latest.keySet());
             }
-            least.replaceAll((counter, amount) -> Math.min(amount, latest.getOrDefault(counter, amount)));
+            min.replaceAll((counter, amount) -> Math.min(amount, latest.getOrDefault(counter, amount)));
         }
-        failures.addAll(Leaks.of(least, runner.vm()).reported());
+        failures.addAll(Leaks.of(min, runner.vm()).reported());
         return "leak check over " + Phrases.count(runs, "run");
     }
 

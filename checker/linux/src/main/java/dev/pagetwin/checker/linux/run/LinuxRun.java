@@ -17,7 +17,7 @@ import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 
 /**
- * The commands on a series. Each is a pipeline, whose stages hand on {@link SeriesResults}:
+ * The commands on a series. Each is a pipeline, whose stages pass along {@link SeriesResults}:
  *
  * <ol>
  *   <li>build: {@link BuiltSeries} has the kernels, and {@link KernelPair} boots them
@@ -56,16 +56,16 @@ final class LinuxRun {
 
         KernelPair pair = KernelPair.bootForSearch(session, coverage, guests);
         KnobStage knobs = KnobStage.survey(pair);
-        CoverageStage lines = new CoverageStage(pair);
+        CoverageStage coverageStage = new CoverageStage(pair);
         LockdepStage lockdep = new LockdepStage(session);
         Budgets budgets = planBudgets(pair, lockdep);
 
         SeriesResults results = firstSearch(pair.withBudget(budgets.first()), tests, knobs.surveyed(), budgets);
         results = knobs.finish(results, budgets);
-        results = lines.runSamplesOnBase(results);
-        results = lines.searchDeletedLines(results, budgets);
+        results = coverageStage.runSamplesOnBase(results);
+        results = coverageStage.searchDeletedLines(results, budgets);
         results = lockdep.run(results, coverage.measure(results.ran()), tests, budgets);
-        return report(results.tests(), lines.measure(results), PASSED);
+        return report(results.tests(), coverageStage.measure(results), PASSED);
     }
 
     KernelReport run(UserTests tests) {
@@ -166,13 +166,13 @@ final class LinuxRun {
     /** The pipeline of a command that makes no further search. */
     private KernelReport testOnce(KernelPair pair, Consumer<KernelRun> command) {
         KnobStage knobs = KnobStage.survey(pair);
-        CoverageStage lines = new CoverageStage(pair);
+        CoverageStage coverageStage = new CoverageStage(pair);
 
         SeriesResults results = knobs.surveyed().plus(pair.test(command));
         results = knobs.finish(results, null);
-        results = lines.runSamplesOnBase(results);
+        results = coverageStage.runSamplesOnBase(results);
         new LockdepStage(session).skip(results, "this command needs --lockdep for that");
-        return report(results.tests(), lines.measure(results), PASSED);
+        return report(results.tests(), coverageStage.measure(results), PASSED);
     }
 
     private KernelReport report(List<TestResult> results, CoverageReport coverage, String passed) {

@@ -54,7 +54,7 @@ final class LockOrder {
             if (bug != null && !bug.known()) {
                 break;
             }
-            // Lockdep turns itself off after a report, so the row goes on without this program.
+            // Lockdep turns itself off after a report, so the sequence continues without this program.
             runner.run(sinceBoot, new Program(PLAIN, List.of()), /* profile= */ false);
         }
         bugs.all().forEach(bug -> run.report(bug, "lockdep"));

@@ -72,7 +72,7 @@ public final class Subject {
         return counted(runner.resume(new Program(path.setup(), program.calls()), program.uses(Arg.UNCHECKED)));
     }
 
-    /** Enters a state, and goes on if it gets there. */
+    /** Enters a state and, if that succeeds, runs the program from there. */
     public Outcome run(Program path, Program program) {
         Outcome start = enter(path);
         return start.paused() ? resume(path, program) : start;

@@ -36,7 +36,7 @@ public record Transition(
 
     /** How far a transition was tested. Of two results, the later in this order counts. */
     public enum Result {
-        /** The call did not run the patch, so its effect was not looked at. */
+        /** The call did not run the patch, so its effect was not checked. */
         MISSED_PATCH,
         PASSED,
         /** The program ended early for a reason that the specification allows. */
@@ -67,7 +67,7 @@ public record Transition(
         return !move.injected();
     }
 
-    /** Whether the search has looked at the effect of the call. */
+    /** Whether the search has checked the effect of the call. */
     public boolean judged() {
         return result != Result.MISSED_PATCH;
     }

@@ -143,10 +143,10 @@ final class CoveringArray {
 
     /** Numbers a combination: the ids of its values, in ascending order, are three digits to the base {@link #COUNT}. */
     private static int number(int a, int b, int c) {
-        int least = Math.min(a, Math.min(b, c));
+        int min = Math.min(a, Math.min(b, c));
         int greatest = Math.max(a, Math.max(b, c));
-        int middle = a + b + c - least - greatest;
-        return (least * COUNT + middle) * COUNT + greatest;
+        int middle = a + b + c - min - greatest;
+        return (min * COUNT + middle) * COUNT + greatest;
     }
 
     /** The inverse of {@link #number}. */

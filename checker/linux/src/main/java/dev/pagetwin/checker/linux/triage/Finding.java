@@ -81,7 +81,10 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
                 : Runner.FEW_LEAK_READINGS;
     }
 
-    /** Runs the programs on a kernel. A leak must grow {@code leakReadings} times; with 0, nothing after the calls is looked at. */
+    /**
+     * Runs the programs on a kernel. A leak must grow {@code leakReadings} times; with 0, nothing after the calls is
+     * checked.
+     */
     Outcome runOn(Runner runner, int leakReadings) {
         // Only what shows after the calls needs the kernel to settle.
         return failure.call() == 0 && leakReadings > 0

@@ -188,7 +188,7 @@ public final class Protocol {
     /** The types of {@code struct event}. The event of a TLBI or a DSB has the instruction in {@code was}, and its operand in {@code now}. */
     enum Event {
         STORE,
-        /** A PTE that was invalid has got the invalid value {@code now}. */
+        /** An invalid PTE was set to another invalid value, {@code now}. */
         PLACEHOLDER,
         TLBI,
         DSB,

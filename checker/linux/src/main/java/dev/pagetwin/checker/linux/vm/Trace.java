@@ -100,7 +100,7 @@ public final class Trace {
 
     Trace() {}
 
-    /** A trace that goes on where another has ended, at the end of a step. */
+    /** A trace that continues an earlier one, at the end of a step. */
     Trace(Trace earlier) {
         this.earlier = earlier;
         completions.putAll(earlier.completions);

@@ -22,7 +22,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Kernels that nobody boots. */
+/** Reading kernel images and packages, without booting them. */
 class BuiltKernelTest {
     private static final int SIZE = 512;
 

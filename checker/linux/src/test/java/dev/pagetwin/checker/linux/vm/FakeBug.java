@@ -51,7 +51,7 @@ public record FakeBug(
         LATE_WARNING,
         /** The leak counter grows by the amount. */
         LEAK,
-        /** The same, except at every fifth strike. */
+        /** A leak that pauses at every fifth strike. */
         PAUSING_LEAK,
         /** The leak counter grows by 1, until it has reached the amount. This is no bug. */
         CACHE,
@@ -59,11 +59,11 @@ public record FakeBug(
         LEFTOVER,
         /** The event of that name in /proc/vmstat rises by the amount. */
         COUNT,
-        /** The same, but only in a program that never sleeps. */
+        /** Like {@link #COUNT}, but only in a program that never sleeps. */
         UNDISTURBED_COUNT,
         /** The call takes so many more instructions. */
         SLOW,
-        /** The same, but only in a program that never sleeps. */
+        /** Like {@link #SLOW}, but only in a program that never sleeps. */
         UNDISTURBED_SLOW,
         /** A PTE is cleared, and the call returns without a flush. */
         NO_FLUSH,
@@ -75,9 +75,9 @@ public record FakeBug(
         KEPT_BLOCK,
         /** From then on the first 16 pages have valid PTEs. This is no bug, nor are the next two. */
         SMALL_FOLIOS,
-        /** The same, and they are in large folios. */
+        /** Like {@link #SMALL_FOLIOS}, but the pages are in large folios. */
         LARGE_FOLIOS,
-        /** The same, and their PTEs have the contiguous bit. */
+        /** Like {@link #LARGE_FOLIOS}, and the PTEs have the contiguous bit. */
         CONTPTE,
         /** The call runs the instruction whose number is the amount. This is no bug. */
         REACH,

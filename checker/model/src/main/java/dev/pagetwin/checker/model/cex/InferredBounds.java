@@ -56,10 +56,10 @@ final class InferredBounds {
         return inferred.sizes;
     }
 
-    private void includeSetting(Map<String, Word> settings, String name, int most) throws CexException {
+    private void includeSetting(Map<String, Word> settings, String name, int max) throws CexException {
         Word given = settings.get(name);
         if (given != null) {
-            sizes.put(name, given.number(1, most));
+            sizes.put(name, given.number(1, max));
         }
     }
 
@@ -152,8 +152,8 @@ final class InferredBounds {
         sizes.merge(name, size, Math::max);
     }
 
-    private void roundUp(String name, int unit, int most) {
+    private void roundUp(String name, int unit, int max) {
         int units = (sizes.getOrDefault(name, 1) + unit - 1) / unit;
-        sizes.put(name, Math.min(units, most / unit) * unit);
+        sizes.put(name, Math.min(units, max / unit) * unit);
     }
 }

@@ -39,9 +39,9 @@ public record Minimal(int steps, @Nullable Integer from, Claim claim) {
 
     /** The form in a file, such as {@code 9 of 41 steps, no step can be dropped}. */
     public String text() {
-        Integer most = from;
-        int counted = most == null ? steps : most;
-        return (most == null ? "" : steps + " of ") + counted + (counted == 1 ? " step, " : " steps, ") + claim.text;
+        Integer max = from;
+        int counted = max == null ? steps : max;
+        return (max == null ? "" : steps + " of ") + counted + (counted == 1 ? " step, " : " steps, ") + claim.text;
     }
 
     /** Parses the output of {@link #text}; null if malformed. */

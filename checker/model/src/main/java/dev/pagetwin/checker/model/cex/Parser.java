@@ -37,7 +37,7 @@ final class Parser {
             "regions");
 
     /** The maximum of each mandatory size, as in {@link Bounds}. */
-    private static final List<Integer> MAX = List.of(26, 1024, 1024, 1024, 4096, 16, 16);
+    private static final List<Integer> MAX = List.of(Bounds.MAX_MMS, 1024, 1024, 1024, 4096, 16, 16);
 
     private static final int MAX_OFFSETS = 1024;
 
@@ -121,8 +121,8 @@ final class Parser {
 
     private static List<Integer> sizes(Words words) throws CexException {
         List<Integer> sizes = new ArrayList<>();
-        for (int most : MAX) {
-            sizes.add(words.value(SIZES, sizes.size()).number(1, most));
+        for (int max : MAX) {
+            sizes.add(words.value(SIZES, sizes.size()).number(1, max));
         }
         sizes.add(words.hasKey("offsets") ? words.value(SIZES, sizes.size()).number(1, MAX_OFFSETS) : 0);
         sizes.add(words.hasKey("order") ? words.value(SIZES, sizes.size()).number(1, mostOrder(sizes)) : 0);
@@ -134,7 +134,7 @@ final class Parser {
     /** Slots are divided evenly between swap devices, and a folio's slots lie on one device. */
     private static int devices(Word word, List<Integer> sizes) throws CexException {
         int slots = sizes.get(SIZES.indexOf("slots"));
-        int devices = word.number(2, Math.min(slots, 29));
+        int devices = word.number(2, Math.min(slots, Bounds.MAX_DEVICES));
         if (slots % (devices << sizes.get(SIZES.indexOf("order"))) != 0) {
             throw word.unexpected("a number of swap devices that divides " + slots + " slots evenly");
         }

@@ -72,11 +72,11 @@ public final class ReplayCost {
         return tooMuch(operations(cex.bounds()), "operations to try", MAX_OPERATIONS, cex);
     }
 
-    private static @Nullable String tooMuch(long found, String unit, long most, Counterexample cex) {
-        return found <= most
+    private static @Nullable String tooMuch(long found, String unit, long max, Counterexample cex) {
+        return found <= max
                 ? null
                 : "found " + found + " " + unit + " (steps " + cex.steps().size() + ", state elements "
-                        + places(cex.bounds()) + "), expected at most " + most;
+                        + places(cex.bounds()) + "), expected at most " + max;
     }
 
     /** The shrinking budget: fewer trials for more expensive runs. */

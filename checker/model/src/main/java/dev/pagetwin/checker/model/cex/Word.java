@@ -51,11 +51,11 @@ record Word(Line line, int at, String text) {
     }
 
     /** Parses a decimal number in the inclusive range, without sign or leading zeros. */
-    int number(int least, int most) throws CexException {
+    int number(int min, int max) throws CexException {
         boolean digits = text.matches("0|[1-9][0-9]{0,8}");
         int value = digits ? Integer.parseInt(text) : -1;
-        if (value < least || value > most) {
-            throw unexpected("a number from " + least + " to " + most);
+        if (value < min || value > max) {
+            throw unexpected("a number from " + min + " to " + max);
         }
         return value;
     }

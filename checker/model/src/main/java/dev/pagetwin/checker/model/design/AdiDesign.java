@@ -29,7 +29,7 @@ public record AdiDesign(String name, Supplier<ArchHooks> hooks, Paths paths) imp
                 protected void undoSwapDuplicate(int slot) {}
             }));
 
-    /** With the fixes that the review calls for. */
+    /** The design with the fixes that the review calls for. */
     public static final Design REPAIRED = new AdiDesign("adi-repaired", AdiRepaired::new, Paths.REFERENCE);
 
     /**

@@ -64,11 +64,11 @@ final class ArrivedKeys {
 
     private int slot(long key, long hash) {
         long[] table = slots;
-        int most = capacity;
-        int slot = home(hash, most);
+        int max = capacity;
+        int slot = home(hash, max);
         long occupant = table[slot];
         while (occupant != key && (occupant != 0 || numbers[slot] != 0)) {
-            slot = slot + 1 == most ? 0 : slot + 1;
+            slot = slot + 1 == max ? 0 : slot + 1;
             occupant = table[slot];
         }
         return slot;
@@ -76,11 +76,11 @@ final class ArrivedKeys {
 
     private int slot(long hi, long lo, long hash) {
         long[] table = slots;
-        int most = capacity;
-        int slot = home(hash, most);
+        int max = capacity;
+        int slot = home(hash, max);
         while ((table[2 * slot] != hi || table[2 * slot + 1] != lo)
                 && ((table[2 * slot] | table[2 * slot + 1]) != 0 || numbers[slot] != 0)) {
-            slot = slot + 1 == most ? 0 : slot + 1;
+            slot = slot + 1 == max ? 0 : slot + 1;
         }
         return slot;
     }

@@ -8,6 +8,8 @@ import java.util.Arrays;
  * rebuilt without expanding whole levels again, and the search needs no lookups.
  */
 final class Links {
+    /** Room for two varints of 64 bits. */
+    private static final int MAX_LINK_BYTES = 20;
 
     private static final int INDEX_BITS = 40;
 
@@ -42,7 +44,7 @@ final class Links {
     }
 
     void add(long parent, int ordinal) {
-        if (used + 20 > bytes.length) {
+        if (used + MAX_LINK_BYTES > bytes.length) {
             bytes = Arrays.copyOf(bytes, (int) Math.min(Integer.MAX_VALUE - 8L, bytes.length * 2L));
         }
         put(parent - last);

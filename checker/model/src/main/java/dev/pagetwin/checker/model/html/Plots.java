@@ -25,12 +25,12 @@ public final class Plots {
     /** A bar chart on a log scale. Zero is labelled "never". */
     static String bars(String label, Map<String, Long> values) {
         Svg svg = new Svg(NAMES + ROOM + 90, ROW * Math.max(1, values.size()) + 4, label);
-        double most =
+        double max =
                 Math.log10(1 + values.values().stream().mapToLong(n -> n).max().orElse(1));
         double y = 2;
         for (Map.Entry<String, Long> e : values.entrySet()) {
             long n = e.getValue();
-            double width = most == 0 ? 0 : ROOM * Math.log10(1 + n) / most;
+            double width = max == 0 ? 0 : ROOM * Math.log10(1 + n) / max;
             svg.text("", NAMES - 6, y + 11, "end", e.getKey());
             svg.rect("bar-a", NAMES, y + 2, width, ROW - 5, e.getKey() + ": " + grouped(n));
             svg.text(n == 0 ? "" : "dim", NAMES + width + 5, y + 11, "start", n == 0 ? "never" : grouped(n));
@@ -41,11 +41,11 @@ public final class Plots {
 
     /** A bar chart of pairs on a log scale: an outline for the first value, a filled bar for the second. */
     static String pairs(String label, Map<String, long[]> values) {
-        long most = values.values().stream()
+        long max = values.values().stream()
                 .mapToLong(pair -> Math.max(pair[0], pair[1]))
                 .max()
                 .orElse(1);
-        double scale = ROOM / Math.log10(1 + Math.max(1, most));
+        double scale = ROOM / Math.log10(1 + Math.max(1, max));
         Svg svg = new Svg(NAMES + ROOM + 110, ROW * Math.max(1, values.size()) + 4, label);
         double[] y = {2};
         values.forEach((name, pair) -> {
@@ -127,12 +127,12 @@ public final class Plots {
     }
 
     private static double maximum(Map<String, List<double[]>> curves, int axis) {
-        double most = curves.values().stream()
+        double max = curves.values().stream()
                 .flatMap(List::stream)
                 .mapToDouble(p -> p[axis])
                 .max()
                 .orElse(0);
-        return most == 0 ? 1 : most;
+        return max == 0 ? 1 : max;
     }
 
     static String grouped(long n) {

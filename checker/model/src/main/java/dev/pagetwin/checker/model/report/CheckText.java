@@ -15,6 +15,8 @@ import java.util.Locale;
 
 /** The text report of a check. */
 public final class CheckText {
+    private static final int HEADING_WIDTH = 14;
+
     private final CheckReport report;
     private final List<String> lines = new ArrayList<>();
 
@@ -156,7 +158,7 @@ public final class CheckText {
     }
 
     private void addSection(String heading, String text) {
-        lines.addAll(Wrap.words(heading + " ".repeat(14 - heading.length()), text));
+        lines.addAll(Wrap.words(heading + " ".repeat(HEADING_WIDTH - heading.length()), text));
     }
 
     private void add(Table table) {

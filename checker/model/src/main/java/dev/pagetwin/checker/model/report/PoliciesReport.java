@@ -29,13 +29,13 @@ public record PoliciesReport(PolicyComparison comparison) {
     }
 
     /** Formats the model, one table per workload and a legend. */
-    public List<String> lines(Colours paint) {
+    public List<String> lines(Colours colours) {
         List<String> lines = new ArrayList<>(Wrap.words("", model()));
         for (Workload workload : Workload.values()) {
             lines.add("");
             Wrap.words("", workload.text() + ": " + workload.description())
-                    .forEach(line -> lines.add(paint.strong(line)));
-            lines.addAll(table(workload).lines(paint));
+                    .forEach(line -> lines.add(colours.strong(line)));
+            lines.addAll(table(workload).lines(colours));
             comparison.rows(workload).stream()
                     .filter(row -> !row.holds())
                     .forEach(row -> lines.addAll(Wrap.words("", row.policy() + ": " + verdictText(row))));
@@ -45,7 +45,7 @@ public record PoliciesReport(PolicyComparison comparison) {
         lines.add("");
         Table policies = new Table("policy", "description");
         comparison.rows(Workload.SERVICES).forEach(row -> policies.row(row.policy(), row.description()));
-        lines.addAll(policies.lines(paint));
+        lines.addAll(policies.lines(colours));
         return lines;
     }
 

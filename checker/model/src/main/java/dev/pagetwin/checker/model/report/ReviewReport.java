@@ -44,7 +44,7 @@ public record ReviewReport(
     }
 
     /** A row for each question, then one for each other design and preset. */
-    public List<String> lines(Colours paint) {
+    public List<String> lines(Colours colours) {
         List<String> headings =
                 new ArrayList<>(List.of("question", review.series().name(), ">steps"));
         proposals.forEach(answers -> headings.add(answers.get(0).design().name()));
@@ -62,7 +62,7 @@ public record ReviewReport(
             others.forEach(answers -> cells.add(word(at(answers, concern))));
             table.row(cells.toArray());
         }
-        List<String> lines = new ArrayList<>(table.lines(paint));
+        List<String> lines = new ArrayList<>(table.lines(colours));
         lines.add("");
         Table explored = new Table("design", "preset", ">states explored", "");
         List<Answer> whole =
@@ -73,7 +73,7 @@ public record ReviewReport(
                         List.<Object>of(answer.design().name(), answer.preset().name(), answer.looked(), word(answer)))
                 .distinct()
                 .forEach(row -> explored.row(row.toArray()));
-        lines.addAll(explored.lines(paint));
+        lines.addAll(explored.lines(colours));
         lines.addAll(rest(review, "PASS"));
         return lines;
     }

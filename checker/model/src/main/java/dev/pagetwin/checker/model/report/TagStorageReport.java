@@ -36,16 +36,16 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
     }
 
     /** Formats the review questions (in pages), then the parameter sweep (in blocks), then the race. */
-    public List<String> lines(Colours paint) {
+    public List<String> lines(Colours colours) {
         List<String> lines = new ArrayList<>();
         lines.add("Pages of tag storage needed and reserved; (+2): two too many, (-2): two too few");
-        lines.addAll(questionTable().lines(paint));
+        lines.addAll(questionTable().lines(colours));
         lines.add("");
         lines.add("Blocks needed and reserved for 2^order aligned pages");
-        lines.addAll(gridTable().lines(paint));
+        lines.addAll(gridTable().lines(colours));
         lines.add("");
         lines.addAll(Wrap.words("", CopyRace.QUESTION));
-        lines.addAll(raceTable().lines(paint));
+        lines.addAll(raceTable().lines(colours));
         lines.addAll(Wrap.words(
                 "",
                 "v3 saves them by PFN too, but restores them before it marks the page as having tag storage. "

@@ -129,7 +129,7 @@ public final class Generator {
         return ops;
     }
 
-    /** Spreads seeds that are close together, as {@link Random} alone does not. */
+    /** Spreads seeds that are close together, as {@link Random} alone does not. This is the mixer of SplitMix64. */
     private static long mix(long seed) {
         long z = seed * 0x9E3779B97F4A7C15L;
         z = (z ^ (z >>> 30)) * 0xBF58476D1CE4E5B9L;
@@ -246,13 +246,13 @@ public final class Generator {
         private Op nearMiss(Machine m) {
             boolean first = ++misses % FIRST_ONE_IN == 0;
             Op best = pick(anyKind()).op();
-            int most = Weights.interest(best.guard(m));
+            int max = Weights.interest(best.guard(m));
             for (int i = 0; i < TRIES; i++) {
                 Op op = pick(anyKind()).op();
-                int interest = first && most > 0 ? 0 : Weights.interest(op.guard(m));
-                if (interest > most) {
+                int interest = first && max > 0 ? 0 : Weights.interest(op.guard(m));
+                if (interest > max) {
                     best = op;
-                    most = interest;
+                    max = interest;
                 }
             }
             return best;

@@ -89,7 +89,7 @@ final class HarmSearch {
         if (harm == null) {
             throw new IllegalStateException("the user-visible effect does not reproduce");
         }
-        Run least = Minimiser.minimise(
+        Run min = Minimiser.minimise(
                         cex.bounds(),
                         ops,
                         FailureIdentity.of(harm),
@@ -97,7 +97,7 @@ final class HarmSearch {
                         ReplayCost.shrinking(cex.bounds(), cex.steps().size() + ops.size())
                                 .or(limit.stop()))
                 .run();
-        End end = End.of(cex, design, least.ops());
+        End end = End.of(cex, design, min.ops());
         if (end == null) {
             throw new IllegalStateException("the user-visible effect does not reproduce");
         }

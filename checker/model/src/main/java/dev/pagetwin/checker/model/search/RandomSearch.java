@@ -96,9 +96,9 @@ public final class RandomSearch {
         runs = run;
     }
 
-    /** Executes one run of at most {@code most} steps; returns it if it diverges, otherwise null. */
-    public @Nullable Found next(long seed, long most) {
-        return oneRun(seed(seed, runs++), most);
+    /** Executes one run of at most {@code max} steps; returns it if it diverges, otherwise null. */
+    public @Nullable Found next(long seed, long max) {
+        return oneRun(seed(seed, runs++), max);
     }
 
     private static long seed(long seed, long run) {
@@ -110,7 +110,7 @@ public final class RandomSearch {
         return generator.randomRun(seed(seed, run)).length();
     }
 
-    private @Nullable Found oneRun(long seed, long most) {
+    private @Nullable Found oneRun(long seed, long max) {
         int variant = Math.floorMod(seed, variants.size());
         Preset preset = variants.get(variant);
         Twin twin = new Twin(preset.bounds(), design, compare, coverage);
@@ -118,7 +118,7 @@ public final class RandomSearch {
         List<Op> ops = new ArrayList<>();
 
         try {
-            while (ops.size() < Math.min(randomRun.length(), most)) {
+            while (ops.size() < Math.min(randomRun.length(), max)) {
                 Op op = randomRun.next(twin.machine());
 
                 ops.add(op);

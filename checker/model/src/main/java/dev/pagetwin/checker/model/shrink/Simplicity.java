@@ -26,7 +26,7 @@ final class Simplicity {
     private static final Set<String> LAST_FIRST = Set.of("mte", "prot");
 
     /** Calls that continue in later steps. They sort late, to stay next to those steps. */
-    private static final Set<Class<? extends Op>> BEGIN =
+    private static final Set<Class<? extends Op>> MULTI_STEP_CALLS =
             Set.of(Munmap.class, Mprotect.class, Madvise.class, Fork.class, Exit.class, Swapoff.class);
 
     private final Bounds bounds;
@@ -69,7 +69,7 @@ final class Simplicity {
         OpKind kind = Ops.kindOf(op);
         List<Integer> key = new ArrayList<>();
         key.add(Integer.MAX_VALUE);
-        key.add(Ops.KINDS.indexOf(kind) + (BEGIN.contains(kind.type()) ? Ops.KINDS.size() : 0));
+        key.add(Ops.KINDS.indexOf(kind) + (MULTI_STEP_CALLS.contains(kind.type()) ? Ops.KINDS.size() : 0));
         for (OpKind.Arg arg : kind.args()) {
             int rank = rank(arg, op);
             key.add(rank);

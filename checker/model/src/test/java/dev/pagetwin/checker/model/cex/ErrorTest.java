@@ -459,11 +459,11 @@ class ErrorTest {
     void theParserKnowsTheLimitsOfBounds() {
         String[] names = {"mms", "vas", "pages", "slots", "granules", "tags", "data"};
         for (int i = 0; i < names.length; i++) {
-            int most = parserLimit(names[i]);
+            int max = parserLimit(names[i]);
             int[] n = {1, 1, 1, 1, 1, 1, 1};
-            n[i] = most;
+            n[i] = max;
             assertThat(bounds(n)).isNotNull();
-            n[i] = most + 1;
+            n[i] = max + 1;
             assertThatExceptionOfType(IllegalArgumentException.class).isThrownBy(() -> bounds(n));
         }
     }

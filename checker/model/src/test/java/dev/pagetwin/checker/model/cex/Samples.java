@@ -216,8 +216,8 @@ final class Samples {
         return pick(new String[] {"a", "mte", "freed-slot-keeps-tags", "x1-2-y", "0"});
     }
 
-    private int size(int most) {
-        return random.nextBoolean() ? 1 + random.nextInt(Math.min(4, most)) : 1 + random.nextInt(most);
+    private int size(int max) {
+        return random.nextBoolean() ? 1 + random.nextInt(Math.min(4, max)) : 1 + random.nextInt(max);
     }
 
     private <T> T pick(T[] choices) {

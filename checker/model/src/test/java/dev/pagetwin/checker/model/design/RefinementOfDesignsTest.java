@@ -23,13 +23,14 @@ import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.spec.Profile;
+import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.Ops;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
 import java.io.IOException;
+import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
+import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -167,21 +168,23 @@ class RefinementOfDesignsTest {
         assertThat(Designs.ALL).allMatch(design -> design.profile(carved).claim() == Profile.Claim.ALWAYS);
     }
 
-    /** The paths of the failing steps. Both of those here set the PTE after {@code swap-in-free.slot} has freed the slot. */
+    /** Both failing paths set the PTE after {@code swap-in-free.slot} has freed the slot. */
     @ParameterizedTest
     @CsvSource({"adi-repaired, ''", "mte-2020-fixed, swap-in-free writable-swap-in"})
     @Tag("slow")
     void aSeriesFailsOnlyWhereItDoesHarm(String name, String failingPath) throws Exception {
         Design design = design(name);
-        assertThat(DesignPresets.applying(Presets.DEFAULT, design).stream()
-                        .flatMap(preset -> Stream.ofNullable(new RandomSearch(
-                                        DesignPresets.forRandomRuns(preset, design), design, Compare.REFINEMENT)
-                                .run(1, Limit.ofSteps(2_000), Progress.NONE)))
-                        .map(found -> Ops.kindOf(found.ops().get(found.ops().size() - 1))
-                                .path())
-                        .distinct()
-                        .collect(Collectors.joining(" ")))
-                .isEqualTo(failingPath);
+        Set<String> failingPaths = new LinkedHashSet<>();
+        for (Preset preset : DesignPresets.applying(Presets.DEFAULT, design)) {
+            List<Preset> fitting = DesignPresets.forRandomRuns(preset, design);
+            RandomSearch search = new RandomSearch(fitting, design, Compare.REFINEMENT);
+            RandomSearch.Found found = search.run(1, Limit.ofSteps(2_000), Progress.NONE);
+            if (found != null) {
+                Op last = found.ops().get(found.ops().size() - 1);
+                failingPaths.add(Ops.kindOf(last).path());
+            }
+        }
+        assertThat(String.join(" ", failingPaths)).isEqualTo(failingPath);
     }
 
     @ParameterizedTest

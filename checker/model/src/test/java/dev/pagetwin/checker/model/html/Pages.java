@@ -114,7 +114,7 @@ public final class Pages {
     }
 
     /** An unshrunk run: at least this many random steps before swapoff may start, then on to the divergence. */
-    public static Counterexample longRun(int least) {
+    public static Counterexample longRun(int min) {
         SeededBug bug = bug("unuse-forgets-restore");
         Preset preset = Objects.requireNonNull(Presets.named("fork+swapoff"));
         List<Op> alphabet = preset.alphabet().stream().flatMap(List::stream).toList();
@@ -123,8 +123,8 @@ public final class Pages {
             Twin twin = new Twin(preset.bounds(), bug.design(), Compare.STATE, Observer.NONE);
             List<Op> ops = new ArrayList<>();
             List<Result> results = new ArrayList<>();
-            while (ops.size() < least + 200) {
-                boolean calm = ops.size() < least;
+            while (ops.size() < min + 200) {
+                boolean calm = ops.size() < min;
                 List<Op> possible = alphabet.stream()
                         .filter(op -> op.guard(twin.machine()) == null && !(calm && op instanceof Swapoff))
                         .toList();

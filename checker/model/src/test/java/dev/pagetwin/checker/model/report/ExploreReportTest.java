@@ -28,7 +28,7 @@ class ExploreReportTest {
                 "the specification alone", List.of(), strict, List.of(row), null, null, List.of(), List.of());
     }
 
-    /** A preset that leaves in what begins with a swapoff, though there is none. */
+    /** A preset that enables the later steps of swapoff, but not swapoff itself. */
     private static Preset boastful() {
         Set<String> frozen = new HashSet<>(UNMAP.frozen());
         frozen.removeAll(Set.of("swapon", "swapoff.finish"));

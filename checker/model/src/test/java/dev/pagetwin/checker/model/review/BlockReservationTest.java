@@ -29,7 +29,7 @@ class BlockReservationTest {
     private static final Formula REPLY = BlockReservation.FORMULAS.get(1);
     private static final Formula V3 = BlockReservation.FORMULAS.get(2);
 
-    // ---- what was posted, where the region begins a tag page
+    // ---- the posted formulas, in a region that is aligned to a tag page
 
     /** Sizes from 1 on, orders 6 to 10: needed, at least and at most; v2; v3. Below order 6, all are one. */
     @ParameterizedTest

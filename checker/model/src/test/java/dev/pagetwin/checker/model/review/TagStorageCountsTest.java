@@ -26,7 +26,7 @@ class TagStorageCountsTest {
     private static final Formula V3 = BlockReservation.FORMULAS.get(2);
     private static final Formula OURS = BlockReservation.FORMULAS.get(3);
 
-    /** Counters as what was posted keeps them, and beside them the sets of users that should be counted. */
+    /** The counters of the posted series, beside the sets of users that they should count. */
     private static final class Storage {
         private final Region region;
         private final BlockRange range;
@@ -77,7 +77,7 @@ class TagStorageCountsTest {
             }
         }
 
-        /** How many blocks are kept for nobody. */
+        /** The number of blocks that are reserved without a user. */
         int leaked() {
             return (int) counters.keySet().stream()
                     .filter(start -> users.getOrDefault(start, Set.of()).isEmpty())
@@ -90,7 +90,7 @@ class TagStorageCountsTest {
     }
 
     /**
-     * @param leaked how many blocks are kept for nobody in the end
+     * @param leaked how many blocks stay reserved without a user in the end
      * @param never how often a block that is not reserved was freed
      * @param early how often a block was released that had users
      */

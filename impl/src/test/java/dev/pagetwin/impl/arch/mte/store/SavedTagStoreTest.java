@@ -20,7 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** All stores mean the same, account for what they hold, and restore without allocating. */
+/** All stores behave alike, report their size correctly, and restore without allocating. */
 class SavedTagStoreTest {
     private static final int[] SIZES = {1, 2, 3, 8, 128, 512, 2048};
 

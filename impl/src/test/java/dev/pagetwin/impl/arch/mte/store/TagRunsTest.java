@@ -23,7 +23,7 @@ class TagRunsTest {
         {0, 1, 0}, {1, 0, 1}, {15, 0, 15}, {0, 15, 1}, {1, 2, 1}, {3, 2, 1}, {15, 14, 0}
     };
 
-    /** Codes and decodes; the buffers are dirty, and what lies before and behind the code must not matter. */
+    /** Encodes and decodes with dirty buffers, since the bytes around a code must not matter. */
     private static final class Trip {
         private final int granules;
         private final TagRuns runs;
@@ -106,18 +106,18 @@ class TagRunsTest {
     @Test
     void threeRunsWithBordersAnywhereRoundTripAndFitInline() {
         Trip trip = new Trip(256);
-        int most = 0;
+        int max = 0;
         for (int[] tags : TRIPLES) {
             for (int first = 1; first < 255; first++) {
                 trip.set(0, first, tags[0]);
                 trip.set(first, 256, tags[2]);
                 for (int second = first + 1; second < 256; second++) {
                     trip.set(second - 1, second, tags[1]);
-                    most = Math.max(most, trip.check());
+                    max = Math.max(max, trip.check());
                 }
             }
         }
-        assertThat(most).isLessThanOrEqualTo(INLINE_BITS);
+        assertThat(max).isLessThanOrEqualTo(INLINE_BITS);
     }
 
     @ParameterizedTest

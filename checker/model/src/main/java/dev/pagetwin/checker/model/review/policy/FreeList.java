@@ -5,8 +5,8 @@ final class FreeList {
     private final int[] frames;
     private int size;
 
-    FreeList(int most) {
-        frames = new int[most];
+    FreeList(int max) {
+        frames = new int[max];
     }
 
     int size() {

@@ -35,9 +35,9 @@ public record Size(int pages, int ratio, int block, int ticks) {
         check("ticks", ticks, 1, LONGEST);
     }
 
-    private static void check(String name, int value, int least, int most) {
-        if (value < least || value > most) {
-            throw new IllegalArgumentException(name + "=" + value + " is not " + least + " to " + most);
+    private static void check(String name, int value, int min, int max) {
+        if (value < min || value > max) {
+            throw new IllegalArgumentException(name + "=" + value + " is not " + min + " to " + max);
         }
     }
 

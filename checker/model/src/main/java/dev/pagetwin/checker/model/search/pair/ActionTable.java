@@ -20,7 +20,7 @@ final class ActionTable {
     private final Op[] ops;
     private final int[] kinds;
     private final int[] kindEnds;
-    private final boolean[] looks;
+    private final boolean[] onlyObserves;
     private final boolean[] finishes;
 
     ActionTable(Preset preset) {
@@ -36,13 +36,13 @@ final class ActionTable {
         ops = moves.toArray(Op[]::new);
         bindings = moves.stream().map(Binding::of).toArray(Binding[]::new);
         kinds = numbers.stream().mapToInt(Integer::intValue).toArray();
-        looks = new boolean[bindings.length];
+        onlyObserves = new boolean[bindings.length];
         finishes = new boolean[bindings.length];
         kindEnds = new int[bindings.length];
         for (int i = bindings.length - 1; i >= 0; i--) {
             kindEnds[i] = i + 1 < bindings.length && kinds[i + 1] == kinds[i] ? kindEnds[i + 1] : i + 1;
             finishes[i] = Finishing.isStep(ops[i]);
-            looks[i] = Ops.KINDS.get(kinds[i]).actor() == Actor.OBSERVATION;
+            onlyObserves[i] = Ops.KINDS.get(kinds[i]).actor() == Actor.OBSERVATION;
         }
         if (bindings.length > Model.MAX_ACTIONS) {
             throw new IllegalArgumentException(preset.name() + " has " + bindings.length
@@ -73,8 +73,8 @@ final class ActionTable {
     }
 
     /** Whether the operation only observes the state. */
-    boolean looks(int action) {
-        return looks[action];
+    boolean onlyObserves(int action) {
+        return onlyObserves[action];
     }
 
     /** Whether the operation is one of {@link Finishing#steps}. */

@@ -29,7 +29,7 @@ final class Canonicalizer {
     private final List<int[]> frameOrders;
     private final List<int[]> slotOrders;
 
-    /** By id kind: the map from old to new numbers, and its inverse. */
+    /** The map from old to new numbers for each kind of id, and its inverse. */
     private final int[][] names;
 
     private final int[][] named;
@@ -265,7 +265,7 @@ final class Canonicalizer {
     private int least(int kind) {
         int[] given = names[kind];
         boolean alone = next[kind] == given.length - 1;
-        int least = NONE;
+        int min = NONE;
         for (int i = 0; i < given.length; i++) {
             if (given[i] == NONE) {
                 if (alone) {
@@ -275,12 +275,12 @@ final class Canonicalizer {
                 } else {
                     contents[i] = slot(i);
                 }
-                if (least == NONE || contents[i] < contents[least]) {
-                    least = i;
+                if (min == NONE || contents[i] < contents[min]) {
+                    min = i;
                 }
             }
         }
-        return least;
+        return min;
     }
 
     private long frame(int index) {

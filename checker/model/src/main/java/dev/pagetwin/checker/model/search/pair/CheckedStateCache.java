@@ -29,9 +29,9 @@ final class CheckedStateCache {
         private final int most;
         private volatile long[] entries;
 
-        private Table(int most) {
-            this.most = most;
-            this.entries = new long[WORDS * Math.min(MIN, most)];
+        private Table(int max) {
+            this.most = max;
+            this.entries = new long[WORDS * Math.min(MIN, max)];
         }
 
         private synchronized void grow(long[] from) {
@@ -46,9 +46,9 @@ final class CheckedStateCache {
         }
     }
 
-    /** @param most the maximum number of 32-byte entries: a power of two, at least 2 */
-    CheckedStateCache(int most) {
-        this(new Table(most));
+    /** @param max the maximum number of 32-byte entries: a power of two, at least 2 */
+    CheckedStateCache(int max) {
+        this(new Table(max));
     }
 
     private CheckedStateCache(Table shared) {

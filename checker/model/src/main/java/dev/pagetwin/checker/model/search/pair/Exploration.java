@@ -42,15 +42,15 @@ public final class Exploration {
      */
     public static ExplorationResult of(Question question, Options options, Searcher searcher) throws IOException {
         long startNanos = System.nanoTime();
-        AtomicLong most = new AtomicLong();
+        AtomicLong max = new AtomicLong();
         PairModel model = new PairModel(question);
         Options watched = options.withObserver(progress -> {
-            most.accumulateAndGet(progress.memory(), Math::max);
+            max.accumulateAndGet(progress.memory(), Math::max);
             options.observer().at(progress);
         });
         SearchResult outcome = searcher.search(model, watched);
         return new ExplorationResult(
-                question, outcome, failing(model, outcome), most.get(), System.nanoTime() - startNanos);
+                question, outcome, failing(model, outcome), max.get(), System.nanoTime() - startNanos);
     }
 
     private static @Nullable List<Op> failing(PairModel model, SearchResult outcome) {

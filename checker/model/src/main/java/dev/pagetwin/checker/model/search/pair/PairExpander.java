@@ -176,7 +176,7 @@ final class PairExpander extends MachineExpander {
             sink.stays(action);
             return true;
         }
-        stuck = stuck && moves.looks(action);
+        stuck = stuck && moves.onlyObserves(action);
         return next(action, next, after, sink);
     }
 

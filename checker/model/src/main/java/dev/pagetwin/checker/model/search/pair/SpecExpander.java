@@ -43,7 +43,7 @@ final class SpecExpander extends MachineExpander {
                 Machine after = moves.op(i).step(machine).machine();
                 next(i, after, sink);
                 descent.see(machine, i, after);
-                stuck = stuck && (after == machine || moves.looks(i) || after.equals(machine));
+                stuck = stuck && (after == machine || moves.onlyObserves(i) || after.equals(machine));
             } else {
                 sink.count(CoverageCounters.rejection(moves.kind(i), rejection));
             }

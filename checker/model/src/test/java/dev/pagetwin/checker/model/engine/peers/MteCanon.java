@@ -69,11 +69,11 @@ final class MteCanon {
     }
 
     long of(long state) {
-        long least = named(state, orders[0]);
+        long min = named(state, orders[0]);
         for (int i = 1; i < orders.length; i++) {
-            least = Math.min(least, named(state, orders[i]));
+            min = Math.min(min, named(state, orders[i]));
         }
-        return least;
+        return min;
     }
 
     private long named(long s, int[] order) {

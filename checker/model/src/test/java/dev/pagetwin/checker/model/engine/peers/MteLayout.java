@@ -27,8 +27,8 @@ final class MteLayout {
         }
     }
 
-    private static int width(int most) {
-        return Integer.SIZE - Integer.numberOfLeadingZeros(Math.max(1, most));
+    private static int width(int max) {
+        return Integer.SIZE - Integer.numberOfLeadingZeros(Math.max(1, max));
     }
 
     int pte(int i) {

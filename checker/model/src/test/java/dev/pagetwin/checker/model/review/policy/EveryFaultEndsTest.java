@@ -47,7 +47,7 @@ class EveryFaultEndsTest {
     private static final int RATIO = 4;
     private static final int LARGE = 3;
 
-    /** Where B has what lies in tag storage, a page for each frame. */
+    /** The first address of B's pages that occupy tag storage, one for each frame. */
     private static final int STORED = 1 << LARGE;
 
     /** The behaviour of one tag block that a fault needs. */

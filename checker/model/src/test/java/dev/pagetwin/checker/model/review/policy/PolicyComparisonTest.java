@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The policies of tag storage in a small machine, where what comes of them is fixed. */
+/** The tag storage policies in a small machine, with pinned results. */
 @Tag("slow")
 class PolicyComparisonTest {
     private static final Size SMALL = new Size(48, 4, 1, 40);
@@ -126,11 +126,11 @@ class PolicyComparisonTest {
         assertThat(size.bounds(dev.pagetwin.spec.Profile.Claim.ON_DEMAND).pages())
                 .isEqualTo(size.all());
         for (Workload workload : Workload.values()) {
-            int most = 0;
+            int max = 0;
             for (int program = 0; program < Size.PROGRAMS; program++) {
-                most = Math.max(most, workload.wanted(program, size));
+                max = Math.max(max, workload.wanted(program, size));
             }
-            assertThat(most).isBetween(1, size.vmaPages());
+            assertThat(max).isBetween(1, size.vmaPages());
         }
     }
 }

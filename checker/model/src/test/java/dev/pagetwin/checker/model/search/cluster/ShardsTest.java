@@ -86,14 +86,14 @@ class ShardsTest {
         ShardedSearch campaign = new ShardedSearch(new Copies(shards), reference, List.of(preset, preset), 2);
         assertThat(campaign.steps(9_999, 1_000, found -> true, Progress.NONE)).isNull();
         long runs = 0;
-        for (long most : new long[] {5_000, 4_999}) {
+        for (long max : new long[] {5_000, 4_999}) {
             RandomSearch search = new RandomSearch(preset, Designs.reference(), Compare.STATE);
-            for (long left = most; left > 0; left -= 1_000) {
+            for (long left = max; left > 0; left -= 1_000) {
                 assertThat(search.run(2, Limit.ofSteps(Math.min(1_000, left)), Progress.NONE))
                         .isNull();
             }
-            PresetRow row = campaign.rows().get(most == 5_000 ? 0 : 1);
-            assertThat(row.steps()).isEqualTo(search.coverage().steps()).isEqualTo(most);
+            PresetRow row = campaign.rows().get(max == 5_000 ? 0 : 1);
+            assertThat(row.steps()).isEqualTo(search.coverage().steps()).isEqualTo(max);
             assertThat(row.runs()).isEqualTo(search.runs());
             runs += row.runs();
         }
