@@ -8,7 +8,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * states give equal snapshots.
  */
 public final class Snapshot {
-    /** In place of an int that does not fit a byte. The int follows as a word. */
+    /** Marks an int that does not fit in a byte. The int follows as a word. */
     private static final byte WIDE = Byte.MIN_VALUE;
 
     private final long[] words;

@@ -81,7 +81,7 @@ public record Bounds(
         Region.requireApart(regions, pages);
     }
 
-    /** With one swap device, and without a shared file, large folios, contpte or dynamic tag storage. */
+    /** Bounds with one swap device, and without a shared file, large folios, contpte or dynamic tag storage. */
     public Bounds(int mms, int vas, int pages, int slots, int granules, int tags, int data, Profile profile) {
         this(mms, vas, pages, slots, granules, tags, data, profile, 0, 0, 1, 0, List.of());
     }

@@ -34,7 +34,7 @@ public interface Derived extends TagStorageQueries {
     /** The swap devices. */
     IdMap<SwapDeviceId, SwapDeviceState> devices();
 
-    /** The address space, which exists. */
+    /** The address space with this id, which must exist. */
     Mm mm(MmId mm);
 
     /** An untagged page with zero data. */

@@ -12,12 +12,12 @@ package dev.pagetwin.spec;
  * @param claim when memory that can hold tags stops holding data, where tag storage is managed
  */
 public record Profile(SaveAt save, boolean slotCache, Device device, boolean scrub, Claim claim) {
-    /** With tag storage claimed when it is needed. */
+    /** A profile that claims tag storage on demand. */
     public Profile(SaveAt save, boolean slotCache, Device device, boolean scrub) {
         this(save, slotCache, device, scrub, Claim.ON_DEMAND);
     }
 
-    /** Without scrubbing. */
+    /** A profile that zeroes tags only in tagged VMAs. */
     public Profile(SaveAt save, boolean slotCache, Device device) {
         this(save, slotCache, device, /* scrub= */ false);
     }
@@ -36,7 +36,7 @@ public record Profile(SaveAt save, boolean slotCache, Device device, boolean scr
         UNMAP
     }
 
-    /** The same with another claim policy. */
+    /** This profile with another claim policy. */
     public Profile withClaim(Claim value) {
         return new Profile(save, slotCache, device, scrub, value);
     }

@@ -31,7 +31,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * </table>
  */
 public interface TagStorageQueries {
-    /** The size. */
+    /** The size of the machine. */
     Bounds bounds();
 
     /** The address spaces that exist. */
@@ -64,7 +64,7 @@ public interface TagStorageQueries {
         return null;
     }
 
-    /** The block in which a frame of tag storage lies, or null if it is none. */
+    /** The tag storage block that contains the frame, or null if the frame is not tag storage. */
     default @Nullable Pfn blockAround(Pfn frame) {
         for (Region region : bounds().regions()) {
             if (region.stores(frame.index())) {

@@ -42,8 +42,8 @@ public interface ArchEnv {
     boolean tryTagLock(@PfnNo int pfn);
 
     /**
-     * Says that the hook has taken another lock than {@code PG_mte_lock}, so that {@link #tagged} is current from here on. Not needed for
-     * {@code synchronized}, or for a lock in the design's fields.
+     * Declares that the hook holds a lock other than {@code PG_mte_lock}, so that {@link #tagged} is current from here
+     * on. Not needed for {@code synchronized}, or for a lock in the design's fields.
      */
     void ownLockTaken();
 

@@ -13,13 +13,13 @@ public enum PageFlag {
     SWAPCACHE,
     /** The shmem file holds neither the page nor its swap slot. */
     ANON,
-    /** Of the page. */
+    /** {@code PageAnonExclusive}, a flag of the page. */
     ANON_EXCLUSIVE,
     KSM,
     MAPPED,
     PINNED,
-    /** Of the page. */
+    /** {@code PG_mte_tagged}, a flag of the page. */
     MTE_TAGGED,
-    /** Of the page. It stays set once the page is tagged. */
+    /** {@code PG_mte_lock}, a flag of the page. The bit stays set once the page is tagged. */
     MTE_LOCK
 }

@@ -121,7 +121,7 @@ public final class Bulk {
     }
 
     /**
-     * {@code mprotect}, then {@code mprotect.change-pte} until the range is done, each after {@code mprotect.clearTags}
+     * {@code mprotect}, then {@code mprotect.change-pte} until the range is done, each after {@code mprotect.clear-tags}
      * where a page has no tags yet.
      */
     public long mprotect(int mm, @VpnNo int va, int len, Prot prot, boolean mte) {
@@ -251,9 +251,9 @@ public final class Bulk {
     // ---- swap
 
     /**
-     * For each order-0 page mapped in the range: {@code reclaim.addToSwap} to the next free slot from
+     * For each order-0 page mapped in the range: {@code reclaim.add-to-swap} to the next free slot from
      * {@code firstSlot}, or {@code reclaim.isolate} if it is in the swap cache; {@code reclaim.unmap}; and if it has no
-     * other mapping, {@code reclaim.writeback} if it is dirty, {@code reclaim.endWriteback} and {@code reclaim.isolate}
+     * other mapping, {@code reclaim.writeback} if it is dirty, {@code reclaim.end-writeback} and {@code reclaim.isolate}
      * if the device is asynchronous, and {@code reclaim.drop}. If a step is rejected or fails, or other mappings
      * remain, the page is skipped with {@code reclaim.putback}.
      */
@@ -325,8 +325,8 @@ public final class Bulk {
     }
 
     /**
-     * For each swap entry of the range: {@code swapIn.lookup}; {@code swapIn.read} into the next free frame from
-     * {@code firstPage}, if the page is not in the swap cache; {@code swapIn.map}; and {@code freeSwap} if the swap
+     * For each swap entry of the range: {@code swap-in.lookup}; {@code swap-in.read} into the next free frame from
+     * {@code firstPage}, if the page is not in the swap cache; {@code swap-in.map}; and {@code free-swap} if the swap
      * count is 0.
      */
     public long swapIn(int mm, @VpnNo int va, int len, @PfnNo int firstPage) {
@@ -379,8 +379,8 @@ public final class Bulk {
 
     /**
      * {@code swapoff}; for each address space, each swap entry of the swap device: {@code readahead} into the next free
-     * frame from {@code firstPage}, if the page is not in the swap cache, {@code unuse}, and {@code freeSwap} if the
-     * swap count is 0; likewise for the shmem file, with {@code shmem.unuse}; then {@code freeSwap} for the remaining
+     * frame from {@code firstPage}, if the page is not in the swap cache, {@code unuse}, and {@code free-swap} if the
+     * swap count is 0; likewise for the shmem file, with {@code shmem.unuse}; then {@code free-swap} for the remaining
      * swap cache. Rejected steps are skipped. Returns the result of {@code swapoff.finish}. Walks the page tables once,
      * in time linear in the number of swap entries.
      */

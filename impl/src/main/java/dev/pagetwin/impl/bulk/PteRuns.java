@@ -36,7 +36,7 @@ abstract class PteRuns {
     /** The packed {@code struct page} of each frame. */
     final long[] pages;
 
-    /** {@link Guarantee#SET_IDLE} is not given. */
+    /** Whether the {@code set_pte_at} hook may have an effect: the design lacks {@link Guarantee#SET_IDLE}. */
     final boolean sets;
 
     /** {@link Guarantee#SET_INITS_TAGS}. */

@@ -211,7 +211,7 @@ public final class PteCodec {
         return pte & ~AF;
     }
 
-    /** The PTE with the access flag of another. */
+    /** The PTE with its access flag copied from another PTE. */
     private static long aged(long pte, long other) {
         return isYoung(other) ? pte : mkOld(pte);
     }

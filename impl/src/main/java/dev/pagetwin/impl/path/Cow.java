@@ -73,7 +73,7 @@ public class Cow extends KernelPath {
         return ResultCode.OK;
     }
 
-    /** The PTE becomes writable. */
+    /** Makes the PTE writable. */
     protected void open(int mm, @VpnNo int va, long pte) {
         k.mms.setAccessFlags(
                 mm, va, PteCodec.present(PteCodec.pfn(pte), Prot.RW, PteCodec.isTagged(pte), /* dirty= */ true));

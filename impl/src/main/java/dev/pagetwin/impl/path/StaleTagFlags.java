@@ -5,8 +5,9 @@ import dev.pagetwin.spec.id.PfnNo;
 import java.util.function.LongSupplier;
 
 /**
- * Suspends a hook between its test of a page's tag flags and its first lock or write, without a thread. Up to there the hook has only read.
- * So it can run later as a whole, provided that those reads give what they would have given at the time: neither flag is set.
+ * Models a hook that is preempted between its test of a page's tag flags and its first lock or write, without using a
+ * thread. Up to that point the hook has only read. So the whole hook can run later, if those reads return the earlier
+ * state: neither flag set.
  */
 public final class StaleTagFlags {
     /** A hook that reads the flags more often than this is polling them, and must see them change. */
@@ -46,7 +47,7 @@ public final class StaleTagFlags {
         return pfn == page;
     }
 
-    /** The hook locks or writes, so all that it reads from now on is current. */
+    /** Ends the stale reads, because the hook takes a lock or writes. */
     void end() {
         page = Ids.NO_PFN;
     }

@@ -150,7 +150,7 @@ public final class TagAccess implements ArchEnv {
         staleFlags.end();
     }
 
-    /** The flags as a hook sees them that has lost the race to initialise a page's tags. */
+    /** The tag flags as seen by a hook that has lost the race to initialise a page's tags. */
     public StaleTagFlags staleFlags() {
         return staleFlags;
     }

@@ -6,7 +6,7 @@ public enum Liveness {
     CALLS_FINISH(
             "CallsFinish",
             "Every started call, reclaim, migration and swapoff can finish without help from user space."),
-    /** {@code Teardown} has the steps. */
+    /** No leaked page or swap slot. {@code Teardown} has the steps that free them. */
     TEARDOWN_FREES_ALL("TeardownFreesAll", "Exit, munmap and hole punching free every page, swap slot and saved tag.");
 
     private final String property;

@@ -86,7 +86,7 @@ public enum BlockChange {
         return before;
     }
 
-    /** Such as {@code installed cont}. */
+    /** The name in reports, such as {@code installed cont}. */
     public String text() {
         return name().toLowerCase(Locale.ROOT).replace('_', ' ');
     }

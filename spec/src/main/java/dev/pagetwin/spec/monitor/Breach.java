@@ -7,10 +7,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * A violation of an {@link MmuRule}.
  *
- * @param store the change of a page table that is at fault
- * @param shortfall why a TLB may still hold what it has replaced, or null if the rule needs no flush
- * @param flush the {@code TLBI} that came closest, or null
- * @param other what came too early or too late for that store, or null
+ * @param store the page table store that breaks the rule
+ * @param shortfall why a TLB may still hold the old descriptor, or null if the rule needs no flush
+ * @param flush the {@code TLBI} that came closest to removing the old descriptor, or null
+ * @param other the event that came too early or too late for the store, or null
  */
 public record Breach(
         MmuRule rule,
@@ -19,7 +19,7 @@ public record Breach(
         @Nullable Invalidated flush,
         @Nullable MmuEvent other) {
 
-    /** What a flush lacks. A later one comes closer. */
+    /** Why a flush is incomplete. A later constant is closer to a complete flush. */
     public enum Shortfall {
         NO_TLBI,
         OTHER_ASID,

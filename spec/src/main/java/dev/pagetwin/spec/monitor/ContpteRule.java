@@ -38,7 +38,9 @@ public enum ContpteRule {
     }
 
     /**
-     * @param ptes the block's from its first on, as far as they are known; null is an invalid one
+     * Whether a block obeys this rule.
+     *
+     * @param ptes the block's PTEs from its start, as far as they are known; null is an invalid PTE
      * @param size {@code CONT_PTES}
      */
     public boolean holds(List<@Nullable Descriptor> ptes, int size) {

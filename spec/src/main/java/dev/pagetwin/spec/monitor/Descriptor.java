@@ -43,12 +43,18 @@ public record Descriptor(
                 0);
     }
 
-    /** Whether a TLB may hold both for one address. Arm lets memory change between tagged and untagged in place. */
+    /**
+     * Whether a TLB may hold both descriptors for one address. Arm lets memory change between tagged and untagged in
+     * place.
+     */
     boolean mapsLike(Descriptor other) {
         return frame == other.frame && table == other.table && contiguous == other.contiguous;
     }
 
-    /** The first write through a clean entry reads the page table again, so only a dirty one allows writes. */
+    /**
+     * Whether every access that this descriptor allows is allowed by the other too. Only a dirty descriptor allows
+     * writes: the first write through a clean one reads the page table again.
+     */
     boolean allowsNoMoreThan(Descriptor other) {
         return tagged == other.tagged
                 && (other.user || !user)
@@ -73,7 +79,7 @@ public record Descriptor(
         return tagged && user;
     }
 
-    /** Without the access flag and {@code PTE_DIRTY}, whose changes need no flush. */
+    /** This descriptor without the access flag and {@code PTE_DIRTY}, whose changes need no flush. */
     Descriptor old() {
         return new Descriptor(
                 frame,

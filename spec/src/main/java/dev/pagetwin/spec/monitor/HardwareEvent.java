@@ -96,7 +96,7 @@ public sealed interface HardwareEvent {
      * @param dirty whether software takes it for dirty
      */
     record Translation(Pfn page, boolean contiguous, boolean writable, boolean writes, boolean tagged, boolean dirty) {
-        /** One that is dirty if hardware allows writes. */
+        /** A translation that is dirty if hardware allows writes. */
         public Translation(Pfn page, boolean contiguous, boolean writable, boolean writes, boolean tagged) {
             this(page, contiguous, writable, writes, tagged, writes);
         }

@@ -3,8 +3,9 @@ package dev.pagetwin.spec.monitor;
 import java.util.Arrays;
 
 /**
- * The {@link ContpteRule}s see only valid entries. Linux reads the first entry of a hugetlb page for all, so one that is
- * left behind goes unnoticed until small pages use that table. Source: arm64's {@code set_huge_pte_at}.
+ * The rule for the invalid entries of a hugetlb page, which no {@link ContpteRule} sees. Linux reads only the page's
+ * first entry, so a leftover entry goes unnoticed until small pages use that table. Source: arm64's
+ * {@code set_huge_pte_at}.
  */
 public final class HugetlbRule {
     public static final String TITLE = "HugetlbEntriesAgree";
@@ -17,12 +18,15 @@ public final class HugetlbRule {
 
     private HugetlbRule() {}
 
-    /** Takes the bits of a page's first entry. */
+    /** Whether the rule applies to a hugetlb page with this first entry: the entry is invalid. */
     public static boolean applies(long first) {
         return (first & VALID) == 0;
     }
 
-    /** Takes the bits of an entry for each base page. The hugetlb page has {@code count} of them from {@code first} on. */
+    /**
+     * Whether the {@code count} entries from index {@code first} differ only in their output address. The array has one
+     * entry per base page.
+     */
     public static boolean holds(long[] entries, int first, int count) {
         return Arrays.stream(entries, first, first + count).allMatch(bits -> ((bits ^ entries[first]) & ~ADDRESS) == 0);
     }

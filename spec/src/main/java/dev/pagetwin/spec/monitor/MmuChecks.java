@@ -17,7 +17,9 @@ public final class MmuChecks {
     }
 
     /**
-     * @param events of all CPUs, in their order. Before the first, the TLBs agree with the page tables.
+     * Checks a complete run.
+     *
+     * @param events the events of all CPUs, in order. Before the first, the TLBs agree with the page tables.
      * @param bbmLevel the field BBM of {@code ID_AA64MMFR2_EL1}
      */
     public static MmuChecks of(List<MmuEvent> events, int bbmLevel, Set<Exemption> granted) {
@@ -53,7 +55,7 @@ public final class MmuChecks {
         }
     }
 
-    /** In the order in which they became certain. */
+    /** The violations, in the order in which they became certain. */
     public List<Breach> breaches() {
         return breaches;
     }
@@ -63,12 +65,12 @@ public final class MmuChecks {
         return reached[rule.ordinal()];
     }
 
-    /** How often it was needed. */
+    /** How often the exemption excused a violation. */
     public long exempted(Exemption exemption) {
         return exempted[exemption.ordinal()];
     }
 
-    /** Counts a check, which has found this breach or none. */
+    /** Counts a check of the rule, and records its violation unless that is null. */
     void expect(MmuRule rule, @Nullable Breach breach) {
         reached[rule.ordinal()]++;
         if (breach != null) {
@@ -76,12 +78,15 @@ public final class MmuChecks {
         }
     }
 
-    /** Returns true. */
+    /** Records a violation. Always returns true, for use in {@code removeIf}. */
     boolean add(Breach breach) {
         return breaches.add(breach);
     }
 
-    /** Ask only where it is needed, since that is counted. */
+    /**
+     * Whether the exemption is granted. Each grant is counted, so call this only where a rule would otherwise be
+     * broken.
+     */
     boolean exempts(Exemption exemption) {
         exempted[exemption.ordinal()] += granted.contains(exemption) ? 1 : 0;
         return granted.contains(exemption);

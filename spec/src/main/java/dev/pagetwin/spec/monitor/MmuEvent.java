@@ -5,13 +5,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /** What a CPU does that matters to user translations. Addresses and sizes are in pages. */
 public sealed interface MmuEvent {
     /**
-     * A place in a page table.
+     * The position of an entry in a page table.
      *
-     * @param page the first that it translates
-     * @param block how many neighbours at its level make a contiguous block
+     * @param page the first virtual page that the entry translates
+     * @param block the number of entries in a contiguous block at its level
      */
     record Entry(int asid, long page, long pages, int block) {
-        /** The pages that one TLB entry for this descriptor may translate. They are aligned to their number. */
+        /** The number of pages that one TLB entry for the descriptor may translate. The range is naturally aligned. */
         long reach(Descriptor descriptor) {
             return descriptor.contiguous() ? pages * block : pages;
         }
@@ -32,23 +32,23 @@ public sealed interface MmuEvent {
         }
     }
 
-    /** An invalid PTE has got a value, such as a swap entry, or has become empty. */
+    /** An invalid PTE was given a value, such as a swap entry, or was cleared. */
     record Placeholder(Entry entry, boolean set, long thread) implements MmuEvent {}
 
     /**
      * A {@code TLBI}.
      *
-     * @param asid or {@link #ANY}
-     * @param end exclusive; {@link Long#MAX_VALUE} if it names no address
-     * @param hint the pages of the leaf entries that it is for, or {@link #ANY}
-     * @param lastLevel whether it spares the walk caches
-     * @param local whether it spares other CPUs
+     * @param asid the address space, or {@link #ANY}
+     * @param end the exclusive end of the range; {@link Long#MAX_VALUE} if the instruction takes no address
+     * @param hint the level hint, as the size of a leaf entry in pages, or {@link #ANY}
+     * @param lastLevel whether the walk caches are left alone
+     * @param local whether other CPUs are left alone
      */
     record Invalidated(int asid, long first, long end, long hint, boolean lastLevel, boolean local, int cpu)
             implements MmuEvent {
         public static final int ANY = -1;
 
-        /** Whether it is for some addresses of one address space, among them this entry's. */
+        /** Whether this is a flush by address and ASID that covers the entry. */
         boolean names(Entry entry) {
             return asid == entry.asid() && end != Long.MAX_VALUE && covers(entry);
         }
@@ -88,7 +88,10 @@ public sealed interface MmuEvent {
     /** A thread has dropped a spinlock. Only the first after a change of a valid entry is needed. */
     record Unlocked(long thread) implements MmuEvent {}
 
-    /** Just before {@link Unlocked}: the folio of a frame that has got a clean entry is clean too. Only software knows of that. */
+    /**
+     * A frame was given a clean entry, and its folio is clean too. Reported just before {@link Unlocked}; hardware
+     * cannot see this.
+     */
     record CleanFolio(long frame, long thread) implements MmuEvent {}
 
     /** An address space has lost its last page table, and never runs again. */
@@ -100,7 +103,7 @@ public sealed interface MmuEvent {
     /** A frame was cleared, or a page was copied into it. That is how hardware sees an allocation. */
     record Filled(long frame, long thread) implements MmuEvent {}
 
-    /** Frames went to or came from the page allocator. Only software knows of that. */
+    /** Frames went to or came from the page allocator. Hardware cannot see this. */
     record Recycled(long frame, long frames) implements MmuEvent {}
 
     /** Tags of a frame were written; {@code all} if by the instructions that initialise or restore whole pages. */

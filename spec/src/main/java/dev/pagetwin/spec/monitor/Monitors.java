@@ -4,7 +4,7 @@ import java.util.List;
 
 /** The list of all monitors. */
 public final class Monitors {
-    /** In the order in which reports name them. */
+    /** All monitors, in the order of reports. */
     public static final List<Monitor> ALL = List.of(
             TagMonitors.FLAG_AFTER_TAGS,
             TlbMonitors.BREAK_BEFORE_MAKE,

@@ -8,13 +8,13 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * {@link MmuRule#DIRTY_STATE_IS_KEPT}. A new entry succeeds an old one if a thread
- * gives it the same frame before it drops a spinlock. After that it may come from a fault.
+ * Checks {@link MmuRule#DIRTY_STATE_IS_KEPT}. A new entry counts as the rewrite of an old one if the same thread maps
+ * the same frame before it drops a spinlock. A later entry may come from a page fault.
  */
 final class Rewrites {
     private final MmuChecks checks;
 
-    /** By thread. */
+    /** For each thread, its stores since it last dropped a spinlock. */
     private final Map<Long, Section> sections = new HashMap<>();
 
     /** The threads in a call that takes only write access away, as {@code MADV_FREE} does. */
@@ -44,13 +44,13 @@ final class Rewrites {
     }
 
     private final class Section {
-        /** By its first frame: the store that has removed an entry. */
+        /** The stores that removed an entry, by the entry's first frame. */
         private final Map<Long, Stored> removed = new HashMap<>();
 
-        /** By frame: the breach that it is if the folio is clean. */
+        /** For each frame whose entry lost its dirty state, the violation to report if the folio is clean too. */
         private final Map<Long, Breach> cleaned = new HashMap<>();
 
-        /** The pages of the largest entry that was removed. */
+        /** The size in pages of the largest removed entry. */
         private long largest = 1;
 
         void store(Stored store) {

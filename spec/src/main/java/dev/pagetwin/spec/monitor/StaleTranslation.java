@@ -12,13 +12,15 @@ final class StaleTranslation {
     final Stored store;
     final Descriptor held;
 
-    /** The first time that nothing ran while a TLB could hold it, or null. */
+    /** The first idle moment since the translation became stale, or null. */
     MmuEvent.@Nullable Idle idle;
 
     /** Whether the page table has an equivalent descriptor again, so that this one does no harm. */
     boolean restored;
 
-    /** The store that has set its contiguous block again, or null. From then on only a flush ends it. */
+    /**
+     * The store that set the contiguous block again, or null. After that store, only a flush retires this translation.
+     */
     @Nullable
     Stored setAgain;
 
@@ -52,7 +54,10 @@ final class StaleTranslation {
         invalidatedBy |= left == Shortfall.NO_DSB_AFTER ? 1 << tlbi.cpu() : 0;
     }
 
-    /** A TLB may hold each PTE of a contiguous block by itself, so the flush of one does not do for the others. */
+    /**
+     * What is still missing after the {@code TLBI}. A TLB may hold each PTE of a contiguous block separately, so
+     * flushing one PTE does not flush the others.
+     */
     private Shortfall shortfallOf(Invalidated tlbi) {
         Entry entry = store.entry();
         if (tlbi.asid() != Invalidated.ANY && tlbi.asid() != entry.asid()) {
@@ -74,7 +79,7 @@ final class StaleTranslation {
         return (orderedOn & 1 << tlbi.cpu()) != 0 ? Shortfall.NO_DSB_AFTER : Shortfall.NO_DSB_BEFORE;
     }
 
-    /** Returns whether no TLB holds it any more. */
+    /** Applies a barrier, and returns whether that completes the flush. */
     boolean await(Barrier dsb) {
         if (dsb.local() && store.beyond(dsb.cpu())) {
             return false;
@@ -83,7 +88,10 @@ final class StaleTranslation {
         return dsb.full() && (invalidatedBy & 1 << dsb.cpu()) != 0;
     }
 
-    /** Whether a TLB could then hold two translations of one address. A table conflicts only in its own place. */
+    /**
+     * Whether a TLB could hold this translation and the new one for the same address. A table descriptor conflicts only
+     * at its own entry.
+     */
     boolean conflictsWith(Entry entry, Descriptor installed) {
         Entry own = store.entry();
         if (own.asid() != entry.asid()) {
@@ -99,7 +107,7 @@ final class StaleTranslation {
                 && !(old > now ? held : installed).table();
     }
 
-    /** Whether its thread has cleared a contiguous block, and now gives the same frames other permissions. */
+    /** Whether the thread cleared this contiguous block, and now maps the same frames with other permissions. */
     boolean isSetAgainBy(long thread, Descriptor installed) {
         return held.contiguous()
                 && store.now() == null
@@ -108,7 +116,10 @@ final class StaleTranslation {
                 && !held.permitsLike(installed);
     }
 
-    /** Only for a cleared PTE: a walk skips an empty upper entry without its lock. */
+    /**
+     * Whether the call revokes an access that this translation allows. Only a cleared PTE counts: a walk skips an empty
+     * upper entry without taking its lock.
+     */
     boolean isRevokedBy(MmuEvent.Revoking call) {
         Entry entry = store.entry();
         return store.now() == null
@@ -129,13 +140,13 @@ final class StaleTranslation {
         return store.thread() != fill.thread() && store.now() == null && !losesWrites;
     }
 
-    /** Whether both map the same memory, in pieces of another size. */
+    /** Whether the old and the new descriptor map the same memory, with different mapping sizes. */
     boolean differsOnlyInSize(Entry entry, Descriptor installed) {
         return held.table() != installed.table()
                 || !held.table() && held.frame() - store.entry().page() == installed.frame() - entry.page();
     }
 
-    /** Whether it leads to one of these frames, which the page table has given up. */
+    /** Whether this translation reaches one of the frames, although the page table no longer does. */
     boolean aloneReaches(long first, long count) {
         Descriptor now = store.now();
         long frames = held.table() ? 1 : store.entry().pages();

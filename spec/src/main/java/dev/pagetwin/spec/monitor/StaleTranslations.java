@@ -11,9 +11,12 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 
-/** The stale translations of one address space. An exit or a fork makes one of each PTE, so few events may scan them. */
+/**
+ * The stale translations of one address space. Exit and fork make one for every PTE, so most events must avoid a full
+ * scan.
+ */
 final class StaleTranslations {
-    /** A scan of so many is cheaper than an index. */
+    /** Up to this many translations, a scan is cheaper than an index. */
     private static final int FEW = 16;
 
     private final List<StaleTranslation> translations = new ArrayList<>();
@@ -49,7 +52,7 @@ final class StaleTranslations {
         }
     }
 
-    /** Removes those that an event ends, and returns whether none is left. */
+    /** Removes the translations that an event retires, and returns whether none is left. */
     boolean drain(MmuEvent event, Predicate<StaleTranslation> ends) {
         if ((translations.size() <= FEW || applied.add(event))
                 && translations.removeIf(stale -> stale.restored || ends.test(stale))) {
@@ -65,14 +68,14 @@ final class StaleTranslations {
                 .toList();
     }
 
-    /** At least those that may share a TLB entry with this place. */
+    /** A superset of the translations that may share a TLB entry with this page table entry. */
     List<StaleTranslation> near(Entry entry) {
         return translations.size() <= FEW || entry.pages() > 1
                 ? translations
                 : byBlock.find(translations, block(entry), block(entry));
     }
 
-    /** At least those that lead to one of these frames. */
+    /** A superset of the translations that reach one of these frames. */
     List<StaleTranslation> reaching(long frame, long frames) {
         return translations.size() <= FEW
                 ? translations
@@ -83,7 +86,7 @@ final class StaleTranslations {
         return entry.page() / entry.block();
     }
 
-    /** PTEs by a key. It is filled on demand. Entries of upper levels are few, and match every key. */
+    /** An index of stale PTEs, filled on demand. Entries of upper levels are few, and match every key. */
     private static final class Index {
         private final ToLongFunction<StaleTranslation> key;
         private final Map<Long, List<StaleTranslation>> ptes = new HashMap<>();

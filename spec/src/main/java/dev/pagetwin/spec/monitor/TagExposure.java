@@ -18,15 +18,18 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 final class TagExposure {
     private final MmuChecks checks;
 
-    /** By frame. The order of the two does not matter: hugetlb copies all tags of a folio before most of its data. */
+    /**
+     * The events that filled each frame. Data and tags may come in either order: hugetlb copies all tags of a folio
+     * before most of its data.
+     */
     private final Map<Long, Filled> newData = new HashMap<>();
 
     private final Map<Long, TagsFilled> newTags = new HashMap<>();
 
-    /** By frame: the store that has given access to its tags. */
+    /** For each frame, the store that gave access to its tags. */
     private final Map<Long, Stored> exposed = new HashMap<>();
 
-    /** By thread: the frames that it has put into those maps. */
+    /** For each thread, the frames that it has added to the maps above. */
     private final Map<Long, Set<Long>> touched = new HashMap<>();
 
     /** The frames whose tags were written since the last barrier. */

@@ -8,9 +8,9 @@ import java.util.Set;
 /** Tags are written before they are declared valid, and only to their own storage. */
 final class TagMonitors {
     /**
-     * Per page two states, <em>unwritten</em> and <em>written</em>: an allocation makes it unwritten, a write of all
-     * its tags written, and the flag may be set in written alone. Between two steps a page is written if its tags are
-     * locked or valid, so nothing is carried from step to step.
+     * Lockless readers trust the flag. A page's tags count as unwritten from its allocation until all of them are
+     * written. At the start of a step they count as written if they are locked or valid, so the monitor keeps no state
+     * between steps.
      */
     static final Monitor FLAG_AFTER_TAGS = new Monitor(
             "FlagAfterTags",
@@ -54,7 +54,7 @@ final class TagMonitors {
                 }
             });
 
-    /** Otherwise they land in a frame that may hold unrelated data. */
+    /** Without a reservation, the tags land in a frame that may hold unrelated data. */
     static final Monitor TAGS_ARE_WRITTEN_IN_STORAGE = new Monitor(
             "TagsAreWrittenInStorage",
             "The tags of a page are written only while storage is reserved for it.",

@@ -16,8 +16,8 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * What TLBs and walk caches may hold beyond the page tables, whether or not an access has loaded it. At first they hold
- * nothing else.
+ * The stale translations that TLBs and walk caches may hold, whether or not an access has loaded them. A run starts
+ * with none.
  */
 final class Tlb {
     /** From this level of FEAT_BBM on, a change of size needs no break. Level 2 may raise an abort that Linux does not handle. */
@@ -26,7 +26,7 @@ final class Tlb {
     private final MmuChecks checks;
     private final int bbmLevel;
 
-    /** By ASID. None is empty. */
+    /** The stale translations by ASID. An address space without any has no entry. */
     private final Map<Integer, StaleTranslations> staleByAsid = new LinkedHashMap<>();
 
     /** The threads that have made a translation stale since they left user space. */
@@ -37,10 +37,13 @@ final class Tlb {
     /** A call that revokes access, and the flushes of other threads that it relies on. */
     private record Awaited(MmuEvent.Revoking call, Set<StaleTranslation> owed) {}
 
-    /** By thread. */
+    /** Each thread's revoking call in progress. */
     private final Map<Long, Awaited> awaited = new HashMap<>();
 
-    /** By ASID. These count once their address space shows that it lives: it runs again, or that address is flushed after all. */
+    /**
+     * Suspected violations by ASID, which teardown would excuse. They count once the address space runs again, or the
+     * address is flushed after all.
+     */
     private final Map<Integer, List<Breach>> ifAlive = new LinkedHashMap<>();
 
     Tlb(MmuChecks checks, int bbmLevel) {
@@ -236,7 +239,7 @@ final class Tlb {
         ifAlive.remove(asid);
     }
 
-    /** After the last event. */
+    /** Settles the suspected violations, after the last event. */
     void end() {
         List.copyOf(ifAlive.keySet()).forEach(this::end);
     }

@@ -66,7 +66,7 @@ final class TlbMonitors {
     static final Monitor CONTPTE_BLOCK_IS_UNIFORM =
             of(ContpteRule.UNIFORM, "an access to the contpte block at {0} may get the wrong permissions");
 
-    /** Its access and dirty flags are only meaningful per folio. */
+    /** A block's PTEs share their access and dirty flags, and core mm tracks these per folio. */
     static final Monitor CONTPTE_BLOCK_IS_ONE_FOLIO = new Monitor(
             "ContpteBlockIsOneFolio",
             "A contpte block maps pages of one folio.",
@@ -75,7 +75,7 @@ final class TlbMonitors {
 
     private TlbMonitors() {}
 
-    /** A rule that some PTEs break if they are set too early. */
+    /** The monitor of a rule that a PTE breaks by being set too early. */
     private static Monitor ofNewPtes(MmuRule rule, Predicate<Translation> applies, String harm) {
         return new Monitor(rule.title(), rule.sentence(), harm, (before, events, checks) -> {
             int block = before.bounds().contPtes();

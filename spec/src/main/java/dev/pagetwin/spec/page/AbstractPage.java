@@ -196,7 +196,7 @@ public record AbstractPage(Entry pte, Backing folio, Set<Flag> flags, int mapcou
         return value.name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
-    /** Such as {@code swap-entry no-folio exclusive saved-tags swap-count=1}. */
+    /** The words on one line, such as {@code swap-entry no-folio exclusive saved-tags swap-count=1}. */
     @Override
     public String toString() {
         return String.join(" ", words());

@@ -11,7 +11,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public final class Features {
     private static final FeatureTable TABLE = FeatureTable.parse(TableText.read(FeatureTable.FILE));
 
-    /** In the order of the table. */
+    /** All features, in the order of the table. */
     public static final List<Feature> ALL = TABLE.features();
 
     /** The names of {@link #ALL}. */

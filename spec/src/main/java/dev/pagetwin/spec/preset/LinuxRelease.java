@@ -59,7 +59,7 @@ public enum LinuxRelease {
         this(text, Stream.concat(later.never.stream(), Stream.of(alsoNever)).toArray(String[]::new));
     }
 
-    /** Such as {@code linux-6.12}. */
+    /** The name in a preset's suffix, such as {@code linux-6.12}. */
     public String text() {
         return text;
     }

@@ -55,12 +55,12 @@ public record Preset(String name, String theme, Bounds bounds, Set<String> paths
             .filter(path -> !CORE.contains(path) && !path.equals(STORAGE))
             .collect(Collectors.toUnmodifiableSet());
 
-    /** Without any path beyond the core. */
+    /** A preset with only the {@link #CORE} paths. */
     public Preset(String name, String theme, Bounds bounds, Set<String> frozen) {
         this(name, theme, bounds, Set.of(), frozen);
     }
 
-    /** The same at another size. */
+    /** This preset with other bounds. */
     public Preset withBounds(Bounds value) {
         return new Preset(name, theme, value, paths, frozen);
     }

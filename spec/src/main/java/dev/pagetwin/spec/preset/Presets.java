@@ -13,7 +13,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public final class Presets {
     private static final PresetTable TABLE = PresetTable.read();
 
-    /** In the order of {@code presets.txt}, which defines them. */
+    /** The presets of {@code presets.txt}, in its order. */
     public static final List<Preset> HAND_WRITTEN = TABLE.presets();
 
     /**

@@ -31,7 +31,7 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * All that a design may do otherwise than the operations, which describe arm64's mechanism. A design chooses:
+ * The ways in which a design may differ from the operations, which describe arm64's mechanism. A design chooses:
  *
  * <ol>
  *   <li>whether saving tags allocates, and whether its store can be full ({@link #outcome});

@@ -22,7 +22,7 @@ public record Mm(
         @Nullable Call call,
         IdMap<Va, PinnedPage> pins,
         IdMap<Va, Leaf> leaves) {
-    /** Without PMD mappings. */
+    /** An address space without PMD mappings. */
     public Mm(
             IdMap<Va, Vma> vmas,
             IdMap<Va, Pte> ptes,
@@ -32,7 +32,7 @@ public record Mm(
         this(vmas, ptes, ghost, call, pins, IdMap.empty(ptes.universe()));
     }
 
-    /** Without any pin. */
+    /** An address space without pins. */
     public Mm(IdMap<Va, Vma> vmas, IdMap<Va, Pte> ptes, IdMap<Va, Content> ghost, @Nullable Call call) {
         this(vmas, ptes, ghost, call, IdMap.empty(ptes.universe()));
     }
@@ -103,7 +103,7 @@ public record Mm(
         return pin == null ? this : withPins(pins.with(va, pin.displaced()));
     }
 
-    /** Whether it is being torn down. */
+    /** Whether the address space is being torn down. */
     public boolean exiting() {
         return call instanceof Call.Zapping z && z.reason() == ZapReason.EXIT;
     }

@@ -10,7 +10,7 @@ import java.util.stream.IntStream;
 final class Universe<K extends Id> {
     private final K[] ids;
 
-    /** Copies, because iterating over a sublist is slower. */
+    /** The cached results of {@link #first}. Each is a copy, because iterating over a sublist is slower. */
     private final AtomicReferenceArray<List<K>> firsts;
 
     @SuppressWarnings("unchecked") // an array of a type variable cannot be made; this one never leaves the class

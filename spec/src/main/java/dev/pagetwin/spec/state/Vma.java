@@ -17,12 +17,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public record Vma(
         Prot prot, boolean mte, @Nullable Offset offset, boolean locked, boolean dontCopy, boolean wipeOnFork) {
-    /** Not locked, and copied by fork. */
+    /** A VMA that is not locked, and that fork copies. */
     public Vma(Prot prot, boolean mte, @Nullable Offset offset) {
         this(prot, mte, offset, /* locked= */ false, /* dontCopy= */ false, /* wipeOnFork= */ false);
     }
 
-    /** Of private anonymous memory. */
+    /** A VMA of private anonymous memory. */
     public Vma(Prot prot, boolean mte) {
         this(prot, mte, null);
     }

@@ -94,7 +94,7 @@ public enum Arg {
     TAGGED("system calls get tagged pointers"),
     /** On {@code large-blocks} a block has 64 KB, which gives the page cache a minimum folio order. */
     FILE("the file is a memfd, or on ext4; text is mapped executable", "memfd disk text large-blocks"),
-    /** If not 0, the pages of a memfd lie around byte 2 to the power of this, as those of the range lie around its boundary. */
+    /** If not 0, the memfd's pages under test straddle the file offset 2^origin bytes. */
     ORIGIN("the file's pages lie around byte 2 to the power of this", 0, 62),
     SEALED("the memfd has F_SEAL_SHRINK"),
     /** The swap device: synchronous (zram, brd), asynchronous (loop), one that soon is full, a file, a zram that reuses its only slot, or one with a backing device. */
@@ -111,7 +111,7 @@ public enum Arg {
     CPUS("the second thread of a race has its own CPU", 1, 2),
     /** The kernel charges its own memory to cgroups, which is its default. Decided at boot, like {@link #CPUS}. */
     KMEM("kernel memory is charged to the cgroup, and free pages are poisoned"),
-    /** Decided at boot too. */
+    /** The guest's memory size, which is decided at boot. */
     RAM("the guest has room to hibernate, or for gigantic hugetlb pages", "usual large gigantic"),
     /**
      * The program may make calls and races that the specification does not define. Only {@link Compatibility} judges
@@ -121,9 +121,11 @@ public enum Arg {
     HANDLER("what a thread does about userfaults, in place of SIGBUS", "none fill unregister register"),
     TRACKING("userfaultfd has UFFD_FEATURE_WP_UNPOPULATED, or WP_ASYNC", "plain unpopulated async"),
     POOL("the hugetlb pool is too small, or has only surplus pages", "ample tight surplus"),
-    /** Any call: its n-th allocation fails. A call that fails by this is repeated without, and must then complete. */
+    /**
+     * The call's n-th allocation fails. If the call then fails, it is repeated without injection, and must complete.
+     */
     FAIL_NTH("the n-th allocation in the call fails", 0, 1000),
-    /** Any call: it must return this error, and change nothing. See {@link Errors}. */
+    /** The call must return this error, and change nothing. See {@link Errors}. */
     ERROR("the call must fail with this error", "none EPERM ENOMEM EACCES EFAULT EINVAL"),
     /** Any call that {@link CallType#passesAddress}, in an unchecked program. Only {@link Compatibility} judges it. */
     VA_TAG("the tag on the address of page va=; needs unchecked=yes", 0, Content.TAGS - 1),
@@ -135,7 +137,7 @@ public enum Arg {
     RESUME("nanoseconds into this racing call until the first thread goes on", 0, 100_000_000),
     RESUME_FLUSH("on two CPUs, the first thread goes on while this racing call's n-th TLB flush is under way", 0, 999);
 
-    /** Every call but the setup takes these. */
+    /** The arguments that every call but the setup takes. */
     public static final List<Arg> COMMON =
             List.of(MM, FAIL_NTH, ERROR, VA_TAG, TO_TAG, RACE, KILL, DELAY, RESUME, RESUME_FLUSH);
 

@@ -16,7 +16,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * that the base refuses. This class has every exception.
  */
 public final class Compatibility {
-    /** Any reference, lock or shortage entitles the kernel to decline these. */
+    /** The calls that the kernel may decline because of any reference, lock or shortage. */
     private static final Set<CallType> BEST_EFFORT = Set.of(
             CallType.COLLAPSE,
             CallType.SPLIT,
@@ -149,8 +149,8 @@ public final class Compatibility {
         if (was.fault() != Fault.NONE) {
             return true;
         }
-        // The specification has SIGBUS in place of a handler. So it cannot judge faults or filled pages, but all other
-        // values.
+        // The specification has SIGBUS in place of a handler. So it can judge every value,
+        // except for faults and filled pages.
         if (program.setup().has(Arg.HANDLER)) {
             boolean zeroPage = dependsOnZeroPage(program, was, now);
             if (zeroPage || now.kind() == Kind.WRONG_FAULT) {
@@ -173,7 +173,10 @@ public final class Compatibility {
         return true;
     }
 
-    /** Whether it is enough that one kernel has discarded a page, or has a page of zeros where the other has none. */
+    /**
+     * Whether the difference is explained by one kernel having discarded a page, or having a page of zeros where the
+     * other has none.
+     */
     private static boolean dependsOnZeroPage(Program program, Observation.Access was, Mismatch now) {
         Call last = program.calls().get(program.calls().size() - 1);
         if (!last.type().takes(Arg.VA)) {

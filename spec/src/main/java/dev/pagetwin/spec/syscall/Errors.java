@@ -4,11 +4,11 @@ import dev.pagetwin.spec.syscall.Vma.Flag;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The errors that the man pages document. A call that is refused at its first page has changed nothing. How far one gets
- * that is refused later is the kernel's choice, so that is not defined.
+ * The errors that the man pages document. A call that is refused at its first page has changed nothing. A call that is
+ * refused at a later page is undefined, since the kernel chooses how far it gets.
  */
 public final class Errors {
-    /** For a call with {@link Arg#ERROR}. */
+    /** The rule of a call with {@link Arg#ERROR}. */
     static final Rule RULE = Rule.observing(
                     (memory, call) -> call.word(Arg.ERROR).equals(of(memory, call)),
                     (memory, call, seen) -> Rule.returns(Errno.result(call.word(Arg.ERROR)), memory, seen))
@@ -49,7 +49,7 @@ public final class Errors {
                 && memory.all(call.range(), vma -> !vma.mapped());
     }
 
-    /** mremap(2), without {@code MREMAP_MAYMOVE}. */
+    /** The error of an mremap(2) that grows without {@code MREMAP_MAYMOVE}. */
     private static @Nullable String ofGrowth(Memory memory, Call call, Vma first) {
         if (!call.has(Arg.GROW) || call.len() > 1) {
             return null;

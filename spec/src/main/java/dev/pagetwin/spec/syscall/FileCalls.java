@@ -25,8 +25,10 @@ final class FileCalls {
     static final Rule REMOVE = Rule.changing(
             Rule.every(vma -> vma.shared() && vma.has(Flag.WRITE) && !vma.has(Flag.LOCKED)), FileCalls::remove);
 
+    /** A read of the file returns the data last written, through the file or a shared mapping. */
     static final Rule READ = Rule.observing(Rule.ALWAYS, FileCalls::read).limitedTo(FileCalls::ioIsPossible);
 
+    /** Reads the file through a pipe, which holds the page itself. */
     static final Rule SPLICE = Rule.observing(Rule::notHugetlb, FileCalls::read);
 
     /** Reads through a dma-buf that pins the page ({@code memfd_pin_folios}). The kernel may refuse to make one. */
@@ -35,6 +37,7 @@ final class FileCalls {
             (memory, call, seen) ->
                     read(memory, call, new Observation(seen.result(), seen.pages(), /* mayFail= */ true)));
 
+    /** A write to the file changes its data, and no tag. */
     static final Rule WRITE = Rule.observing(
                     Rule::notHugetlb,
                     (memory, call, seen) -> succeeded(call, seen)
@@ -44,7 +47,7 @@ final class FileCalls {
 
     private FileCalls() {}
 
-    /** Only a file on disk has other I/O than buffered. A direct write that fails may have reached the disk. */
+    /** Only a file on disk supports unbuffered I/O. A direct write that fails may have reached the disk. */
     private static boolean ioIsPossible(Memory memory, Call call) {
         return !call.has(Arg.IO) || memory.setup().has(Arg.FILE) && Rule.noInjection(memory, call);
     }

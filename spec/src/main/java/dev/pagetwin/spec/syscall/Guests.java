@@ -14,7 +14,7 @@ final class Guests {
     /** {@code KVM_ARM_MTE_COPY_TAGS} to the guest. The dirty log would miss that, so it is refused while there is one. */
     static final Rule POKE = Rule.observing(Rule.ALWAYS, Guests::poke).limitedTo(Guests::limit);
 
-    /** The same for all tags of a range, in one request. */
+    /** {@code KVM_ARM_MTE_COPY_TAGS} for all tags of a range, in one request. */
     static final Rule COPY = TagRanges.COPY.limitedTo(Guests::limit);
 
     /** The errors of {@code KVM_ARM_MTE_COPY_TAGS} and {@code KVM_CAP_ARM_MTE} ({@code virt/kvm/api.rst}). */

@@ -1,11 +1,77 @@
 package dev.pagetwin.spec.syscall;
 
+import static dev.pagetwin.spec.syscall.CallType.*;
+
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+
 /** What the executor can run. None of this is a rule of Linux. The limits of single calls are in {@link Rule#limit}. */
 public final class Limits {
     /** With 64K pages, more would reach the executor's own code. */
     private static final int MAX_LOW_PAGES = 32;
 
     private static final int MIN_ORIGIN = 31;
+
+    /** Calls that are made only where they are defined, and are never raced or killed. */
+    private static final Set<CallType> UNDISTURBED = EnumSet.of(
+            COREDUMP,
+            PTRACE_PEEK_RANGE,
+            PTRACE_POKE_RANGE,
+            GUEST_PEEK_RANGE,
+            GUEST_POKE_RANGE,
+            MUNMAP_ALL,
+            MTE_STATE,
+            MTE_ACCESS,
+            MTE_POINTER,
+            GUEST_REFUSAL,
+            MTE_REFUSAL,
+            HIBERNATE);
+
+    /** Further calls that even an unchecked program makes only where they are defined. */
+    private static final Set<CallType> ALWAYS_CHECKED = EnumSet.of(SETUP, DMA, FORK, SPLIT);
+
+    /** Further calls that are never raced. */
+    private static final Set<CallType> NO_RACE = EnumSet.of(GUEST_POKE, UFFD_PROTECTED);
+
+    /**
+     * Further calls that are never killed: they would leave a helper process or a setting behind, or lose their result.
+     */
+    private static final Set<CallType> UNKILLABLE = EnumSet.of(
+            PTRACE_PEEK,
+            PTRACE_POKE,
+            FORK,
+            KSM,
+            KSWAPD,
+            DIRECT_RECLAIM,
+            MEMORY_HOG,
+            THP,
+            ZSWAP,
+            TUNE,
+            FORK_IDLE,
+            NUMA_SCAN);
+
+    /** Calls whose progress no other process can notice. Every invisible call is such a call too. */
+    private static final Set<CallType> KILLABLE =
+            EnumSet.of(READ, PIN, MMAP, MUNMAP, MPROTECT, MREMAP, MLOCK, DONTNEED, FREE, GUARD_INSTALL, UFFD_MOVE);
+
+    /** Calls that change a global setting, and so cannot race with themselves. */
+    private static final Set<CallType> NOT_REENTRANT = EnumSet.of(SWAPOFF, THP, ZSWAP, NUMA_SCAN);
+
+    /** Groups of calls that share a resource, so that no two of a group can race. */
+    private static final List<Set<CallType>> SHARING_A_RESOURCE = List.of(
+            // The io_uring.
+            EnumSet.of(PIN, DMA, UNPIN),
+            // The pipe.
+            EnumSet.of(VMSPLICE, VMSPLICE_CLOSE),
+            // ksmd.
+            EnumSet.of(KSM, TUNE),
+            // The watermarks.
+            EnumSet.of(KSWAPD, DIRECT_RECLAIM, MEMORY_HOG),
+            // The end of the file, which both move.
+            EnumSet.of(TRUNCATE, FILE_WRITE),
+            // The size of the file, which a pin relies on.
+            EnumSet.of(PIN, TRUNCATE));
 
     private Limits() {}
 
@@ -43,7 +109,10 @@ public final class Limits {
 
     /** Whether a call may be made although the specification does not define it. */
     static boolean allowUndefined(Memory memory, Call call) {
-        return memory.unchecked() && fits(memory, call) && !call.type().has(CallFlag.ALWAYS_CHECKED);
+        return memory.unchecked()
+                && fits(memory, call)
+                && !UNDISTURBED.contains(call.type())
+                && !ALWAYS_CHECKED.contains(call.type());
     }
 
     /** Whether the executor can run the setup, and the race or SIGKILL of a step. */
@@ -71,15 +140,22 @@ public final class Limits {
 
     /** A killed call reports nothing, so it must be one that other processes cannot notice. */
     private static boolean killable(Memory memory, CallType type) {
-        return !type.has(CallFlag.UNKILLABLE)
-                && (type.has(CallFlag.KILLABLE) || type.invisible() || memory.unchecked());
+        return !UNDISTURBED.contains(type)
+                && !UNKILLABLE.contains(type)
+                && (KILLABLE.contains(type) || type.invisible() || memory.unchecked());
     }
 
     private static boolean mayRace(CallType first, CallType second) {
-        return second != CallType.EXIT
-                && !first.has(CallFlag.NO_RACE)
-                && !second.has(CallFlag.NO_RACE)
-                && !(first == second && first.has(CallFlag.NOT_REENTRANT))
-                && CallFlag.EXCLUSIVE.stream().noneMatch(flag -> first.has(flag) && second.has(flag));
+        boolean needOneVcpu = first.byGuest() && second.byGuest();
+        return second != EXIT
+                && mayRace(first)
+                && mayRace(second)
+                && !(first == second && NOT_REENTRANT.contains(first))
+                && !needOneVcpu
+                && SHARING_A_RESOURCE.stream().noneMatch(group -> group.contains(first) && group.contains(second));
+    }
+
+    private static boolean mayRace(CallType type) {
+        return !UNDISTURBED.contains(type) && !NO_RACE.contains(type);
     }
 }

@@ -14,6 +14,7 @@ final class Locks {
                     page -> page.with(
                             Flag.LOCKED, !memory.hugetlb() && !page.vma().has(Flag.DROPPABLE))));
 
+    /** Clears {@code VM_LOCKED}. */
     static final Rule MUNLOCK =
             Rule.changing(Rule.every(Vma::mapped), Rule.eachPage(page -> page.with(Flag.LOCKED, false)));
 

@@ -6,7 +6,11 @@ import java.util.function.UnaryOperator;
 
 /** The advice that a process can notice ({@code madvise_vma_behavior}). */
 final class Madvise {
+
+    /** Zaps the range, unless it is locked. Anonymous pages then read as zero, data and tags. */
     static final Rule DONTNEED = advice(vma -> !vma.has(Flag.LOCKED), Page::zapped);
+
+    /** Zaps the range, even if it is locked. */
     static final Rule DONTNEED_LOCKED = advice(vma -> true, Page::zapped);
 
     /** Until the next write, reclaim may discard the page: data and tags together, for this process alone. */
@@ -16,17 +20,27 @@ final class Madvise {
                             .map(value -> new Value(value.anon(), /* lazyFree= */ true, value.writeProtected())))
             .requiring(Rule::notHugetlb);
 
+    /** A child gets a hole in place of the range. */
     static final Rule DONTFORK = advice(vma -> true, page -> page.with(Flag.DONTFORK, true));
+
+    /** Undoes {@link #DONTFORK}. */
     static final Rule DOFORK =
             advice(vma -> true, page -> page.with(Flag.DONTFORK, false)).requiring(Rule::notHugetlb);
+
+    /** A child gets zeroed pages in place of an anonymous range. */
     static final Rule WIPEONFORK =
             advice(Vma::anonymous, page -> page.with(Flag.WIPEONFORK, true)).requiring(Rule::notHugetlb);
+
+    /** Undoes {@link #WIPEONFORK}. A droppable mapping is always wiped. */
     static final Rule KEEPONFORK = advice(vma -> !vma.has(Flag.DROPPABLE), page -> page.with(Flag.WIPEONFORK, false));
 
+    /** Zaps the range and installs guard markers, on which every access faults. */
     static final Rule GUARD_INSTALL = advice(
                     vma -> !vma.has(Flag.LOCKED), page -> page.zapped().with(Flag.GUARD, true))
             .requiring(Rule::notHugetlb)
             .limitedTo(Rule.every(vma -> !vma.registered()));
+
+    /** Removes guard markers, and leaves other pages alone. */
     static final Rule GUARD_REMOVE =
             advice(vma -> true, page -> page.with(Flag.GUARD, false)).requiring(Rule::notHugetlb);
 

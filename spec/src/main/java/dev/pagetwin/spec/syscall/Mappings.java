@@ -7,9 +7,10 @@ import java.util.stream.IntStream;
 
 /** The calls that create, change, move and remove VMAs. */
 final class Mappings {
-    /** With {@code MAP_FIXED} ({@code mmap_region}). */
+    /** mmap with {@code MAP_FIXED} ({@code mmap_region}). */
     static final Rule MMAP = Rule.changing(Mappings::mappable, Mappings::map).limitedTo(Mappings::mmapLimit);
 
+    /** Makes the range a hole, whatever was mapped there. */
     static final Rule MUNMAP = Rule.changing(Rule.ALWAYS, Rule.eachPage(page -> Page.HOLE));
 
     /** {@code PROT_MTE} can be added but not removed ({@code mprotect_fixup}). */
@@ -105,7 +106,7 @@ final class Mappings {
         if (call.has(Arg.SHRINK) && call.has(Arg.FAIL_NTH) && !inPlace(call)) {
             return false;
         }
-        // It unlocks the whole source VMA, whose bounds are the kernel's choice.
+        // The move unlocks the whole source VMA, whose bounds are the kernel's choice.
         if (call.has(Arg.DONTUNMAP) && first.has(Flag.LOCKED) && !isolated(memory, call)) {
             return false;
         }

@@ -18,7 +18,7 @@ public final class Memory {
 
     private final Call setup;
 
-    /** By process and page; empty for a process that does not exist. */
+    /** The pages of each process; empty for a process that does not exist. */
     private final List<List<Page>> processes;
 
     private final List<Set<Content>> file;
@@ -114,7 +114,7 @@ public final class Memory {
         return new Memory(setup, replaced(processes, mm, 1, i -> pages), file);
     }
 
-    /** With new pages in a range; the function takes the index within the range. */
+    /** This state with new pages in a range; the function takes the index within the range. */
     Memory set(Range range, IntFunction<Page> page) {
         return withProcess(range.mm(), replaced(process(range.mm()), range.va(), range.len(), page));
     }

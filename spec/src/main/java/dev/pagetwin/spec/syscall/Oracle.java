@@ -9,7 +9,7 @@ import java.util.List;
  * @param states the states that explain all observations so far: one, or several after a race
  */
 public record Oracle(List<Memory> states) {
-    /** More states are joined into one, which can hide a violation but never reports a false one. */
+    /** Above this number the states are joined into one, which can hide a violation but never reports a false one. */
     private static final int MAX_STATES = 4;
 
     public static Oracle initial(Call setup) {

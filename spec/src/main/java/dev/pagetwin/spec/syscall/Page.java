@@ -29,14 +29,14 @@ record Page(Vma vma, Set<Value> values) {
         return new Page(vma, Sets.union(values, others));
     }
 
-    /** After {@code zap_pte_range}. In shmem and hugetlb, a PTE marker may keep the write protection. */
+    /** The page after {@code zap_pte_range}. In shmem and hugetlb, a PTE marker may keep the write protection. */
     Page zapped() {
         Page fresh = fresh(vma.with(Vma.Flag.PINNED, false));
         boolean marker = (vma.fileBacked() || vma.has(Vma.Flag.HUGETLB)) && Sets.any(values, Value::writeProtected);
         return marker ? fresh.or(Set.of(Value.fresh(vma).protect(true))) : fresh;
     }
 
-    /** Without userfaultfd, as after fork and mremap when their events were not asked for. */
+    /** The page without its userfaultfd registration, as after fork and mremap when their events were not requested. */
     Page unregistered() {
         // Only a VMA that is in the mode for write protection has its PTE bits cleared for certain.
         return with(Vma.Flag.UFFD_MISSING, false)

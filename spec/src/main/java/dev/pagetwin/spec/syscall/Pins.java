@@ -18,6 +18,7 @@ final class Pins {
                     (memory, call) -> write(memory, call, Writes.change(call, 0)))
             .limitedTo(Rule.every(vma -> !vma.registered()));
 
+    /** Drops the process's pin. */
     static final Rule UNPIN = Rule.changing(Rule.ALWAYS, Pins::unpin);
 
     private Pins() {}

@@ -5,6 +5,8 @@ import java.util.List;
 
 /** {@code fork} ({@code dup_mmap}) and {@code exit} ({@code exit_mmap}). */
 final class Processes {
+
+    /** The child inherits VMAs, data and tags, but no mlock, pin or userfaultfd registration. */
     static final Rule FORK = Rule.changing(
                     Rule.ALWAYS,
                     (memory, call) -> memory.withProcess(
@@ -14,6 +16,7 @@ final class Processes {
                                     .toList()))
             .limitedTo((memory, call) -> !memory.alive(call.get(Arg.CHILD)));
 
+    /** The process and its mappings are gone. The file keeps its content. */
     static final Rule EXIT = Rule.changing(Rule.ALWAYS, (memory, call) -> memory.withProcess(call.mm(), List.of()));
 
     private Processes() {}

@@ -81,7 +81,7 @@ public record Program(Call setup, List<Call> calls) {
         return new Program(setup, calls.stream().map(change).toList());
     }
 
-    /** The setup and so many calls. */
+    /** This program, cut off after the given number of calls. */
     public Program first(int count) {
         return new Program(setup, calls.subList(0, count));
     }

@@ -17,12 +17,13 @@ final class Reads {
     /** A load instruction, or {@code process_vm_readv}. */
     static final Rule LOAD = Rule.observing(Rule.ALWAYS, reading(Field.DATA));
 
-    /** Through {@code /proc/self/mem} ({@code __access_remote_vm}). */
+    /** A read through {@code /proc/self/mem} ({@code __access_remote_vm}). */
     static final Rule MEM_READ = LOAD.limitedTo(Rule.every(vma -> vma.permits(Flag.READ)));
 
     /** An {@code O_DIRECT} write to disk, for which the page is pinned ({@code bio_iov_iter_get_pages}). */
     static final Rule DIRECT_WRITE = LOAD.limitedTo(Rule::noInjection);
 
+    /** A tag load instruction. */
     static final Rule LDG = Rule.observing(Rule.ALWAYS, reading(Field.TAG));
 
     /** {@code PTRACE_PEEKMTETAGS} ({@code __access_remote_tags}). */

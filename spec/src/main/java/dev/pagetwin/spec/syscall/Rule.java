@@ -8,7 +8,7 @@ import java.util.function.UnaryOperator;
 /**
  * What the specification says about one type of call. It defines the call where both precondition and limit hold.
  *
- * <p>Those read only VMAs, and only the effect changes VMAs. So the VMAs after each call are known before a program
+ * <p>Precondition and limit read only VMAs, and only the effect changes VMAs. So the VMAs after each call are known before a program
  * runs, and a whole program can be sent to a kernel at once.
  *
  * @param precondition what Linux requires; without it the call fails or does something else
@@ -24,12 +24,15 @@ record Rule(
     static final BiPredicate<Memory, Call> ALWAYS = (memory, call) -> true;
     static final BiFunction<Memory, Call, Memory> NO_EFFECT = (memory, call) -> memory;
     static final Judge ANY_RESULT = (memory, call, seen) -> memory;
+
+    /** A call that may return anything, and must change no data, tag or VMA. */
     static final Rule INVISIBLE = observing(ALWAYS, (memory, call, seen) -> memory);
 
-    /** Only the orders that every kernel supports. */
+    /** A folio split is invisible. Programs use only the orders that every kernel supports. */
     static final Rule SPLIT = INVISIBLE.limitedTo((memory, call) ->
             !call.has(Arg.ORDER) || call.get(Arg.ORDER) > 1 && memory.all(call.range(), Vma::anonymous));
 
+    /** A call that the specification defines in no state. */
     static final Rule UNDEFINED = changing(ALWAYS, NO_EFFECT).limitedTo(ALWAYS.negate());
 
     interface Judge {

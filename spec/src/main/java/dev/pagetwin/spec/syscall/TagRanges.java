@@ -12,9 +12,10 @@ import dev.pagetwin.spec.syscall.Vma.Flag;
 final class TagRanges {
     private static final int MAX_PAGES = 16;
 
-    /** The executor's buffers hold the tags of so many 64K pages. */
+    /** The number of 64K pages whose tags fit in the executor's buffers. */
     private static final int MAX_BASE_PAGES = 32;
 
+    /** Reads or writes the tags of a range in one request. */
     static final Rule COPY = Rule.observing(Rule.ALWAYS, TagRanges::copy)
             .limitedTo(Rule::noShortage)
             .limitedTo((memory, call) -> call.len() <= MAX_PAGES && !memory.unchecked() && !forcesHugetlb(memory, call))

@@ -24,7 +24,10 @@ public final class ThreadAbi {
 
     private static final int PR_MTE_TCF_SHIFT = 1, PR_MTE_TAG_SHIFT = 3, PR_MTE_STORE_ONLY_SHIFT = 19;
 
-    /** The tracer reads the register set before any event. Only a new program is sure to have its initial mappings. */
+    /**
+     * Reads a thread's MTE settings. The tracer reads the register set before any event. Only a new program is sure to
+     * have its initial mappings.
+     */
     static final Rule STATE = returning(ThreadAbi::state, ThreadAbi::stateText)
             .limitedTo((memory, call) -> !call.is(Arg.SHOW, "regset") || !call.has(Arg.ACROSS))
             .limitedTo((memory, call) -> !call.is(Arg.SHOW, "initial-tags") || call.is(Arg.ACROSS, "exec"))
@@ -32,7 +35,7 @@ public final class ThreadAbi {
             .limitedTo((memory, call) -> !call.is(Arg.SHOW, "preferred") || call.has(Arg.PREFERRED))
             .limitedTo((memory, call) -> !call.is(Arg.SHOW, "boot-preferred") || !call.has(Arg.ACROSS));
 
-    /** The user may have set any preferred mode. */
+    /** An access under the thread's tag check mode. The user may have set any preferred mode. */
     static final Rule ACCESS = returning(ThreadAbi::access, (call, result) -> text(result))
             .limitedTo((memory, call) -> !call.is(Arg.CHECKS, "both") || call.has(Arg.PREFERRED))
             .limitedTo(
@@ -43,6 +46,7 @@ public final class ThreadAbi {
             call -> couldMakeAlias(call) && call.has(Arg.TAG) ? 0 : 1,
             (call, result) -> (result == 0 ? "a refusal by " : "success of ") + call.word(Arg.IN));
 
+    /** An invalid request gets its documented result. */
     static final Rule REFUSAL = judging(ThreadAbi::judgeRefusal);
 
     /** What an access leads to. The result of {@code mte.access} has one bit for each. */

@@ -15,6 +15,7 @@ final class Userfaultfd {
     static final Rule REGISTER = Rule.changing(Userfaultfd::registrable, Userfaultfd::register)
             .limitedTo(Rule.every(vma -> !vma.has(Flag.GUARD)));
 
+    /** {@code UFFDIO_UNREGISTER}: accesses to the range are no longer userfaults. */
     static final Rule UNREGISTER =
             Rule.changing(Rule.ALWAYS, Rule.eachPage(Page::unregistered)).limitedTo(REGISTERED);
 
@@ -24,6 +25,7 @@ final class Userfaultfd {
                     memory.all(call.range(), vma -> call.has(Arg.WP) ? vma.has(Flag.UFFD_WP) : vma.registered()),
             eachDone((memory, call, i) -> fill(memory, call, i, SOURCE)));
 
+    /** {@code UFFDIO_ZEROPAGE}: fills missing pages with zero data and tags. */
     static final Rule ZERO =
             Rule.observing(REGISTERED, eachDone((memory, call, i) -> fill(memory, call, i, Content.ZERO)));
 

@@ -63,7 +63,7 @@ public record Vma(Backing backing, int offset, int flags) {
         return has(access) && !has(Flag.GUARD);
     }
 
-    /** Whether it is registered with userfaultfd. */
+    /** Whether the VMA is registered with userfaultfd. */
     public boolean registered() {
         return has(Flag.UFFD_MISSING) || has(Flag.UFFD_WP) || has(Flag.UFFD_MINOR);
     }
@@ -73,7 +73,7 @@ public record Vma(Backing backing, int offset, int flags) {
         return new Vma(backing, offset, on ? flags | bit : flags & ~bit);
     }
 
-    /** The same VMA, so many pages further on. */
+    /** The attributes of a later page of the same VMA. */
     public Vma advanced(int pages) {
         return new Vma(backing, fileBacked() ? offset + pages : 0, flags)
                 .with(Flag.GUARD, false)

@@ -12,12 +12,13 @@ final class Writes {
     /** Store instructions, or {@code process_vm_writev}. */
     static final Rule STORE = Rule.observing(Rule.ALWAYS, Writes::write);
 
-    /** Through {@code /proc/self/mem}. Whether that overrides the protection depends on the config. */
+    /** A write through {@code /proc/self/mem}. Whether that overrides the protection depends on the config. */
     static final Rule MEM_WRITE = STORE.limitedTo(Rule.every(vma -> vma.permits(Flag.WRITE)));
 
     /** An {@code O_DIRECT} read from disk. The device writes all data of the page, and no tag. */
     static final Rule DIRECT_READ = STORE.limitedTo(Rule::noInjection).limitedTo(Rule::notHugetlb);
 
+    /** Tag store instructions. Programs make none in a VMA without {@code PROT_MTE}. */
     static final Rule STG = STORE.limitedTo(Rule.every(vma -> !vma.mapped() || vma.has(Flag.MTE)));
 
     /** {@code PTRACE_POKEMTETAGS} ({@code __access_remote_tags}). */
@@ -45,7 +46,7 @@ final class Writes {
         return memory;
     }
 
-    /** After a write to a page that had one of some values. */
+    /** The state after a write to a page that had one of the given values. */
     static Memory written(Memory memory, Range at, Set<Value> values, UnaryOperator<Content> change) {
         Vma vma = memory.page(at).vma();
         if (vma.shared()) {

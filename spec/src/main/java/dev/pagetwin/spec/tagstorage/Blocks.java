@@ -56,7 +56,7 @@ public final class Blocks {
         return set == null ? 0 : set.cardinality();
     }
 
-    /** How many blocks. */
+    /** The number of blocks. */
     public int count() {
         return users.size();
     }

@@ -15,7 +15,7 @@ import java.util.Locale;
  * @param ratio how many data pages have their tags in one page
  */
 public record Region(int memStart, int memPages, int tagStart, int tagPages, int blockPages, int ratio) {
-    /** Four bits for each sixteen bytes. */
+    /** Data pages per page of tags on real hardware: four bits for each sixteen bytes. */
     public static final int RATIO = 32;
 
     /**

@@ -6,8 +6,8 @@ import dev.pagetwin.spec.id.SlotNo;
 import java.util.stream.IntStream;
 
 /**
- * Compresses the longest run there is, as considered in the review of the first MTE swap series. A page with one tag throughout is
- * kept in the index entry itself, like an XArray value, so its save allocates nothing.
+ * Compresses uniformly tagged pages only, as considered in the review of the first MTE swap series. Such a page's tag
+ * is kept in the index entry itself, like an XArray value, so saving it allocates nothing.
  */
 public class MteInline extends MteSwapTags {
     @Override
