@@ -266,7 +266,7 @@ public final class KernelView {
 
     /** The first PFN of the tag storage block that contains the frame, or -1. */
     public @PfnNo int blockAround(@PfnNo int frame) {
-        return k.storage.around(frame);
+        return k.storage.blockAround(frame);
     }
 
     /** The number of pages with tags in the tag storage block that starts at this PFN. */

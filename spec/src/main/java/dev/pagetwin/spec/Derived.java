@@ -88,11 +88,7 @@ public interface Derived extends TagStorageQueries {
         return first == null ? null : first.plus(page.index() - head(page).index());
     }
 
-    /**
-     * The call in progress, which is known to be of this kind.
-     *
-     * @throws IllegalStateException if the process has no such call in progress
-     */
+    /** @throws IllegalStateException if the process has no call of this kind in progress */
     default <C extends Call> C call(MmId mm, Class<C> kind) {
         Call call = mm(mm).call();
         if (!kind.isInstance(call)) {

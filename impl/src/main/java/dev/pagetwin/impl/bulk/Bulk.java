@@ -61,8 +61,8 @@ public final class Bulk {
     }
 
     /** Whether the batched fast paths may be used. */
-    private boolean runs() {
-        return reference && !k.frames.watched();
+    private boolean canBatch() {
+        return reference && !k.frames.hasListener();
     }
 
     // ---- system calls
@@ -70,7 +70,7 @@ public final class Bulk {
     /** {@code fork}, then {@code fork.copy-pte} until all PTEs are copied. */
     public long fork(int mm, int child) {
         long answer = steps.fork.fork(mm, child);
-        boolean sees = runs();
+        boolean sees = canBatch();
         while (answer == ResultCode.OK && k.calls.is(mm, CallKind.FORKING)) {
             @VpnNo int va = k.calls.va(mm);
             int n = sees ? mapRuns.fork(mm, child, va, k.geometry.vas() - va) : 0;
@@ -97,7 +97,7 @@ public final class Bulk {
 
     private long zap(int mm) {
         if (k.calls.is(mm, CallKind.ZAPPING)) {
-            if (runs()) {
+            if (canBatch()) {
                 zap(mm, k.calls.va(mm), k.calls.last(mm), k.calls.reason(mm));
                 k.zap.finishIfDone(mm);
             }
@@ -113,7 +113,7 @@ public final class Bulk {
         while (va != Ids.NO_VPN) {
             int n = zapRuns.zap(mm, va, last - va + 1);
             if (n == 0) {
-                k.zap.zapWhole(mm, va, reason);
+                k.zap.zapPteOrPmd(mm, va, reason);
                 n = 1;
             }
             va = va + n > last ? Ids.NO_VPN : k.mms.firstPopulated(mm, va + n, last);
@@ -126,7 +126,7 @@ public final class Bulk {
      */
     public long mprotect(int mm, @VpnNo int va, int len, Prot prot, boolean mte) {
         long answer = steps.mprotect.mprotect(mm, va, len, prot, mte);
-        boolean sees = runs();
+        boolean sees = canBatch();
         while (answer == ResultCode.OK && k.calls.is(mm, CallKind.PROTECTING)) {
             @VpnNo int at = k.calls.va(mm);
             @VpnNo int last = k.calls.last(mm);
@@ -158,7 +158,7 @@ public final class Bulk {
         if (answer != ResultCode.OK || !k.calls.is(mm, CallKind.MOVING)) {
             return answer == ResultCode.OK ? zap(mm) : answer;
         }
-        boolean sees = runs();
+        boolean sees = canBatch();
         if (sees && k.calls.next(mm) == Ids.NO_VPN) {
             clear(mm, va, len, size, to);
             steps.mremap.startIfClear(mm);
@@ -195,7 +195,7 @@ public final class Bulk {
      * from {@code firstPage}.
      */
     public long populate(int mm, @VpnNo int va, int len, @PfnNo int firstPage, int value) {
-        boolean sees = runs();
+        boolean sees = canBatch();
         int i = 0;
         while (i < len) {
             @VpnNo int at = Ids.vpn(va + i);
@@ -228,7 +228,7 @@ public final class Bulk {
     /** {@code stg} on each granule of each page of the range. */
     public long setTags(int mm, @VpnNo int va, int len, TagPattern pattern) {
         int granules = k.geometry.granules();
-        boolean sees = runs();
+        boolean sees = canBatch();
         for (int i = 0; i < len; i++) {
             @VpnNo int at = Ids.vpn(va + i);
             long answer = steps.stg.stg(mm, at, 0, pattern.tag(i, 0));
@@ -278,15 +278,15 @@ public final class Bulk {
     }
 
     private int swapOutRun(int mm, @VpnNo int va, int most) {
-        @SlotNo int slot = runs() ? nextSlot() : Ids.NO_SLOT;
-        int n = slot == Ids.NO_SLOT ? 0 : swapOutRuns.out(mm, va, most, slot);
+        @SlotNo int slot = canBatch() ? nextSlot() : Ids.NO_SLOT;
+        int n = slot == Ids.NO_SLOT ? 0 : swapOutRuns.swapOutRun(mm, va, most, slot);
         cursor += n;
         return n;
     }
 
     private void swapOut(int mm, @VpnNo int va, @PfnNo int pfn) {
         @SlotNo int slot = nextSlot();
-        if (slot != Ids.NO_SLOT && runs() && swapOutRuns.permitsReclaim(mm) && swapOutRuns.swapOut(mm, va, slot)) {
+        if (slot != Ids.NO_SLOT && canBatch() && swapOutRuns.permitsReclaim(mm) && swapOutRuns.swapOut(mm, va, slot)) {
             return;
         }
         long isolated = k.frames.cached(pfn) ? steps.reclaim.isolate(pfn) : steps.reclaim.addToSwap(pfn, slot);
@@ -342,7 +342,7 @@ public final class Bulk {
             }
             n = 1;
             @SlotNo int slot = k.swap.slot(k.mms.pte(mm, at));
-            if (runs() && swapInRuns.faultReads(mm, at, slot) && nextFrame() != Ids.NO_PFN) {
+            if (canBatch() && swapInRuns.faultCanRead(mm, at, slot) && nextFrame() != Ids.NO_PFN) {
                 swapInRuns.swapIn(mm, at, slot, nextFrame(), /* fault= */ true);
                 continue;
             }
@@ -362,8 +362,8 @@ public final class Bulk {
     }
 
     private int swapInRun(int mm, @VpnNo int va, int most, boolean fault) {
-        @PfnNo int frame = runs() ? nextFrame() : Ids.NO_PFN;
-        int n = frame == Ids.NO_PFN ? 0 : swapInRuns.in(mm, va, most, frame, fault);
+        @PfnNo int frame = canBatch() ? nextFrame() : Ids.NO_PFN;
+        int n = frame == Ids.NO_PFN ? 0 : swapInRuns.swapInRun(mm, va, most, frame, fault);
         if (n != 0) {
             cursor = swapInRuns.lastFrame();
         }
@@ -425,8 +425,8 @@ public final class Bulk {
 
     private void unuse(int mm, @VpnNo int va, @SlotNo int slot) {
         @PfnNo int frame = nextFrame();
-        boolean reads = !k.calls.writeLocked(mm) && k.guards.reads(slot) == null;
-        boolean ordinary = reads && frame != Ids.NO_PFN && runs();
+        boolean reads = !k.calls.writeLocked(mm) && k.guards.canReadSlot(slot) == null;
+        boolean ordinary = reads && frame != Ids.NO_PFN && canBatch();
         if (ordinary) {
             swapInRuns.swapIn(mm, va, slot, frame, /* fault= */ false);
         } else {

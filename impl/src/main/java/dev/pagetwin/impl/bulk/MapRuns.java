@@ -36,7 +36,7 @@ final class MapRuns extends PteRuns {
         int i = 0;
         while (i < n) {
             if (quick && ordinary(words[from + i])) {
-                i += countBatched(share(words, from + i, to + i, n - i, pages, sets));
+                i += countBatched(share(words, from + i, to + i, n - i, pages, setPteHasEffect));
             }
             if (i == n || !forkOne(mm, child, Ids.vpn(va + i), from + i, to + i)) {
                 break;
@@ -51,7 +51,7 @@ final class MapRuns extends PteRuns {
     /** Copies PTEs with the same tag access as the first, for unpinned pages that need no tag initialisation. */
     private static int share(long[] words, int from, int to, int n, long[] pages, boolean hookApplies) {
         long exposure = PteCodec.exposure(words[from]);
-        long sharing = FrameWord.sharing(hookApplies && PteCodec.exposesTags(exposure));
+        long sharing = FrameWord.shareMask(hookApplies && PteCodec.exposesTags(exposure));
         for (int i = 0; i < n; i++) {
             long pte = words[from + i];
             if (PteCodec.exposure(pte) != exposure || words[to + i] != PteCodec.NONE) {
@@ -59,7 +59,7 @@ final class MapRuns extends PteRuns {
             }
             int pfn = PteCodec.pfn(pte);
             long page = pages[pfn];
-            if (!FrameWord.shares(page, sharing)) {
+            if (!FrameWord.canShare(page, sharing)) {
                 return i;
             }
             pages[pfn] = FrameWord.shared(page);

@@ -37,7 +37,7 @@ abstract class PteRuns {
     final long[] pages;
 
     /** Whether the {@code set_pte_at} hook may have an effect: the design lacks {@link Guarantee#SET_IDLE}. */
-    final boolean sets;
+    final boolean setPteHasEffect;
 
     /** {@link Guarantee#SET_INITS_TAGS}. */
     final boolean setPteInitsTags;
@@ -52,7 +52,7 @@ abstract class PteRuns {
         swap = k.swap;
         words = tables.words();
         pages = frames.words();
-        sets = !design.contains(Guarantee.SET_IDLE);
+        setPteHasEffect = !design.contains(Guarantee.SET_IDLE);
         setPteInitsTags = design.contains(Guarantee.SET_INITS_TAGS);
     }
 
@@ -77,11 +77,11 @@ abstract class PteRuns {
 
     /** Whether the {@code set_pte_at} hook may have an effect for this PTE. */
     boolean hookApplies(long pte, @PfnNo int pfn) {
-        return sets && (!setPteInitsTags || (PteCodec.exposesTags(pte) && !frames.tagged(pfn)));
+        return setPteHasEffect && (!setPteInitsTags || (PteCodec.exposesTags(pte) && !frames.tagged(pfn)));
     }
 
     /** Whether the {@code set_pte_at} hook is a no-op for PTEs without tag access and for pages already tagged. */
     boolean hookAffectsTaggedOnly() {
-        return !sets || setPteInitsTags;
+        return !setPteHasEffect || setPteInitsTags;
     }
 }

@@ -22,7 +22,7 @@ import java.util.Set;
  * they are read once. {@code untaggedSlots} stays valid too, since a batch only frees saved tags.
  */
 final class SwapInRuns extends PteRuns {
-    /** The allocation cursor of {@link #in}: no frame between its first frame and this one is free. */
+    /** The allocation cursor of {@link #swapInRun}: no frame between its first frame and this one is free. */
     private @PfnNo int frame = Ids.pfn(0);
 
     private final boolean knowsUntaggedSlots;
@@ -42,9 +42,11 @@ final class SwapInRuns extends PteRuns {
      *
      * @param fault true for a page fault, false for swapoff
      */
-    int in(int mm, @VpnNo int va, int most, @PfnNo int firstFrame, boolean fault) {
+    int swapInRun(int mm, @VpnNo int va, int most, @PfnNo int firstFrame, boolean fault) {
         byte vma = k.mms.vma(mm, va);
-        boolean may = onlyRestores && hookAffectsTaggedOnly() && (fault ? faults(mm, vma) : !k.calls.writeLocked(mm));
+        boolean may = onlyRestores
+                && hookAffectsTaggedOnly()
+                && (fault ? permitsReadFault(mm, vma) : !k.calls.writeLocked(mm));
         frame = firstFrame;
         if (!may) {
             return 0;
@@ -57,7 +59,7 @@ final class SwapInRuns extends PteRuns {
         boolean cache = k.tuning.slotCache() && !swap.any(SwapDeviceState.IN_SWAPOFF);
         int i = 0;
         while (i < n && PteCodec.isSwapLike(words[at + i], first) && nextFrame()) {
-            int taken = exposes || !knowsUntaggedSlots ? 0 : unkept(at + i, n - i, first, entry, cache);
+            int taken = exposes || !knowsUntaggedSlots ? 0 : swapInUntagged(at + i, n - i, first, entry, cache);
             if (taken > 0) {
                 frame = Ids.pfn(frame + taken - 1);
                 i += countBatched(taken);
@@ -67,19 +69,19 @@ final class SwapInRuns extends PteRuns {
                 break;
             }
         }
-        swap.left(PteCodec.swapType(first), i, cache);
+        swap.countFreed(PteCodec.swapType(first), i, cache);
         tables.widenPfnBounds(mm, firstFrame, Math.min(frame + 1, pages.length) - firstFrame);
         tables.changedAll(at, first, entry, i);
         return i;
     }
 
-    private int unkept(int at, int n, long first, long entry, boolean cache) {
+    private int swapInUntagged(int at, int n, long first, long entry, boolean cache) {
         int most = Math.min(n, pages.length - frame);
-        return unkept(words, at, most, first, entry, pages, frame, swap, k.arch, cache);
+        return swapInUntagged(words, at, most, first, entry, pages, frame, swap, k.arch, cache);
     }
 
     /** The fast loop for slots without saved tags and consecutive frames. Skips restore and invalidate. */
-    private static int unkept(
+    private static int swapInUntagged(
             long[] words,
             int at,
             int n,
@@ -110,7 +112,7 @@ final class SwapInRuns extends PteRuns {
             }
             pages[frame + i] = FrameWord.mapped(PteCodec.swapExclusive(pte), /* dirty= */ true, swap.data(slot));
             words[at + i] = PteCodec.advance(entry, frame + i);
-            swap.leave(slot, cache);
+            swap.freeUncounted(slot, cache);
         }
         return n;
     }
@@ -129,11 +131,11 @@ final class SwapInRuns extends PteRuns {
         if (!cache) {
             k.arch.swapInvalidatePage(slot);
         }
-        swap.leave(slot, cache);
+        swap.freeUncounted(slot, cache);
         return true;
     }
 
-    /** The last frame that {@link #in} examined. No frame between its first frame and this one is free. */
+    /** The last frame that {@link #swapInRun} examined. No frame between its first frame and this one is free. */
     int lastFrame() {
         return Math.min(frame, pages.length);
     }
@@ -149,7 +151,7 @@ final class SwapInRuns extends PteRuns {
     }
 
     /** Whether a private read fault may start in a VMA with these flags. */
-    private boolean faults(int mm, byte vma) {
+    private boolean permitsReadFault(int mm, byte vma) {
         return VmaFlags.mapped(vma)
                 && !VmaFlags.shared(vma)
                 && VmaFlags.prot(vma).readable()
@@ -159,8 +161,8 @@ final class SwapInRuns extends PteRuns {
     // ---- a page at a time
 
     /** Whether a fault on this swap entry in a private VMA may start and read the slot. */
-    boolean faultReads(int mm, @VpnNo int va, @SlotNo int slot) {
-        return faults(mm, k.mms.vma(mm, va)) && k.guards.reads(slot) == null;
+    boolean faultCanRead(int mm, @VpnNo int va, @SlotNo int slot) {
+        return permitsReadFault(mm, k.mms.vma(mm, va)) && k.guards.canReadSlot(slot) == null;
     }
 
     /**

@@ -39,7 +39,7 @@ final class SwapOutRuns extends PteRuns {
      * Swaps out singly referenced pages outside {@code VM_LOCKED} VMAs to consecutive slots. Returns the number of
      * pages.
      */
-    int out(int mm, @VpnNo int va, int most, @SlotNo int slot) {
+    int swapOutRun(int mm, @VpnNo int va, int most, @SlotNo int slot) {
         byte vma = k.mms.vma(mm, va);
         boolean may = unmapIdle
                 && skipsUntagged
@@ -58,8 +58,8 @@ final class SwapOutRuns extends PteRuns {
         long first = words[at];
         int i = 0;
         while (i < n) {
-            int taken = untagged(words, at + i, n - i, pages, swap, Ids.slot(slot + i));
-            swap.taken(device, taken);
+            int taken = swapOutUntagged(words, at + i, n - i, pages, swap, Ids.slot(slot + i));
+            swap.countAllocated(device, taken);
             i += countBatched(taken);
             if (i == n || !outOne(at + i, Ids.slot(slot + i))) {
                 break;
@@ -71,7 +71,7 @@ final class SwapOutRuns extends PteRuns {
     }
 
     /** The fast loop for untagged pages, which have no tags to save. */
-    private static int untagged(long[] words, int at, int n, long[] pages, SwapMap swap, @SlotNo int slot) {
+    private static int swapOutUntagged(long[] words, int at, int n, long[] pages, SwapMap swap, @SlotNo int slot) {
         long entry = swap.entry(slot, /* exclusive= */ false);
         for (int i = 0; i < n; i++) {
             long pte = words[at + i];
@@ -83,7 +83,7 @@ final class SwapOutRuns extends PteRuns {
             if (!FrameWord.isPrivate(page) || FrameWord.isTagged(page) || !swap.free(Ids.slot(slot + i))) {
                 return i;
             }
-            swap.take(Ids.slot(slot + i), FrameWord.data(page));
+            swap.allocateUncounted(Ids.slot(slot + i), FrameWord.data(page));
             pages[pfn] = FrameWord.UNUSED;
             words[at + i] = PteCodec.swapAfter(entry, i, FrameWord.isExclusive(page));
         }
@@ -98,12 +98,12 @@ final class SwapOutRuns extends PteRuns {
         @PfnNo int pfn = PteCodec.pfn(pte);
         swap.duplicate(slot);
         words[at] = swap.entry(slot, frames.anonExclusive(pfn));
-        written(pfn, slot);
+        writeAndFree(pfn, slot);
         return true;
     }
 
     /** Writes out and frees an unmapped page. If saving its tags fails, it stays in the swap cache. */
-    private void written(@PfnNo int pfn, @SlotNo int slot) {
+    private void writeAndFree(@PfnNo int pfn, @SlotNo int slot) {
         k.tagAccess.setBuffersFail(false);
         boolean saved = k.arch.prepareToSwapFolio(pfn, slot, 1);
         k.tagAccess.endBuffers();
@@ -143,7 +143,7 @@ final class SwapOutRuns extends PteRuns {
         }
         swap.duplicate(slot);
         replace(tables.index(mm, va), pte, swap.entry(slot, frames.anonExclusive(pfn)));
-        written(pfn, slot);
+        writeAndFree(pfn, slot);
         return true;
     }
 

@@ -69,7 +69,7 @@ final class ZapRuns extends PteRuns {
 
     private boolean zapOne(int mm, @VpnNo int va, int at, boolean swapped, boolean pins) {
         long pte = PteCodec.canonical(words[at]);
-        if (swapped ? !PteCodec.isSwap(pte) : !ordinary(pte) || !frames.alone(PteCodec.pfn(pte))) {
+        if (swapped ? !PteCodec.isSwap(pte) : !ordinary(pte) || !frames.isSmallAndUncached(PteCodec.pfn(pte))) {
             return false;
         }
         if (!zapIdle) {

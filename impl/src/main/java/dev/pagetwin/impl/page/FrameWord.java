@@ -37,13 +37,13 @@ public final class FrameWord {
 
     // ---- fork
 
-    /** The mask for {@link #shares}. Requires {@code PG_mte_tagged} if the new PTE allows tag access. */
-    public static long sharing(boolean exposesTags) {
+    /** The mask for {@link #canShare}. Requires {@code PG_mte_tagged} if the new PTE allows tag access. */
+    public static long shareMask(boolean exposesTags) {
         return FrameWords.ORDER | MANY | (exposesTags ? MTE_TAGGED : 0);
     }
 
     /** Whether an order-0 page can gain a mapping without count overflow or tag initialisation. */
-    public static boolean shares(long word, long sharing) {
+    public static boolean canShare(long word, long sharing) {
         return (word & sharing) == (sharing & MTE_TAGGED);
     }
 

@@ -209,7 +209,7 @@ public final class Frames {
     // ---- bulk operations on order-0 folios
 
     /** Whether a listener is set. */
-    public boolean watched() {
+    public boolean hasListener() {
         return listener != null;
     }
 
@@ -255,7 +255,7 @@ public final class Frames {
     }
 
     /** Whether the page is order-0 and outside the swap cache. */
-    public boolean alone(@PfnNo int pfn) {
+    public boolean isSmallAndUncached(@PfnNo int pfn) {
         return (words[pfn] & (FrameWords.ORDER | FrameWords.SLOT)) == 0;
     }
 

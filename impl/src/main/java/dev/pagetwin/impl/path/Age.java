@@ -20,7 +20,7 @@ public class Age extends KernelPath {
 
     /** A read with hardware access flag updates. */
     public long touch(int mm, @VpnNo int va) {
-        Rejection rejection = k.guards.accesses(mm, va, /* write= */ false);
+        Rejection rejection = k.guards.canAccess(mm, va, /* write= */ false);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
@@ -40,7 +40,7 @@ public class Age extends KernelPath {
             if (rejection == null && maps(mm, other, head)) {
                 rejection = k.guards.canUnmapPte(mm, other);
                 if (rejection == null) {
-                    rejection = k.guards.notLocked(mm, other, 1);
+                    rejection = k.guards.notMlocked(mm, other, 1);
                 }
             }
         }
@@ -72,7 +72,7 @@ public class Age extends KernelPath {
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
-        int n = batch.whole(mm, va, /* write= */ false);
+        int n = batch.wholeFolioPages(mm, va, /* write= */ false);
         @PfnNo int pfn = PteCodec.pfn(k.mms.pte(mm, va));
         boolean sole = k.frames.folioMapcount(pfn) == n;
         boolean racingWrite = races && sole && anyYoung(mm, va, n);
@@ -92,7 +92,7 @@ public class Age extends KernelPath {
     private @Nullable Rejection coldGuard(int mm, @VpnNo int va, boolean races) {
         Rejection rejection = k.guards.canBeginPrivateFault(mm, va);
         if (rejection == null) {
-            rejection = k.guards.notLocked(mm, va, 1);
+            rejection = k.guards.notMlocked(mm, va, 1);
         }
         if (rejection != null) {
             return rejection;
@@ -100,10 +100,10 @@ public class Age extends KernelPath {
         if (k.mms.leaf(mm, va)) {
             return Rejection.PMD_MAPPED;
         }
-        if (batch.whole(mm, va, /* write= */ false) == 0) {
+        if (batch.wholeFolioPages(mm, va, /* write= */ false) == 0) {
             return Rejection.NOT_LARGE;
         }
-        return races ? k.guards.accesses(mm, va, /* write= */ true) : null;
+        return races ? k.guards.canAccess(mm, va, /* write= */ true) : null;
     }
 
     private boolean anyYoung(int mm, @VpnNo int va, int count) {

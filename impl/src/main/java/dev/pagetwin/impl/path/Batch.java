@@ -31,7 +31,7 @@ public class Batch extends KernelPath {
      *
      * @param write whether the write bit counts ({@code FPB_RESPECT_WRITE})
      */
-    private int run(int mm, @VpnNo int va, @VpnNo int last, boolean write) {
+    private int batchLength(int mm, @VpnNo int va, @VpnNo int last, boolean write) {
         if (va == Ids.NO_VPN) {
             return 0;
         }
@@ -76,7 +76,7 @@ public class Batch extends KernelPath {
         if (!k.mms.leaf(mm, va) && PteCodec.isPresent(pte) && k.mapping.staysExclusive(PteCodec.pfn(pte))) {
             return ResultCode.rejected(Rejection.PINNED);
         }
-        int most = run(mm, va, k.mms.lastVa(), /* write= */ false);
+        int most = batchLength(mm, va, k.mms.lastVa(), /* write= */ false);
         int n = 0;
         while (n < most && !k.mapping.staysExclusive(Ids.pfn(PteCodec.pfn(pte) + n))) {
             n++;
@@ -110,7 +110,7 @@ public class Batch extends KernelPath {
             return ResultCode.rejected(rejection);
         }
         @VpnNo int va = k.mms.firstPopulated(mm, k.calls.va(mm), k.calls.last(mm));
-        int n = run(mm, va, k.calls.last(mm), /* write= */ false);
+        int n = batchLength(mm, va, k.calls.last(mm), /* write= */ false);
         if (n < 2) {
             return ResultCode.rejected(Rejection.NOT_LARGE);
         }
@@ -141,7 +141,7 @@ public class Batch extends KernelPath {
         }
         @VpnNo int from = k.calls.next(mm);
         int moved = Math.min(k.calls.len(mm), k.calls.size(mm));
-        int n = run(mm, from, Ids.vpn(k.calls.va(mm) + moved - 1), /* write= */ true);
+        int n = batchLength(mm, from, Ids.vpn(k.calls.va(mm) + moved - 1), /* write= */ true);
         if (n < 2) {
             return ResultCode.rejected(Rejection.NOT_LARGE);
         }
@@ -166,7 +166,7 @@ public class Batch extends KernelPath {
         }
         @VpnNo int va = k.calls.va(mm);
         byte vma = k.mms.vma(mm, va);
-        int n = run(mm, va, k.calls.last(mm), /* write= */ true);
+        int n = batchLength(mm, va, k.calls.last(mm), /* write= */ true);
         long target = n == 0 ? PteCodec.NONE : mprotect.changed(k.mms.pte(mm, va), vma);
         int ready = 0;
         while (ready < n && !mprotect.needsTagInit(PteCodec.advance(target, ready))) {
@@ -204,12 +204,12 @@ public class Batch extends KernelPath {
     // ---- free and discard
 
     /** The size in pages of the large folio fully mapped from {@code va}, by PTEs or a PMD; otherwise 0. */
-    int whole(int mm, @VpnNo int va, boolean write) {
+    int wholeFolioPages(int mm, @VpnNo int va, boolean write) {
         if (k.mms.leaf(mm, va)) {
             boolean first = k.mms.leafStart(va) == va;
             return first && PteCodec.isPresent(k.mms.pte(mm, va)) ? k.mms.pages(mm, va) : 0;
         }
-        int n = run(mm, va, k.mms.lastVa(), write);
+        int n = batchLength(mm, va, k.mms.lastVa(), write);
         return n > 1 && n == k.frames.pages(PteCodec.pfn(k.mms.pte(mm, va))) ? n : 0;
     }
 
@@ -217,12 +217,12 @@ public class Batch extends KernelPath {
     public long free(int mm, @VpnNo int va) {
         Rejection rejection = k.guards.canBeginPrivateFault(mm, va);
         if (rejection == null) {
-            rejection = k.guards.notLocked(mm, va, 1);
+            rejection = k.guards.notMlocked(mm, va, 1);
         }
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
-        int n = whole(mm, va, /* write= */ false);
+        int n = wholeFolioPages(mm, va, /* write= */ false);
         if (n == 0) {
             return ResultCode.rejected(Rejection.NOT_LARGE);
         }
@@ -251,8 +251,8 @@ public class Batch extends KernelPath {
      * @param busy whether there is a transient extra reference
      */
     public long discard(int mm, @VpnNo int va, boolean busy) {
-        Rejection rejection = lazyFree.discards(mm, va);
-        int n = rejection == null ? whole(mm, va, /* write= */ true) : 0;
+        Rejection rejection = lazyFree.canDiscard(mm, va);
+        int n = rejection == null ? wholeFolioPages(mm, va, /* write= */ true) : 0;
         if (n == 0) {
             return ResultCode.rejected(rejection == null ? Rejection.NOT_LARGE : rejection);
         }

@@ -35,7 +35,7 @@ public class Collapse extends KernelPath {
         @VpnNo int last = Ids.vpn(va + (1 << order) - 1);
         for (int at = va; at <= last; at++) {
             @PfnNo int source = source(mm, Ids.vpn(at));
-            if (source != Ids.NO_PFN && held(source, busy)) {
+            if (source != Ids.NO_PFN && hasExtraReference(source, busy)) {
                 return ResultCode.failed(Errno.EBUSY);
             }
         }
@@ -78,7 +78,7 @@ public class Collapse extends KernelPath {
         if (!anyPresent) {
             return Rejection.NOT_PRESENT;
         }
-        return locked ? Rejection.FOLIO_LOCKED : k.guards.allocates(pfn, order, /* tagged= */ false);
+        return locked ? Rejection.FOLIO_LOCKED : k.guards.canAllocate(pfn, order, /* tagged= */ false);
     }
 
     /** The page mapped at {@code va}, or {@link Ids#NO_PFN}. */
@@ -88,7 +88,7 @@ public class Collapse extends KernelPath {
     }
 
     /** {@code is_refcount_suitable}: whether the page has references other than mappings and the swap cache. */
-    protected boolean held(@PfnNo int pfn, boolean busy) {
+    protected boolean hasExtraReference(@PfnNo int pfn, boolean busy) {
         int cache = k.frames.cached(pfn) ? k.frames.pages(pfn) : 0;
         return busy || k.frames.refcount(pfn) > k.pmd.mappings(pfn) + cache;
     }

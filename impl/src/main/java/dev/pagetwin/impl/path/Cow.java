@@ -69,12 +69,12 @@ public class Cow extends KernelPath {
         }
         // folio_move_anon_rmap.
         k.frames.setAnonExclusive(pfn, true);
-        open(mm, va, k.mms.pte(mm, va));
+        makeWritable(mm, va, k.mms.pte(mm, va));
         return ResultCode.OK;
     }
 
     /** Makes the PTE writable. */
-    protected void open(int mm, @VpnNo int va, long pte) {
+    protected void makeWritable(int mm, @VpnNo int va, long pte) {
         k.mms.setAccessFlags(
                 mm, va, PteCodec.present(PteCodec.pfn(pte), Prot.RW, PteCodec.isTagged(pte), /* dirty= */ true));
     }
@@ -93,7 +93,7 @@ public class Cow extends KernelPath {
         if (exclusive(from) || (!busy && reusable(from))) {
             return ResultCode.rejected(Rejection.EXCLUSIVE);
         }
-        rejection = k.guards.allocates(to, VmaFlags.mte(k.mms.vma(mm, va)));
+        rejection = k.guards.canAllocate(to, VmaFlags.mte(k.mms.vma(mm, va)));
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }

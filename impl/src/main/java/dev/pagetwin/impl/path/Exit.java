@@ -17,7 +17,7 @@ public class Exit extends KernelPath {
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
-        if (others(mm) == 0) {
+        if (otherLiveProcesses(mm) == 0) {
             return ResultCode.rejected(Rejection.LAST_MM);
         }
         k.zap.begin(mm, Ids.vpn(0), k.mms.lastVa(), ZapReason.EXIT);
@@ -25,7 +25,7 @@ public class Exit extends KernelPath {
     }
 
     /** The number of other address spaces that are not exiting. */
-    private int others(int mm) {
+    private int otherLiveProcesses(int mm) {
         int others = 0;
         for (int other = 0; other < k.geometry.mms(); other++) {
             boolean exiting = k.calls.is(other, CallKind.ZAPPING) && k.calls.reason(other) == ZapReason.EXIT;

@@ -42,7 +42,7 @@ public class Fault extends KernelPath {
             return Rejection.NOT_PERMITTED;
         }
         return k.mms.pte(mm, va) == PteCodec.NONE
-                ? k.guards.allocates(pfn, VmaFlags.mte(k.mms.vma(mm, va)))
+                ? k.guards.canAllocate(pfn, VmaFlags.mte(k.mms.vma(mm, va)))
                 : Rejection.POPULATED;
     }
 }

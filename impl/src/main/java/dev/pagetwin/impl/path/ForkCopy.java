@@ -31,7 +31,7 @@ public class ForkCopy extends Fork {
         if (k.mms.leaf(mm, va)) {
             return ResultCode.rejected(Rejection.PMD_MAPPED);
         }
-        Rejection rejection = k.guards.allocates(to, VmaFlags.mte(k.mms.vma(mm, va)));
+        Rejection rejection = k.guards.canAllocate(to, VmaFlags.mte(k.mms.vma(mm, va)));
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }

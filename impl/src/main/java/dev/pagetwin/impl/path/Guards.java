@@ -106,7 +106,7 @@ public final class Guards {
     }
 
     /** Requires that no VMA in the range has {@code VM_LOCKED}. */
-    public @Nullable Rejection notLocked(int mm, @VpnNo int va, int len) {
+    public @Nullable Rejection notMlocked(int mm, @VpnNo int va, int len) {
         for (int i = 0; i < len; i++) {
             if (VmaFlags.locked(k.mms.vma(mm, Ids.vpn(va + i)))) {
                 return Rejection.MLOCKED;
@@ -129,7 +129,7 @@ public final class Guards {
                 return Rejection.POPULATED;
             }
         }
-        return allocates(pfn, order, VmaFlags.mte(k.mms.vma(mm, va)));
+        return canAllocate(pfn, order, VmaFlags.mte(k.mms.vma(mm, va)));
     }
 
     /** Requires {@link #canBeginCall} and a range without VMAs. */
@@ -165,8 +165,8 @@ public final class Guards {
     }
 
     /** Requires a free frame, or {@link Ids#NO_PFN} for an allocation failure. */
-    public @Nullable Rejection allocates(@PfnNo int pfn, boolean tagged) {
-        return allocates(pfn, 0, tagged);
+    public @Nullable Rejection canAllocate(@PfnNo int pfn, boolean tagged) {
+        return canAllocate(pfn, 0, tagged);
     }
 
     /**
@@ -174,7 +174,7 @@ public final class Guards {
      *
      * @param tagged whether the allocation is tagged, which excludes tag storage frames (no {@code ALLOC_CMA})
      */
-    public @Nullable Rejection allocates(@PfnNo int pfn, int order, boolean tagged) {
+    public @Nullable Rejection canAllocate(@PfnNo int pfn, int order, boolean tagged) {
         if (pfn != Ids.NO_PFN && !Geometry.aligned(pfn, order, k.geometry.frames())) {
             return Rejection.NOT_ALIGNED;
         }
@@ -197,7 +197,7 @@ public final class Guards {
     }
 
     /** Requires aligned, free slots for a folio, or {@link Ids#NO_SLOT} for an allocation failure. */
-    public @Nullable Rejection allocatesSlots(@SlotNo int slot, int order) {
+    public @Nullable Rejection slotsAreFree(@SlotNo int slot, int order) {
         if (slot != Ids.NO_SLOT && !Geometry.aligned(slot, order, k.geometry.slots())) {
             return Rejection.NOT_ALIGNED;
         }
@@ -210,7 +210,7 @@ public final class Guards {
     }
 
     /**
-     * {@code get_swap_pages}: requires {@link #allocatesSlots} on an enabled swap device, and no space at a higher
+     * {@code get_swap_pages}: requires {@link #slotsAreFree} on an enabled swap device, and no space at a higher
      * priority.
      */
     public @Nullable Rejection canAllocSlots(@SlotNo int slot, int order) {
@@ -219,7 +219,7 @@ public final class Guards {
         if (!on) {
             return Rejection.SWAP_NOT_ON;
         }
-        Rejection rejection = allocatesSlots(slot, order);
+        Rejection rejection = slotsAreFree(slot, order);
         if (rejection != null) {
             return rejection;
         }
@@ -242,7 +242,7 @@ public final class Guards {
 
     private boolean deviceHasRoom(int device, int order) {
         for (int i = 0; i < k.geometry.slotsPerDevice(); i += 1 << order) {
-            if (allocatesSlots(k.geometry.slot(device, i), order) == null) {
+            if (slotsAreFree(k.geometry.slot(device, i), order) == null) {
                 return true;
             }
         }
@@ -264,7 +264,7 @@ public final class Guards {
     }
 
     /** Requires a PTE that permits the hardware access. */
-    public @Nullable Rejection accesses(int mm, @VpnNo int va, boolean write) {
+    public @Nullable Rejection canAccess(int mm, @VpnNo int va, boolean write) {
         if (!k.mms.alive(mm)) {
             return Rejection.NO_SUCH_MM;
         }
@@ -279,9 +279,9 @@ public final class Guards {
         return (write ? prot.writable() : prot.readable()) ? null : Rejection.NOT_ACCESSIBLE;
     }
 
-    /** Requires {@link #accesses} and a tagged PTE. */
-    public @Nullable Rejection accessesTags(int mm, @VpnNo int va, boolean write) {
-        Rejection rejection = accesses(mm, va, write);
+    /** Requires {@link #canAccess} and a tagged PTE. */
+    public @Nullable Rejection canAccessTags(int mm, @VpnNo int va, boolean write) {
+        Rejection rejection = canAccess(mm, va, write);
         if (rejection != null) {
             return rejection;
         }
@@ -289,7 +289,7 @@ public final class Guards {
     }
 
     /** Requires a readable slot: a non-zero swap count and no {@code SWAP_HAS_CACHE}. */
-    public @Nullable Rejection reads(@SlotNo int slot) {
+    public @Nullable Rejection canReadSlot(@SlotNo int slot) {
         if (k.swap.count(slot) == 0) {
             return Rejection.SLOT_UNUSED;
         }

@@ -51,7 +51,7 @@ public class Ksm extends KernelPath {
         if (k.frames.locked(pfn)) {
             return ResultCode.rejected(Rejection.FOLIO_LOCKED);
         }
-        if (held(pfn, busy)) {
+        if (hasExtraReference(pfn, busy)) {
             return ResultCode.failed(Errno.EBUSY);
         }
         k.frames.setDirty(pfn, true);
@@ -62,7 +62,7 @@ public class Ksm extends KernelPath {
     }
 
     /** Whether the page has references other than its PTEs and the swap cache. */
-    protected boolean held(@PfnNo int pfn, boolean busy) {
+    protected boolean hasExtraReference(@PfnNo int pfn, boolean busy) {
         return busy || k.frames.refcount(pfn) != k.frames.mapcount(pfn) + (k.frames.cached(pfn) ? 1 : 0);
     }
 

@@ -27,7 +27,7 @@ public class LargeSwapIn extends KernelPath {
      * {@code swap_cache_alloc_folio}, or {@code alloc_swap_folio}: reads the aligned range around the faulting slot.
      */
     public long read(int mm, @PfnNo int pfn, int order, boolean bypass) {
-        Rejection rejection = swapIn.reads(mm);
+        Rejection rejection = swapIn.needsPage(mm);
         if (rejection == null) {
             rejection = range(mm, order);
         }
@@ -35,7 +35,7 @@ public class LargeSwapIn extends KernelPath {
             rejection = slots(mm, order, bypass);
         }
         if (rejection == null) {
-            rejection = k.guards.allocates(pfn, order, swapIn.tagged(mm));
+            rejection = k.guards.canAllocate(pfn, order, swapIn.tagged(mm));
         }
         if (rejection != null) {
             return ResultCode.rejected(rejection);
@@ -89,7 +89,7 @@ public class LargeSwapIn extends KernelPath {
         int first = slot - before(slot, order);
         Rejection rejection = null;
         for (int i = 0; rejection == null && i < 1 << order; i++) {
-            rejection = k.guards.reads(Ids.slot(first + i));
+            rejection = k.guards.canReadSlot(Ids.slot(first + i));
         }
         for (int i = 0; rejection == null && bypass && i < 1 << order; i++) {
             rejection = swapIn.bypassesSwapCache(Ids.slot(first + i)) ? null : Rejection.NO_BYPASS;
@@ -146,7 +146,7 @@ public class LargeSwapIn extends KernelPath {
     }
 
     private @Nullable Rejection mapGuard(int mm) {
-        Rejection rejection = swapIn.maps(mm);
+        Rejection rejection = swapIn.canMap(mm);
         if (rejection != null) {
             return rejection;
         }

@@ -21,7 +21,7 @@ public class LazyFree extends KernelPath {
     public long mark(int mm, @VpnNo int va) {
         Rejection rejection = k.guards.canBeginPrivateFault(mm, va);
         if (rejection == null) {
-            rejection = k.guards.notLocked(mm, va, 1);
+            rejection = k.guards.notMlocked(mm, va, 1);
         }
         if (rejection != null) {
             return ResultCode.rejected(rejection);
@@ -82,7 +82,7 @@ public class LazyFree extends KernelPath {
      * @param busy whether there is a transient extra reference
      */
     public long discard(int mm, @VpnNo int va, boolean busy) {
-        Rejection rejection = discards(mm, va);
+        Rejection rejection = canDiscard(mm, va);
         if (rejection == null && k.frames.large(PteCodec.pfn(k.mms.pte(mm, va)))) {
             rejection = Rejection.LARGE;
         }
@@ -92,7 +92,7 @@ public class LazyFree extends KernelPath {
         long pte = k.mms.pte(mm, va);
         @PfnNo int pfn = PteCodec.pfn(pte);
         k.release.keepDirty(pte, pfn);
-        if (held(pfn, busy) || written(pfn)) {
+        if (hasExtraReference(pfn, busy) || isRedirtied(pfn)) {
             k.frames.setLazyFree(pfn, false);
             return ResultCode.failed(Errno.EBUSY);
         }
@@ -104,7 +104,7 @@ public class LazyFree extends KernelPath {
 
     /** Checks the preconditions for discarding a lazyfree mapping. */
     @Nullable
-    Rejection discards(int mm, @VpnNo int va) {
+    Rejection canDiscard(int mm, @VpnNo int va) {
         Rejection rejection = k.guards.canUnmapPteOrPmd(mm, va);
         if (rejection != null) {
             return rejection;
@@ -114,16 +114,16 @@ public class LazyFree extends KernelPath {
             return Rejection.FOLIO_LOCKED;
         }
         boolean marked = k.frames.lazyFree(pfn);
-        return marked ? k.guards.notLocked(mm, va, 1) : Rejection.NOT_LAZY_FREE;
+        return marked ? k.guards.notMlocked(mm, va, 1) : Rejection.NOT_LAZY_FREE;
     }
 
     /** Whether the page has references other than its PTEs. */
-    protected boolean held(@PfnNo int pfn, boolean busy) {
+    protected boolean hasExtraReference(@PfnNo int pfn, boolean busy) {
         return busy || k.frames.refcount(pfn) != k.frames.mapcount(pfn);
     }
 
     /** Whether a data or tag store dirtied the page after {@code MADV_FREE}. */
-    protected boolean written(@PfnNo int pfn) {
+    protected boolean isRedirtied(@PfnNo int pfn) {
         return k.frames.dirty(pfn);
     }
 }

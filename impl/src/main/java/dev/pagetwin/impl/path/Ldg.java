@@ -12,7 +12,7 @@ public class Ldg extends KernelPath {
     }
 
     public long ldg(int mm, @VpnNo int va, int granule) {
-        Rejection rejection = k.guards.accessesTags(mm, va, /* write= */ false);
+        Rejection rejection = k.guards.canAccessTags(mm, va, /* write= */ false);
         return rejection == null ? ResultCode.value(tag(k.mms.pte(mm, va), granule)) : ResultCode.rejected(rejection);
     }
 

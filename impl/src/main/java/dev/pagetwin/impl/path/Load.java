@@ -12,7 +12,7 @@ public class Load extends KernelPath {
     }
 
     public long load(int mm, @VpnNo int va) {
-        Rejection rejection = k.guards.accesses(mm, va, /* write= */ false);
+        Rejection rejection = k.guards.canAccess(mm, va, /* write= */ false);
         return rejection == null ? ResultCode.value(data(k.mms.pte(mm, va))) : ResultCode.rejected(rejection);
     }
 

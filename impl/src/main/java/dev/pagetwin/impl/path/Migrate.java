@@ -44,7 +44,7 @@ public class Migrate extends KernelPath {
     }
 
     /** How many references the page cache and the swap cache hold. */
-    private int caches(@PfnNo int pfn) {
+    private int cacheReferences(@PfnNo int pfn) {
         return (k.frames.cached(pfn) ? k.frames.pages(pfn) : 0) + (k.cache.holds(pfn) ? 1 : 0);
     }
 
@@ -72,7 +72,7 @@ public class Migrate extends KernelPath {
         if (k.frames.writeback(pfn)) {
             return Rejection.UNDER_WRITEBACK;
         }
-        return k.frames.folioMapcount(pfn) == 0 && caches(pfn) == 0 ? Rejection.NOT_MAPPED : null;
+        return k.frames.folioMapcount(pfn) == 0 && cacheReferences(pfn) == 0 ? Rejection.NOT_MAPPED : null;
     }
 
     // ---- unmap
@@ -154,7 +154,7 @@ public class Migrate extends KernelPath {
 
     /** {@code get_new_folio}: allocates and locks an empty destination. */
     void allocDestination(@PfnNo int pfn, @PfnNo int to) {
-        k.pages.alloc(to, k.frames.order(pfn), /* zero= */ false, tagged(pfn));
+        k.pages.alloc(to, k.frames.order(pfn), /* zero= */ false, needsTaggableDestination(pfn));
         k.frames.setLock(to, FolioLock.DESTINATION);
         k.frames.setMigrationTo(pfn, to, /* moved= */ false);
         k.frames.setEmpty(to, true);
@@ -174,12 +174,12 @@ public class Migrate extends KernelPath {
         if (copyUncommitted(pfn)) {
             return k.frames.migrationTo(pfn) == to ? null : Rejection.COPIED;
         }
-        return k.guards.allocates(to, k.frames.order(pfn), tagged(pfn));
+        return k.guards.canAllocate(to, k.frames.order(pfn), needsTaggableDestination(pfn));
     }
 
     /** Whether the destination must support tags, given the folio's state and the VMAs of its PTEs and migration entries. */
-    protected boolean tagged(@PfnNo int pfn) {
-        return k.storage.wanted(pfn) || (k.storage.managed() && inTaggedVma(pfn));
+    protected boolean needsTaggableDestination(@PfnNo int pfn) {
+        return k.storage.needsTaggableDestination(pfn) || (k.storage.managed() && inTaggedVma(pfn));
     }
 
     private boolean inTaggedVma(@PfnNo int pfn) {
@@ -231,7 +231,7 @@ public class Migrate extends KernelPath {
         if (k.frames.awaitsCopy(pfn)) {
             return ResultCode.rejected(Rejection.NOT_COPIED);
         }
-        if (held(pfn, busy)) {
+        if (hasExtraReference(pfn, busy)) {
             return ResultCode.failed(Errno.EAGAIN);
         }
         @PfnNo int to = k.frames.migrationTo(pfn);
@@ -249,8 +249,8 @@ public class Migrate extends KernelPath {
     }
 
     /** Whether the page has references other than page cache, swap cache and isolation. */
-    protected boolean held(@PfnNo int pfn, boolean busy) {
-        return busy || k.frames.refcount(pfn) != 1 + caches(pfn);
+    protected boolean hasExtraReference(@PfnNo int pfn, boolean busy) {
+        return busy || k.frames.refcount(pfn) != 1 + cacheReferences(pfn);
     }
 
     protected void moveDirty(@PfnNo int to, @PfnNo int from) {
@@ -345,14 +345,14 @@ public class Migrate extends KernelPath {
     /** The PTE to install: with the VMA's protection, and writable only if the migration entry was. */
     protected long remapped(long entry, @PfnNo int pfn, byte vma) {
         Prot prot = VmaFlags.prot(vma).min(VmaFlags.shared(vma) ? Prot.RW : maxProt(entry));
-        return PteCodec.present(pfn, prot, tagged(pfn, vma), PteCodec.migrationDirty(entry));
+        return PteCodec.present(pfn, prot, needsTaggableDestination(pfn, vma), PteCodec.migrationDirty(entry));
     }
 
     protected Prot maxProt(long entry) {
         return PteCodec.migrationWritable(entry) ? Prot.RW : Prot.RO;
     }
 
-    protected boolean tagged(@PfnNo int pfn, byte vma) {
+    protected boolean needsTaggableDestination(@PfnNo int pfn, byte vma) {
         return VmaFlags.mte(vma);
     }
 

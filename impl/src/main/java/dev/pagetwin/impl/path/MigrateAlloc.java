@@ -39,6 +39,6 @@ public class MigrateAlloc extends KernelPath {
                 return Rejection.STILL_MIGRATING;
             }
         }
-        return k.guards.allocates(to, k.frames.order(pfn), migrate.tagged(pfn));
+        return k.guards.canAllocate(to, k.frames.order(pfn), migrate.needsTaggableDestination(pfn));
     }
 }

@@ -56,22 +56,22 @@ public class Mprotect extends KernelPath {
     }
 
     /** The new value of the next PTE, or {@code pte_none} if it is no longer present. */
-    private long target(int mm) {
-        return target(mm, k.calls.va(mm));
+    private long newPte(int mm) {
+        return newPte(mm, k.calls.va(mm));
     }
 
-    private long target(int mm, @VpnNo int va) {
+    private long newPte(int mm, @VpnNo int va) {
         long pte = k.mms.pte(mm, va);
         return PteCodec.isPresent(pte) ? changed(pte, k.mms.vma(mm, va)) : PteCodec.NONE;
     }
 
     /** The PTE with the VMA's protection. */
     public long changed(long pte, byte vma) {
-        return changed(pte, vma, VmaFlags.shared(vma) || isAlone(PteCodec.pfn(pte)));
+        return changed(pte, vma, VmaFlags.shared(vma) || isExclusive(PteCodec.pfn(pte)));
     }
 
     /** {@code can_change_private_pte_writable}: whether the page is exclusive and needs no write fault. */
-    protected boolean isAlone(@PfnNo int pfn) {
+    protected boolean isExclusive(@PfnNo int pfn) {
         return k.frames.anonExclusive(pfn);
     }
 
@@ -112,7 +112,7 @@ public class Mprotect extends KernelPath {
         if (rejection != null) {
             return rejection;
         }
-        long target = target(mm);
+        long target = newPte(mm);
         if (target == PteCodec.NONE) {
             return Rejection.NOT_PRESENT;
         }
@@ -131,7 +131,7 @@ public class Mprotect extends KernelPath {
             return ResultCode.rejected(rejection);
         }
         // Takes PG_mte_lock and zeroes the tags.
-        k.arch.clearTags(PteCodec.pfn(target(mm)));
+        k.arch.clearTags(PteCodec.pfn(newPte(mm)));
         k.calls.protect(mm, k.calls.va(mm), k.calls.last(mm), /* clearing= */ true);
         return ResultCode.OK;
     }
@@ -148,11 +148,11 @@ public class Mprotect extends KernelPath {
         @VpnNo int va = k.calls.va(mm);
         int pages = k.mms.pages(mm, va);
         for (int i = 0; i < pages; i++) {
-            if (k.mapping.waitsForTags(target(mm, Ids.vpn(va + i)))) {
+            if (k.mapping.waitsForTags(newPte(mm, Ids.vpn(va + i)))) {
                 return Rejection.TAGS_LOCKED;
             }
         }
-        long target = target(mm);
+        long target = newPte(mm);
         boolean first = pages == 1 && target != PteCodec.NONE && needsTagInit(target);
         return first ? Rejection.TAGS_NOT_CLEARED : null;
     }
@@ -167,7 +167,7 @@ public class Mprotect extends KernelPath {
             changeHugePmd(mm, va);
             return ResultCode.OK;
         }
-        long target = target(mm);
+        long target = newPte(mm);
         boolean cleared = k.calls.clearing(mm);
         if (k.calls.sawUntagged(mm)) {
             resumeTagInit(mm, va, target);
@@ -194,7 +194,7 @@ public class Mprotect extends KernelPath {
     private void changeHugePmd(int mm, @VpnNo int va) {
         int pages = k.mms.pages(mm, va);
         if (PteCodec.isPresent(k.mms.pte(mm, va))) {
-            k.pmd.change(mm, va, target(mm, va));
+            k.pmd.change(mm, va, newPte(mm, va));
         } else {
             for (int i = va; i < va + pages; i++) {
                 changeMigration(mm, Ids.vpn(i));

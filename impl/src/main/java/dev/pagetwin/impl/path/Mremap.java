@@ -128,7 +128,7 @@ public class Mremap extends KernelPath {
         }
         @VpnNo int va = firstPopulatedToClear(mm);
         if (va != Ids.NO_VPN) {
-            k.zap.zapWhole(mm, va, ZapReason.MUNMAP);
+            k.zap.zapPteOrPmd(mm, va, ZapReason.MUNMAP);
         }
         startIfClear(mm);
         return ResultCode.OK;

@@ -55,7 +55,7 @@ public class Pageout extends KernelPath {
         @PfnNo int pfn = PteCodec.pfn(pte);
         rejection = isolated(pfn);
         if (rejection == null) {
-            rejection = k.guards.notLocked(mm, va, 1);
+            rejection = k.guards.notMlocked(mm, va, 1);
         }
         if (rejection != null) {
             return ResultCode.rejected(rejection);

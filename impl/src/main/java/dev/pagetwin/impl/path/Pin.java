@@ -25,7 +25,7 @@ public class Pin extends KernelPath {
     }
 
     /** {@code pin_user_pages} without {@code FOLL_LONGTERM}: also accepts tag storage pages. */
-    long pinShortly(int mm, @VpnNo int va, boolean write) {
+    long pinShortTerm(int mm, @VpnNo int va, boolean write) {
         Rejection rejection = guard(mm, va, write);
         return rejection == null ? pinned(mm, va, write) : ResultCode.rejected(rejection);
     }
@@ -51,7 +51,7 @@ public class Pin extends KernelPath {
         if (exits || k.calls.is(mm, CallKind.FORKING) || k.calls.beingForked(mm)) {
             return Rejection.MMAP_LOCKED;
         }
-        Rejection rejection = k.guards.accesses(mm, va, write);
+        Rejection rejection = k.guards.canAccess(mm, va, write);
         if (rejection != null) {
             return rejection;
         }

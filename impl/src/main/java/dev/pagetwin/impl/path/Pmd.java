@@ -398,11 +398,11 @@ public class Pmd extends KernelPath {
             return Rejection.NOT_ACCESSIBLE;
         }
         @PfnNo int pfn = PteCodec.pfn(pte);
-        return k.frames.anonExclusive(pfn) || sole(pfn) ? null : Rejection.SHARED;
+        return k.frames.anonExclusive(pfn) || hasSingleOwner(pfn) ? null : Rejection.SHARED;
     }
 
     /** Whether the PMD mapping is the only reference, apart from removable swap cache references. */
-    protected boolean sole(@PfnNo int pfn) {
+    protected boolean hasSingleOwner(@PfnNo int pfn) {
         boolean cached = k.frames.cached(pfn);
         return k.frames.refcount(pfn) == 1 + (cached ? pages() : 0) && (!cached || k.release.canFreeSwap(pfn));
     }

@@ -35,7 +35,7 @@ public class Ptrace extends KernelPath {
             rejection = tagged(mm, va);
         }
         if (rejection == null) {
-            rejection = hasRoom(k.mms.pte(mm, va));
+            rejection = hasTagStorage(k.mms.pte(mm, va));
         }
         if (rejection != null) {
             return ResultCode.rejected(rejection);
@@ -45,7 +45,7 @@ public class Ptrace extends KernelPath {
     }
 
     /** Requires tag storage for the page, since ptrace reads tag memory directly. */
-    protected @Nullable Rejection hasRoom(long pte) {
+    protected @Nullable Rejection hasTagStorage(long pte) {
         boolean room = PteCodec.isZero(pte) || k.storage.hasStorage(PteCodec.pfn(pte));
         return room ? null : Rejection.NO_STORAGE;
     }

@@ -15,7 +15,7 @@ public class Readahead extends KernelPath {
     public long readahead(@SlotNo int slot, @PfnNo int pfn) {
         Rejection rejection = unreadable(slot);
         if (rejection == null) {
-            rejection = k.guards.allocates(pfn, /* tagged= */ false);
+            rejection = k.guards.canAllocate(pfn, /* tagged= */ false);
         }
         if (rejection != null) {
             return ResultCode.rejected(rejection);
@@ -35,6 +35,6 @@ public class Readahead extends KernelPath {
     }
 
     protected @Nullable Rejection unreadable(@SlotNo int slot) {
-        return k.guards.reads(slot);
+        return k.guards.canReadSlot(slot);
     }
 }

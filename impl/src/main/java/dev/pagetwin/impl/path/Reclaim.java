@@ -166,7 +166,7 @@ public class Reclaim extends KernelPath {
         @PfnNo int pfn = PteCodec.pfn(pte);
         rejection = isolated(pfn);
         if (rejection == null) {
-            rejection = notLocked(mm, va);
+            rejection = notMlocked(mm, va);
         }
         if (rejection != null) {
             return rejection;
@@ -176,8 +176,8 @@ public class Reclaim extends KernelPath {
     }
 
     /** Requires a VMA without {@code VM_LOCKED}. */
-    protected @Nullable Rejection notLocked(int mm, @VpnNo int va) {
-        return k.guards.notLocked(mm, va, 1);
+    protected @Nullable Rejection notMlocked(int mm, @VpnNo int va) {
+        return k.guards.notMlocked(mm, va, 1);
     }
 
     /** Undoes {@code swap_duplicate} after saving tags failed. */
@@ -220,7 +220,7 @@ public class Reclaim extends KernelPath {
 
     /** The body of {@link #writeback}. At most {@code buffers} tag buffer allocations succeed. */
     long write(@PfnNo int pfn, int buffers) {
-        if (unwanted(pfn)) {
+        if (hasNoSwapEntries(pfn)) {
             k.frames.setLock(pfn, FolioLock.NONE);
             k.release.freeSwap(pfn);
             k.release.put(pfn);
@@ -270,7 +270,7 @@ public class Reclaim extends KernelPath {
         if (!k.frames.dirty(pfn)) {
             return Rejection.CLEAN;
         }
-        boolean saves = !k.arch.savesAtUnmap() && anyTagged(pfn) && !unwanted(pfn);
+        boolean saves = !k.arch.savesAtUnmap() && anyTagged(pfn) && !hasNoSwapEntries(pfn);
         return tagallocFails && !saves ? Rejection.CANNOT_FAIL : null;
     }
 
@@ -284,7 +284,7 @@ public class Reclaim extends KernelPath {
     }
 
     /** Whether no swap entry refers to a slot of the folio any more. */
-    protected boolean unwanted(@PfnNo int pfn) {
+    protected boolean hasNoSwapEntries(@PfnNo int pfn) {
         return k.frames.cached(pfn) && !k.release.swapped(pfn);
     }
 
@@ -324,7 +324,7 @@ public class Reclaim extends KernelPath {
         if (needsWriteback(pfn)) {
             return ResultCode.rejected(Rejection.DIRTY);
         }
-        if (held(pfn, busy)) {
+        if (hasExtraReference(pfn, busy)) {
             k.release.unlock(pfn);
             return ResultCode.failed(Errno.EBUSY);
         }
@@ -337,7 +337,7 @@ public class Reclaim extends KernelPath {
     }
 
     /** Whether the page has references other than the swap cache and the isolation. */
-    protected boolean held(@PfnNo int pfn, boolean busy) {
+    protected boolean hasExtraReference(@PfnNo int pfn, boolean busy) {
         return busy || !k.frames.cached(pfn) || k.frames.refcount(pfn) != 1 + k.frames.pages(pfn);
     }
 

@@ -55,7 +55,7 @@ public class Release extends KernelPath {
 
     /** {@code swap_free}: decrements the swap count. Frees the slot at zero, unless it has {@code SWAP_HAS_CACHE}. */
     public void swapFree(@SlotNo int slot) {
-        if (k.swap.unduplicate(slot)) {
+        if (k.swap.decrementCount(slot)) {
             freeIfUnused(slot);
         }
     }

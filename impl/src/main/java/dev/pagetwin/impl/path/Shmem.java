@@ -45,7 +45,7 @@ public class Shmem extends KernelPath {
      * with ENOMEM.
      */
     public long add(int off, @PfnNo int pfn) {
-        Rejection rejection = k.cache.hole(off) ? k.guards.allocates(pfn, /* tagged= */ false) : Rejection.POPULATED;
+        Rejection rejection = k.cache.hole(off) ? k.guards.canAllocate(pfn, /* tagged= */ false) : Rejection.POPULATED;
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
@@ -144,7 +144,7 @@ public class Shmem extends KernelPath {
         k.calls.end(mm);
         boolean unchanged = unchanged(off, slot, pfn);
         if (unchanged) {
-            moveIn(off, slot, pfn);
+            moveToPageCache(off, slot, pfn);
         }
         k.release.put(pfn);
         return unchanged ? ResultCode.OK : ResultCode.failed(Errno.EAGAIN);
@@ -176,7 +176,7 @@ public class Shmem extends KernelPath {
     }
 
     /** Restores the tags, moves the page to the page cache, then frees the slot. */
-    protected void moveIn(int off, @SlotNo int slot, @PfnNo int pfn) {
+    protected void moveToPageCache(int off, @SlotNo int slot, @PfnNo int pfn) {
         restore(off, slot, pfn);
         addToPageCache(off, pfn);
         k.release.swapFree(slot);
@@ -219,6 +219,6 @@ public class Shmem extends KernelPath {
     }
 
     protected void unuseEntry(int off, @SlotNo int slot, @PfnNo int pfn) {
-        moveIn(off, slot, pfn);
+        moveToPageCache(off, slot, pfn);
     }
 }

@@ -14,7 +14,7 @@ public class Smmu extends KernelPath {
 
     /** A device read, including any access flag fault. Fails with EAGAIN if the fault would repeat. */
     public long touch(int mm, @VpnNo int va) {
-        Rejection rejection = k.guards.accesses(mm, va, /* write= */ false);
+        Rejection rejection = k.guards.canAccess(mm, va, /* write= */ false);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
@@ -26,7 +26,7 @@ public class Smmu extends KernelPath {
 
     /** A device write, including any access or dirty flag fault. Fails with EAGAIN if the fault would repeat. */
     public long store(int mm, @VpnNo int va, int data) {
-        Rejection rejection = k.guards.accesses(mm, va, /* write= */ true);
+        Rejection rejection = k.guards.canAccess(mm, va, /* write= */ true);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }

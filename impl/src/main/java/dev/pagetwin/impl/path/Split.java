@@ -27,7 +27,7 @@ public class Split extends KernelPath {
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
-        if (held(pfn, busy)) {
+        if (hasExtraReference(pfn, busy)) {
             return ResultCode.failed(Errno.EAGAIN);
         }
         for (int order = uneven ? k.frames.order(pfn) - 1 : into; order >= into; order--) {
@@ -76,7 +76,7 @@ public class Split extends KernelPath {
     }
 
     /** {@code page_ref_freeze}: whether the folio has references other than the swap cache and the isolation. */
-    protected boolean held(@PfnNo int pfn, boolean busy) {
+    protected boolean hasExtraReference(@PfnNo int pfn, boolean busy) {
         return busy || k.frames.refcount(pfn) != 1 + (k.frames.cached(pfn) ? k.frames.pages(pfn) : 0);
     }
 

@@ -12,7 +12,7 @@ public class Stg extends KernelPath {
     }
 
     public long stg(int mm, @VpnNo int va, int granule, int tag) {
-        Rejection rejection = k.guards.accessesTags(mm, va, /* write= */ true);
+        Rejection rejection = k.guards.canAccessTags(mm, va, /* write= */ true);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }

@@ -53,7 +53,7 @@ public class Storage extends KernelPath {
             return ResultCode.rejected(rejection);
         }
         long target = mprotect.changed(k.mms.pte(mm, va), k.mms.vma(mm, va));
-        if (!hasRoom(PteCodec.pfn(target))) {
+        if (!hasTagStorage(PteCodec.pfn(target))) {
             return ResultCode.rejected(Rejection.NO_STORAGE);
         }
         if (k.mapping.waitsForTags(target)) {
@@ -63,7 +63,7 @@ public class Storage extends KernelPath {
         return ResultCode.OK;
     }
 
-    protected boolean hasRoom(@PfnNo int pfn) {
+    protected boolean hasTagStorage(@PfnNo int pfn) {
         return k.storage.hasStorage(pfn);
     }
 
@@ -198,14 +198,14 @@ public class Storage extends KernelPath {
      * isolation fails, or EFAULT (a signal) if pinned.
      */
     private long isolateForMigration(@PfnNo int pfn) {
-        if (holds(pfn)) {
+        if (isPinned(pfn)) {
             return ResultCode.failed(Errno.EFAULT);
         }
         return ResultCode.failed(ResultCode.isRejected(migrate.isolate(pfn)) ? Errno.EAGAIN : Errno.EBUSY);
     }
 
     /** Whether the folio is pinned. */
-    protected boolean holds(@PfnNo int pfn) {
+    protected boolean isPinned(@PfnNo int pfn) {
         return k.frames.pincount(pfn) > 0;
     }
 
@@ -225,6 +225,6 @@ public class Storage extends KernelPath {
 
     /** {@code pin_user_pages} without {@code FOLL_LONGTERM}. */
     public long pin(int mm, @VpnNo int va, boolean write) {
-        return pin.pinShortly(mm, va, write);
+        return pin.pinShortTerm(mm, va, write);
     }
 }

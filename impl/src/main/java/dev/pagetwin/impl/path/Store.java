@@ -12,7 +12,7 @@ public class Store extends KernelPath {
     }
 
     public long store(int mm, @VpnNo int va, int data) {
-        Rejection rejection = k.guards.accesses(mm, va, /* write= */ true);
+        Rejection rejection = k.guards.canAccess(mm, va, /* write= */ true);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }

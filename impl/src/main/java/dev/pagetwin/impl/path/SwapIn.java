@@ -86,25 +86,25 @@ public class SwapIn extends KernelPath {
 
     /** Requires a swap-in fault in progress that has no page yet. */
     @Nullable
-    Rejection reads(int mm) {
+    Rejection needsPage(int mm) {
         Rejection rejection = k.guards.inCall(mm, CallKind.SWAPPING_IN);
         return rejection == null && k.calls.page(mm) != Ids.NO_PFN ? Rejection.CACHED : rejection;
     }
 
     private @Nullable Rejection readGuard(int mm, @PfnNo int pfn, boolean bypass) {
-        Rejection rejection = reads(mm);
+        Rejection rejection = needsPage(mm);
         if (rejection != null) {
             return rejection;
         }
         @SlotNo int slot = k.calls.slot(mm);
-        rejection = k.guards.reads(slot);
+        rejection = k.guards.canReadSlot(slot);
         if (rejection != null) {
             return rejection;
         }
         if (bypass && (!bypassesSwapCache(slot) || shared(mm))) {
             return Rejection.NO_BYPASS;
         }
-        return k.guards.allocates(pfn, tagged(mm));
+        return k.guards.canAllocate(pfn, tagged(mm));
     }
 
     /** {@code SWP_SYNCHRONOUS_IO}, and {@code __swap_count} is 1. */
@@ -116,7 +116,7 @@ public class SwapIn extends KernelPath {
 
     /** Requires a swap-in fault in a private VMA that holds an unlocked page. */
     @Nullable
-    Rejection maps(int mm) {
+    Rejection canMap(int mm) {
         Rejection rejection = k.guards.inCall(mm, CallKind.SWAPPING_IN);
         if (rejection != null) {
             return rejection;
@@ -141,7 +141,7 @@ public class SwapIn extends KernelPath {
 
     /** @param writable whether an exclusive page gets a writable PTE */
     long map(int mm, boolean writable) {
-        Rejection rejection = maps(mm);
+        Rejection rejection = canMap(mm);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
@@ -230,11 +230,11 @@ public class SwapIn extends KernelPath {
 
     /** Ends the fault for a retry, after another thread read or freed the slot. */
     public long retry(int mm) {
-        Rejection rejection = reads(mm);
+        Rejection rejection = needsPage(mm);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
-        if (k.guards.reads(k.calls.slot(mm)) == null) {
+        if (k.guards.canReadSlot(k.calls.slot(mm)) == null) {
             return ResultCode.rejected(Rejection.SLOT_READABLE);
         }
         k.calls.end(mm);

@@ -38,7 +38,7 @@ public class SwapInFree extends KernelPath {
     }
 
     private @Nullable Rejection slotGuard(int mm) {
-        Rejection rejection = swapIn.maps(mm);
+        Rejection rejection = swapIn.canMap(mm);
         if (rejection != null) {
             return rejection;
         }

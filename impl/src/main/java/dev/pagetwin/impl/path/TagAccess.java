@@ -75,7 +75,7 @@ public final class TagAccess implements ArchEnv {
 
     @Override
     public void readTags(@PfnNo int pfn, byte[] packed) {
-        byte[] parked = storage.parked(pfn);
+        byte[] parked = storage.savedTags(pfn);
         if (parked == null) {
             frames.readTags(pfn, packed);
         } else {
@@ -86,27 +86,27 @@ public final class TagAccess implements ArchEnv {
     @Override
     public void writeTags(@PfnNo int pfn, byte[] packed) {
         staleFlags.end();
-        if (hasRoom(pfn)) {
+        if (hasTagStorage(pfn)) {
             frames.writeTags(pfn, packed);
         } else {
-            storage.park(pfn, packed);
+            storage.saveTags(pfn, packed);
         }
     }
 
     @Override
     public void zeroTags(@PfnNo int pfn) {
         staleFlags.end();
-        if (hasRoom(pfn)) {
+        if (hasTagStorage(pfn)) {
             frames.zeroTags(pfn);
         } else {
-            storage.park(pfn, new byte[geometry.tagBytes()]);
+            storage.saveTags(pfn, new byte[geometry.tagBytes()]);
         }
     }
 
     @Override
     public void copyTags(@PfnNo int to, @PfnNo int from) {
         staleFlags.end();
-        if (storage.isParked(from) || !hasRoom(to)) {
+        if (storage.isParked(from) || !hasTagStorage(to)) {
             byte[] packed = new byte[geometry.tagBytes()];
             readTags(from, packed);
             writeTags(to, packed);
@@ -123,7 +123,7 @@ public final class TagAccess implements ArchEnv {
     @Override
     public void setTagged(@PfnNo int pfn) {
         staleFlags.end();
-        if (hasRoom(pfn)) {
+        if (hasTagStorage(pfn)) {
             frames.setTagged(pfn);
         }
     }
@@ -136,7 +136,7 @@ public final class TagAccess implements ArchEnv {
     @Override
     public boolean tryTagLock(@PfnNo int pfn) {
         staleFlags.end();
-        return hasRoom(pfn) ? frames.tryTagLock(pfn) : !storage.isParked(pfn);
+        return hasTagStorage(pfn) ? frames.tryTagLock(pfn) : !storage.isParked(pfn);
     }
 
     @Override
@@ -262,7 +262,7 @@ public final class TagAccess implements ArchEnv {
     }
 
     /** Whether the page has tag storage. If not, its tags are saved by PFN until it does. */
-    private boolean hasRoom(@PfnNo int pfn) {
+    private boolean hasTagStorage(@PfnNo int pfn) {
         return storage.hasStorage(pfn);
     }
 

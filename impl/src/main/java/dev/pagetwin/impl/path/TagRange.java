@@ -14,7 +14,7 @@ public class TagRange extends KernelPath {
     }
 
     public long tagRange(int mm, @VpnNo int va, TagSpan granules, int tag) {
-        Rejection rejection = k.guards.accessesTags(mm, va, /* write= */ true);
+        Rejection rejection = k.guards.canAccessTags(mm, va, /* write= */ true);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }

@@ -42,7 +42,7 @@ public class TaggedAlloc extends KernelPath {
             return rejection;
         }
         rejection = VmaFlags.mte(k.mms.vma(mm, va))
-                ? k.guards.allocates(pfn, order, /* tagged= */ true)
+                ? k.guards.canAllocate(pfn, order, /* tagged= */ true)
                 : Rejection.NOT_TAGGED;
         if (rejection != null) {
             return rejection;

@@ -35,7 +35,7 @@ public class Unshare extends Cow {
     }
 
     @Override
-    protected void open(int mm, @VpnNo int va, long pte) {}
+    protected void makeWritable(int mm, @VpnNo int va, long pte) {}
 
     @Override
     protected boolean unshares() {

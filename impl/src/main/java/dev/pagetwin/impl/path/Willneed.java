@@ -25,9 +25,9 @@ public class Willneed extends KernelPath {
         if (slot == Ids.NO_SLOT) {
             return ResultCode.rejected(Rejection.NOT_SWAPPED);
         }
-        rejection = k.guards.reads(slot);
+        rejection = k.guards.canReadSlot(slot);
         if (rejection == null) {
-            rejection = k.guards.allocates(pfn, /* tagged= */ false);
+            rejection = k.guards.canAllocate(pfn, /* tagged= */ false);
         }
         if (rejection != null) {
             return ResultCode.rejected(rejection);

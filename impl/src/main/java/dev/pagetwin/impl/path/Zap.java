@@ -23,14 +23,14 @@ public class Zap extends KernelPath {
         }
         @VpnNo int va = k.mms.firstPopulated(mm, k.calls.va(mm), k.calls.last(mm));
         if (va != Ids.NO_VPN) {
-            zapWhole(mm, va, k.calls.reason(mm));
+            zapPteOrPmd(mm, va, k.calls.reason(mm));
         }
         finishIfDone(mm);
         return ResultCode.OK;
     }
 
     /** Zaps the PTE or the whole PMD mapping at {@code va}. */
-    public void zapWhole(int mm, @VpnNo int va, ZapReason reason) {
+    public void zapPteOrPmd(int mm, @VpnNo int va, ZapReason reason) {
         if (k.mms.leaf(mm, va)) {
             k.pmd.zap(mm, va);
         } else {

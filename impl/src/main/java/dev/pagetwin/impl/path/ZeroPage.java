@@ -67,7 +67,7 @@ public class ZeroPage extends KernelPath {
             return Rejection.NOT_PERMITTED;
         }
         boolean mte = VmaFlags.mte(k.mms.vma(mm, va));
-        return PteCodec.isZero(k.mms.pte(mm, va)) ? k.guards.allocates(pfn, mte) : Rejection.NOT_ZERO_PAGE;
+        return PteCodec.isZero(k.mms.pte(mm, va)) ? k.guards.canAllocate(pfn, mte) : Rejection.NOT_ZERO_PAGE;
     }
 
     /** {@code vma_alloc_zeroed_movable_folio}: for a tagged VMA the tags are zeroed with the data. */
@@ -103,7 +103,7 @@ public class ZeroPage extends KernelPath {
         if (k.cache.holds(pfn)) {
             return Rejection.FILE_BACKED;
         }
-        rejection = k.guards.notLocked(mm, va, 1);
+        rejection = k.guards.notMlocked(mm, va, 1);
         return rejection == null && !isUnused(pfn) ? Rejection.DIFFERENT : rejection;
     }
 

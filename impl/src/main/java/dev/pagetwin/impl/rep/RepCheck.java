@@ -130,27 +130,27 @@ public final class RepCheck {
                 }
             }
             case COPYING -> {
-                refers(k.calls.from(mm));
-                refers(k.calls.page(mm));
+                countReference(k.calls.from(mm));
+                countReference(k.calls.page(mm));
             }
-            case POKING, RESERVING, INSTALLING -> refers(k.calls.page(mm));
+            case POKING, RESERVING, INSTALLING -> countReference(k.calls.page(mm));
             case SWAPPING_IN -> {
                 @PfnNo int page = k.calls.page(mm);
                 if (page != Ids.NO_PFN) {
-                    refers(page);
+                    countReference(page);
                 }
                 int first = k.calls.bypass(mm) ? k.calls.slot(mm) - (page - k.frames.head(page)) : 0;
                 for (int i = 0; k.calls.bypass(mm) && i < k.frames.pages(page); i++) {
                     claims[first + i]++;
                 }
             }
-            case COLLAPSING -> refers(k.calls.page(mm));
+            case COLLAPSING -> countReference(k.calls.page(mm));
             case NONE, ZAPPING, PROTECTING, MOVING -> {}
         }
     }
 
     /** Counts one reference to the page's folio. */
-    private void refers(@PfnNo int pfn) {
+    private void countReference(@PfnNo int pfn) {
         references[k.frames.head(pfn)]++;
     }
 
@@ -169,7 +169,7 @@ public final class RepCheck {
             mappings[PteCodec.pfn(pte)]++;
             boolean mappingsWithoutRef = k.mms.leaf(mm, va) && k.mms.leafStart(Ids.vpn(va)) != va;
             if (!mappingsWithoutRef) {
-                refers(PteCodec.pfn(pte));
+                countReference(PteCodec.pfn(pte));
             }
         } else if (PteCodec.isSwap(pte)) {
             users[k.swap.slot(pte)]++;

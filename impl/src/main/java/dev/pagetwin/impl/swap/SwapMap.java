@@ -155,7 +155,7 @@ public final class SwapMap {
     }
 
     /** Decrements the swap count. Returns false, changing nothing, at 0. */
-    public boolean unduplicate(@SlotNo int slot) {
+    public boolean decrementCount(@SlotNo int slot) {
         if (count(slot) == 0) {
             return false;
         }
@@ -226,22 +226,22 @@ public final class SwapMap {
         return map[slot] == 1;
     }
 
-    /** Gives a free slot data and swap count 1. The caller must account for it with {@link #taken}. */
-    public void take(@SlotNo int slot, int value) {
+    /** Gives a free slot data and swap count 1. The caller must account for it with {@link #countAllocated}. */
+    public void allocateUncounted(@SlotNo int slot, int value) {
         map[slot] = 1;
         data[slot] = (byte) value;
     }
 
-    /** Accounts for {@code count} calls of {@link #take} on a swap device. */
-    public void taken(int device, int count) {
+    /** Accounts for {@code count} calls of {@link #allocateUncounted} on a swap device. */
+    public void countAllocated(int device, int count) {
         used[device] += count;
     }
 
     /**
      * Frees a slot that passes {@link #isSole}, to the swap slot cache if {@code toSlotCache}. The caller must account
-     * for it with {@link #left}.
+     * for it with {@link #countFreed}.
      */
-    public void leave(@SlotNo int slot, boolean toSlotCache) {
+    public void freeUncounted(@SlotNo int slot, boolean toSlotCache) {
         map[slot] = (byte) (toSlotCache ? HAS_CACHE : 0);
         data[slot] = 0;
         if (toSlotCache) {
@@ -249,8 +249,8 @@ public final class SwapMap {
         }
     }
 
-    /** Accounts for {@code count} calls of {@link #leave} on a swap device. */
-    public void left(int device, int count, boolean toSlotCache) {
+    /** Accounts for {@code count} calls of {@link #freeUncounted} on a swap device. */
+    public void countFreed(int device, int count, boolean toSlotCache) {
         if (toSlotCache) {
             slotCacheCounts[device] += count;
         } else {

@@ -41,7 +41,7 @@ class FrameWordTest {
             long word = word();
             boolean exposes = random.nextBoolean();
             frames.words()[PFN] = word;
-            if (FrameWord.shares(word, FrameWord.sharing(exposes))) {
+            if (FrameWord.canShare(word, FrameWord.shareMask(exposes))) {
                 assertThat(frames.large(PFN)).isFalse();
                 assertThat(!exposes || frames.tagged(PFN)).isTrue();
                 assertThat(frames.duplicate(PFN)).isTrue();
@@ -67,14 +67,14 @@ class FrameWordTest {
             boolean dirty = random.nextBoolean();
             frames.words()[PFN] = word;
             if (FrameWord.isSole(word)) {
-                assertThat(frames.alone(PFN)).isTrue();
+                assertThat(frames.isSmallAndUncached(PFN)).isTrue();
                 assertThat(frames.drop(PFN, dirty)).isTrue();
                 frames.clearTagFlags(PFN);
                 frames.release(PFN);
                 assertThat(frames.words()[PFN]).isEqualTo(FrameWord.UNUSED);
                 sole++;
             } else if (FrameWord.isShared(word)) {
-                assertThat(frames.alone(PFN)).isTrue();
+                assertThat(frames.isSmallAndUncached(PFN)).isTrue();
                 assertThat(frames.drop(PFN, dirty)).isFalse();
                 assertThat(frames.words()[PFN]).isEqualTo(FrameWord.unshared(word, dirty));
                 shared++;

@@ -127,10 +127,10 @@ final class StaleTranslation {
                 && entry.pages() == 1
                 && call.first() <= entry.page()
                 && entry.page() < call.end()
-                && defies(call);
+                && allowsRevokedAccess(call);
     }
 
-    boolean defies(MmuEvent.Revoking call) {
+    boolean allowsRevokedAccess(MmuEvent.Revoking call) {
         return held.user() && (call.reads() || held.dirty());
     }
 
@@ -147,7 +147,7 @@ final class StaleTranslation {
     }
 
     /** Whether this translation reaches one of the frames, although the page table no longer does. */
-    boolean aloneReaches(long first, long count) {
+    boolean stillReaches(long first, long count) {
         Descriptor now = store.now();
         long frames = held.table() ? 1 : store.entry().pages();
         return held.frame() < first + count && first < held.frame() + frames && (now == null || !now.mapsLike(held));

@@ -82,7 +82,7 @@ final class Tlb {
         Descriptor was = store.was();
         Descriptor now = store.now();
         checkDirtyState(store, was, now);
-        if (was != null && !standsFor(was, now)) {
+        if (was != null && !isHarmlessInTlb(was, now)) {
             staleByAsid
                     .computeIfAbsent(store.entry().asid(), unused -> new StaleTranslations())
                     .add(new StaleTranslation(store, was));
@@ -136,7 +136,7 @@ final class Tlb {
                     if (by == null && awaited.values().stream().anyMatch(other -> stale.isRevokedBy(other.call))) {
                         checks.expect(MmuRule.OWED_FLUSH_IS_AWAITED, null);
                     }
-                } else if (by != null && !change.set() && stale.contentsKept && stale.defies(by.call)) {
+                } else if (by != null && !change.set() && stale.contentsKept && stale.allowsRevokedAccess(by.call)) {
                     by.owed.add(stale);
                 }
             }
@@ -145,7 +145,7 @@ final class Tlb {
 
     private void refill(StaleTranslation stale, Stored store, Descriptor now) {
         if (!stale.isSetAgainBy(store.thread(), now)) {
-            stale.restored = stale.setAgain == null && standsFor(stale.held, now);
+            stale.restored = stale.setAgain == null && isHarmlessInTlb(stale.held, now);
         } else if (checks.exempts(Exemption.LATE_BLOCK_FLUSH)) {
             stale.setAgain = store;
         } else {
@@ -154,7 +154,7 @@ final class Tlb {
     }
 
     /** Whether it does no harm if a TLB holds one descriptor while the page table has the other. */
-    private boolean standsFor(Descriptor held, @Nullable Descriptor now) {
+    private boolean isHarmlessInTlb(Descriptor held, @Nullable Descriptor now) {
         return now != null
                 && held.mapsLike(now)
                 && (held.old().equals(now.old())
@@ -177,7 +177,7 @@ final class Tlb {
         checks.expect(MmuRule.NO_REUSE_BEFORE_FLUSH, null);
         for (StaleTranslations space : staleByAsid.values()) {
             for (StaleTranslation stale : space.reaching(frame, frames)) {
-                if (!stale.restored && stale.aloneReaches(frame, frames)) {
+                if (!stale.restored && stale.stillReaches(frame, frames)) {
                     suspect(stale.breach(MmuRule.NO_REUSE_BEFORE_FLUSH, event));
                 }
             }

@@ -29,16 +29,19 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public final class Batch {
     private Batch() {}
 
-    /** fork copies the next PTE batch. Locks: both page table locks. */
+    /**
+     * fork copies the next batch of a large folio's PTEs at once. If one of them is dirty, all of the child's are.
+     * Locks: both page table locks.
+     */
     @Operation(kernel = "copy_present_ptes", text = "fork copies a PTE batch of {mm}")
     public record Fork(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
             Rejection rejection = new dev.pagetwin.spec.op.Fork.CopyPte(mm, Alloc.OK).guard(m);
-            return rejection == null && run(m).size() < 2 ? NOT_LARGE : rejection;
+            return rejection == null && nextBatch(m).size() < 2 ? NOT_LARGE : rejection;
         }
 
-        private List<Va> run(Machine m) {
+        private List<Va> nextBatch(Machine m) {
             Va next = m.call(mm, Forking.class).next();
             Predicate<Pfn> shared = page -> !Mapping.staysExclusive(m, page);
             return PteBatch.matching(m, mm, next, Guards.last(m.bounds()), /* write= */ false, shared);
@@ -46,29 +49,31 @@ public final class Batch {
 
         @Override
         public Outcome step(Machine m) {
-            List<Va> run = run(m);
+            List<Va> batch = nextBatch(m);
             Machine out = m;
-            for (Va va : run) {
+            for (Va va : batch) {
                 out = new dev.pagetwin.spec.op.Fork.CopyPte(mm, Alloc.OK)
                         .step(out)
                         .machine();
             }
             MmId child = m.call(mm, Forking.class).child();
             return Outcome.ok(
-                    PteBatch.anyDirty(m, mm, run) ? PteBatch.withDirty(out, child, run, /* dirty= */ true) : out);
+                    PteBatch.anyDirty(m, mm, batch) ? PteBatch.withDirty(out, child, batch, /* dirty= */ true) : out);
         }
     }
 
-    /** Zaps the next PTE batch. Locks: the page table lock. */
+    /**
+     * Zaps the next batch of a large folio's PTEs at once, as {@code zap} would one by one. Locks: the page table lock.
+     */
     @Operation(kernel = "zap_present_folio_ptes", text = "a PTE batch of {mm} is zapped")
     public record Zap(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
             Rejection rejection = new dev.pagetwin.spec.op.Zap(mm).guard(m);
-            return rejection == null && run(m).size() < 2 ? NOT_LARGE : rejection;
+            return rejection == null && nextBatch(m).size() < 2 ? NOT_LARGE : rejection;
         }
 
-        private List<Va> run(Machine m) {
+        private List<Va> nextBatch(Machine m) {
             Zapping call = m.call(mm, Zapping.class);
             Va first = m.mm(mm).firstPopulated(call.first(), call.last());
             return PteBatch.matching(m, mm, first, call.last(), /* write= */ false, page -> true);
@@ -76,27 +81,30 @@ public final class Batch {
 
         @Override
         public Outcome step(Machine m) {
-            return PteBatch.each(m, mm, run(m), new dev.pagetwin.spec.op.Zap(mm));
+            return PteBatch.applyToEach(m, mm, nextBatch(m), new dev.pagetwin.spec.op.Zap(mm));
         }
     }
 
-    /** mremap moves the next PTE batch. Locks: both page table locks. */
+    /**
+     * mremap moves the next batch of a large folio's PTEs at once. If one of them is young or dirty, all become so.
+     * Locks: both page table locks.
+     */
     @Operation(kernel = "move_ptes", text = "mremap moves a PTE batch of {mm}")
     public record Move(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
             Rejection rejection = new Mremap.MovePte(mm, Alloc.OK).guard(m);
-            return rejection == null && run(m).size() < 2 ? NOT_LARGE : rejection;
+            return rejection == null && nextBatch(m).size() < 2 ? NOT_LARGE : rejection;
         }
 
-        private List<Va> run(Machine m) {
+        private List<Va> nextBatch(Machine m) {
             Moving call = m.call(mm, Moving.class);
             return PteBatch.matching(m, mm, call.next(), call.lastMoved(), /* write= */ true, page -> true);
         }
 
         @Override
         public Outcome step(Machine m) {
-            return PteBatch.each(m, mm, run(m), new Mremap.MovePte(mm, Alloc.OK));
+            return PteBatch.applyToEach(m, mm, nextBatch(m), new Mremap.MovePte(mm, Alloc.OK));
         }
     }
 
@@ -109,19 +117,19 @@ public final class Batch {
         @Override
         public @Nullable Rejection guard(Machine m) {
             Rejection rejection = new Mprotect.ChangePte(mm).guard(m);
-            return rejection == null && run(m).size() < 2 ? NOT_LARGE : rejection;
+            return rejection == null && nextBatch(m).size() < 2 ? NOT_LARGE : rejection;
         }
 
-        private List<Va> run(Machine m) {
+        private List<Va> nextBatch(Machine m) {
             Protecting call = m.call(mm, Protecting.class);
-            Pte.Present target = Mprotect.target(m, mm, call.next());
-            Predicate<Pfn> ready = page -> target == null || !TagStorageUse.initTags(m, target.withPage(page));
+            Pte.Present target = Mprotect.newPte(m, mm, call.next());
+            Predicate<Pfn> ready = page -> target == null || !TagStorageUse.needsTagInit(m, target.withPage(page));
             return PteBatch.matching(m, mm, call.next(), call.last(), /* write= */ true, ready);
         }
 
         @Override
         public Outcome step(Machine m) {
-            return PteBatch.each(m, mm, run(m), new Mprotect.ChangePte(mm));
+            return PteBatch.applyToEach(m, mm, nextBatch(m), new Mprotect.ChangePte(mm));
         }
     }
 
@@ -136,37 +144,37 @@ public final class Batch {
         public @Nullable Rejection guard(Machine m) {
             Rejection rejection = Guards.canBeginPrivateFault(m, mm, va);
             if (rejection == null) {
-                rejection = Guards.notLocked(m, mm, va, 1);
+                rejection = Guards.notMlocked(m, mm, va, 1);
             }
             if (rejection != null) {
                 return rejection;
             }
-            return PteBatch.whole(m, mm, va, /* write= */ false).isEmpty() ? NOT_LARGE : null;
+            return PteBatch.wholeFolio(m, mm, va, /* write= */ false).isEmpty() ? NOT_LARGE : null;
         }
 
         @Override
         public Outcome step(Machine m) {
-            List<Va> run = PteBatch.whole(m, mm, va, /* write= */ false);
+            List<Va> batch = PteBatch.wholeFolio(m, mm, va, /* write= */ false);
             Pfn page = m.mm(mm).presentAt(va).page();
-            Machine out = passes(m, page) ? marked(m, run, page) : m;
-            for (Va address : run) {
+            Machine out = canBecomeLazyFree(m, page) ? markLazyFree(m, batch, page) : m;
+            for (Va address : batch) {
                 out = out.withGhost(mm, address, Content::lazilyFreed);
             }
             return Outcome.ok(out);
         }
 
-        private static boolean passes(Machine m, Pfn page) {
+        private static boolean canBecomeLazyFree(Machine m, Pfn page) {
             Folio folio = m.folio(page);
             boolean held = folio.cached() && (folio.locked() || !Release.canFreeSwap(m, page));
             boolean once = Folios.mappings(m, page) + m.mappingsWithoutRef(page) == folio.pages();
             return once && !held && !(folio.dirty() && folio.locked());
         }
 
-        private Machine marked(Machine m, List<Va> run, Pfn page) {
-            Machine out = Release.uncache(m, page);
+        private Machine markLazyFree(Machine m, List<Va> batch, Pfn page) {
+            Machine out = Release.deleteFromSwapCache(m, page);
             Folio folio = out.folio(page).withDirty(false).withLazyFree(true);
-            return Age.aged(
-                    PteBatch.withDirty(out.withFolio(m.head(page), folio), mm, run, /* dirty= */ false), mm, page);
+            return Age.markFolioOld(
+                    PteBatch.withDirty(out.withFolio(m.head(page), folio), mm, batch, /* dirty= */ false), mm, page);
         }
     }
 
@@ -182,29 +190,29 @@ public final class Batch {
     public record Discard(MmId mm, Va va, boolean busy) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection rejection = LazyFree.discards(m, mm, va);
+            Rejection rejection = LazyFree.canDiscard(m, mm, va);
             if (rejection != null) {
                 return rejection;
             }
-            return PteBatch.whole(m, mm, va, /* write= */ true).isEmpty() ? NOT_LARGE : null;
+            return PteBatch.wholeFolio(m, mm, va, /* write= */ true).isEmpty() ? NOT_LARGE : null;
         }
 
         @Override
         public Outcome step(Machine m) {
-            List<Va> run = PteBatch.whole(m, mm, va, /* write= */ true);
+            List<Va> batch = PteBatch.wholeFolio(m, mm, va, /* write= */ true);
             Pfn page = m.mm(mm).presentAt(va).page();
-            boolean dirty = m.folio(page).dirty() || PteBatch.anyDirty(m, mm, run);
+            boolean dirty = m.folio(page).dirty() || PteBatch.anyDirty(m, mm, batch);
             if (busy || dirty || m.references(page) > Folios.mappings(m, page)) {
                 Folio kept = m.folio(page).withDirty(dirty).withLazyFree(false);
                 return Outcome.failed(Errno.EBUSY, m.withFolio(m.head(page), kept));
             }
             Machine out = PmdMappings.split(m, mm, va);
-            for (Va address : run) {
+            for (Va address : batch) {
                 Pfn unmapped = m.mm(mm).presentAt(address).page();
                 ZapReason reason = m.mm(mm).vmas().has(address) ? ZapReason.DONTNEED : ZapReason.MUNMAP;
                 out = out.withMm(
                         mm,
-                        dev.pagetwin.spec.op.Zap.forget(out, out.mm(mm), address, reason)
+                        dev.pagetwin.spec.op.Zap.resetExpectedContent(out, out.mm(mm), address, reason)
                                 .withoutPte(address));
                 if (out.mappings(unmapped) == 0) {
                     out = out.withExclusive(unmapped, false);

@@ -21,10 +21,10 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * khugepaged starts to collapse an aligned range into a large folio: it detaches the page
- * table and locks the pages. PTEs may be none or map the zero page, but not be swap or migration entries. Fails with
- * EBUSY on an extra reference, or with ENOMEM. Locks: {@code mmap_lock} (write), and the page table locks, until
- * install or abort; the locks of the folios.
+ * khugepaged starts to collapse an aligned range into a large folio: it detaches the page table and locks the pages.
+ * PTEs may be none or map the zero page, but not be swap or migration entries. Fails with EBUSY on an extra reference,
+ * or with ENOMEM. Locks: {@code mmap_lock} (write), and the page table locks, until install or abort; the locks of the
+ * folios.
  *
  * @param va the first page of the range
  * @param page the first frame to use, or null if no such folio can be allocated
@@ -34,7 +34,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public record Collapse(MmId mm, Va va, int order, @Nullable Pfn page, boolean busy) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {
-        Rejection rejection = Large.range(m, mm, va, order);
+        Rejection rejection = Large.alignedPrivateRange(m, mm, va, order);
         if (rejection != null) {
             return rejection;
         }
@@ -47,7 +47,7 @@ public record Collapse(MmId mm, Va va, int order, @Nullable Pfn page, boolean bu
                 return NOT_PRESENT;
             }
         }
-        if (m.mm(mm).leafOf(va) != null) {
+        if (m.mm(mm).pmdMapped(va)) {
             return PMD_MAPPED;
         }
         if (m.managed() && m.mm(mm).vmas().at(va).mte()) {
@@ -60,7 +60,7 @@ public record Collapse(MmId mm, Va va, int order, @Nullable Pfn page, boolean bu
         if (sources.stream().anyMatch(source -> m.folio(source).locked())) {
             return FOLIO_LOCKED;
         }
-        return Folios.allocates(m, page, order, /* tagged= */ false);
+        return Folios.canAllocate(m, page, order, /* tagged= */ false);
     }
 
     @Override
@@ -69,11 +69,11 @@ public record Collapse(MmId mm, Va va, int order, @Nullable Pfn page, boolean bu
             return Outcome.failed(Errno.ENOMEM, m);
         }
         List<Pfn> sources = sources(m, mm, va, order);
-        if (busy || sources.stream().anyMatch(source -> held(m, source))) {
+        if (busy || sources.stream().anyMatch(source -> hasExtraReference(m, source))) {
             return Outcome.failed(Errno.EBUSY, m);
         }
         Machine out = m.withFolio(page, Folio.of(order));
-        return Outcome.ok(locked(out, sources, FolioLock.COLLAPSE)
+        return Outcome.ok(setLocks(out, sources, FolioLock.COLLAPSE)
                 .withCall(mm, new Collapsing(va, order, page, /* copied= */ false)));
     }
 
@@ -90,12 +90,12 @@ public record Collapse(MmId mm, Va va, int order, @Nullable Pfn page, boolean bu
     }
 
     /** Whether the page has references besides mappings and the swap cache ({@code is_refcount_suitable}). */
-    private static boolean held(Machine m, Pfn page) {
+    private static boolean hasExtraReference(Machine m, Pfn page) {
         int cache = m.folio(page).cached() ? m.folio(page).pages() : 0;
         return m.references(page) > Folios.mappings(m, page) + cache;
     }
 
-    private static Machine locked(Machine m, List<Pfn> pages, FolioLock lock) {
+    private static Machine setLocks(Machine m, List<Pfn> pages, FolioLock lock) {
         Machine out = m;
         for (Pfn page : pages) {
             out = out.withFolio(page, out.folio(page).withLock(lock));
@@ -115,8 +115,7 @@ public record Collapse(MmId mm, Va va, int order, @Nullable Pfn page, boolean bu
     }
 
     /**
-     * Copies each page with its tags. Holes are zeroed, and stay untagged until
-     * mapped.
+     * khugepaged copies each page with its tags into the new folio. Holes are zeroed, and stay untagged until mapped.
      */
     @Operation(kernel = "__collapse_huge_page_copy", ends = CALL, text = "khugepaged copies the pages")
     public record Copy(MmId mm) implements Op {
@@ -162,19 +161,19 @@ public record Collapse(MmId mm, Va va, int order, @Nullable Pfn page, boolean bu
             Collapsing call = m.call(mm, Collapsing.class);
             Vma vma = m.mm(mm).vmas().at(call.va());
             List<Pfn> sources = sources(m, mm, call.va(), call.order());
-            Machine out = locked(m.withCall(mm, null), sources, FolioLock.NONE);
+            Machine out = setLocks(m.withCall(mm, null), sources, FolioLock.NONE);
             for (int i = 0; i < 1 << call.order(); i++) {
                 Va va = call.va().plus(i);
                 Pte.Present entry = m.mm(mm).present(va);
                 if (entry != null && entry.dirty()) {
                     out = out.withFolio(entry.page(), out.folio(entry.page()).withDirty(true));
                 }
-                out = Mapping.setNew(
+                out = Mapping.mapNewPage(
                         out, mm, va, new Pte.Present(call.to().plus(i), vma.prot(), vma.mte(), /* dirty= */ true));
             }
             for (Pfn source : sources) {
                 if (!out.free(source)) {
-                    out = Release.unmapped(out, source);
+                    out = Release.putAfterUnmap(out, source);
                 }
             }
             return Outcome.ok(out);
@@ -193,7 +192,7 @@ public record Collapse(MmId mm, Va va, int order, @Nullable Pfn page, boolean bu
         public Outcome step(Machine m) {
             Collapsing call = m.call(mm, Collapsing.class);
             List<Pfn> sources = sources(m, mm, call.va(), call.order());
-            Machine out = locked(m.withCall(mm, null), sources, FolioLock.NONE);
+            Machine out = setLocks(m.withCall(mm, null), sources, FolioLock.NONE);
             return Outcome.ok(Release.put(out, call.to()));
         }
     }

@@ -23,79 +23,28 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public final class Cow {
     private Cow() {}
 
-    /** Preconditions of a write fault on a present PTE. */
-    static @Nullable Rejection guard(Machine m, MmId mm, Va va) {
-        Rejection rejection = Guards.canBeginFault(m, mm, va);
-        if (rejection != null) {
-            return rejection;
-        }
-        if (!m.mm(mm).vmas().at(va).prot().writable()) {
-            return NOT_PERMITTED;
-        }
-        Pte.Present entry = m.mm(mm).present(va);
-        if (entry == null) {
-            return NOT_PRESENT;
-        }
-        if (m.mm(mm).leafOf(va) != null) {
-            return PMD_MAPPED;
-        }
-        return entry.prot() == Prot.RO ? null : NOT_ACCESSIBLE;
-    }
-
     /**
-     * Whether the reference count proves a single owner ({@code wp_can_reuse_anon_folio}): one mapping, plus at most a
-     * swap cache reference that can be dropped. Never true for KSM pages; for large folios see {@link LargeReuse}.
-     */
-    static boolean sole(Machine m, Pfn page) {
-        int cache = m.folio(page).cached() ? 1 : 0;
-        boolean alone = !m.folio(page).large() && !m.folio(page).ksm() && m.references(page) == 1 + cache;
-        return alone && (cache == 0 || Release.canFreeSwap(m, page));
-    }
-
-    /** A page that is proven to have one owner is taken out of the swap cache, and is exclusive from now on. */
-    static Machine madeExclusive(Machine m, Pfn page) {
-        return Release.uncache(m, page).withExclusive(page, true);
-    }
-
-    /** Rejects the copy if the page provably has one owner and no transient reference. */
-    static @Nullable Rejection copyGuard(Machine m, Pfn from, @Nullable Pfn to, boolean busy, Vma vma) {
-        return !busy && sole(m, from) ? EXCLUSIVE : Guards.allocates(m, to, vma.mte());
-    }
-
-    /** Copies the data, and the tags if valid, to a new page that the fault holds. */
-    static Outcome copied(Machine m, MmId mm, Va va, @Nullable Pfn to, boolean unshare) {
-        if (to == null) {
-            return Outcome.failed(Errno.ENOMEM, m);
-        }
-        Pfn from = m.mm(mm).presentAt(va).page();
-        return Outcome.ok(
-                TagStorageUse.allocated(m, to, Folio.NEW, m.mm(mm).vmas().at(va).mte())
-                        .withPage(to, Folios.copy(m.page(from)))
-                        .withCall(mm, new Copying(va, from, to, unshare)));
-    }
-
-    /**
-     * A write fault reuses the page. An exclusive page is always reused and stays in the swap
-     * cache. Any other page needs a reference count that proves a single owner, and becomes exclusive. Locks:
-     * {@code mmap_lock} (read); page table lock; for a page that is not exclusive also the folio lock.
+     * A write fault reuses the page. An exclusive page is always reused and stays in the swap cache. Any other page
+     * needs a reference count that proves a single owner, and becomes exclusive. Locks: {@code mmap_lock} (read); page
+     * table lock; for a page that is not exclusive also the folio lock.
      */
     @Operation(kernel = "wp_page_reuse", text = "{mm} reuses its page at {va}")
     public record Reuse(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection rejection = Cow.guard(m, mm, va);
+            Rejection rejection = Cow.canBeginWriteFault(m, mm, va);
             if (rejection != null) {
                 return rejection;
             }
             Pfn page = m.mm(mm).presentAt(va).page();
-            return m.page(page).exclusive() || sole(m, page) ? null : SHARED;
+            return m.page(page).exclusive() || hasSingleOwner(m, page) ? null : SHARED;
         }
 
         @Override
         public Outcome step(Machine m) {
             Pte.Present entry = m.mm(mm).presentAt(va);
-            Machine out = m.page(entry.page()).exclusive() ? m : madeExclusive(m, entry.page());
-            return Outcome.ok(Age.written(out.withPte(mm, va, entry.withProt(Prot.RW)), mm, va));
+            Machine out = m.page(entry.page()).exclusive() ? m : makeExclusive(m, entry.page());
+            return Outcome.ok(Age.markYoungAndDirty(out.withPte(mm, va, entry.withProt(Prot.RW)), mm, va));
         }
     }
 
@@ -111,7 +60,7 @@ public final class Cow {
     public record Copy(MmId mm, Va va, @Nullable Pfn page, boolean busy) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection rejection = Cow.guard(m, mm, va);
+            Rejection rejection = Cow.canBeginWriteFault(m, mm, va);
             if (rejection != null) {
                 return rejection;
             }
@@ -122,7 +71,7 @@ public final class Cow {
 
         @Override
         public Outcome step(Machine m) {
-            return copied(m, mm, va, page, /* unshare= */ false);
+            return copyPage(m, mm, va, page, /* unshare= */ false);
         }
     }
 
@@ -153,8 +102,59 @@ public final class Cow {
             Folio from = m.folio(call.from());
             out = out.withFolio(call.from(), from.withDirty(from.dirty() || entry.dirty()));
             Pte.Present copy = new Pte.Present(call.to(), prot, vma.mte(), !call.unshare());
-            out = Mapping.setNew(out, mm, call.va(), copy);
-            return Outcome.ok(Release.unmapped(out, call.from()));
+            out = Mapping.mapNewPage(out, mm, call.va(), copy);
+            return Outcome.ok(Release.putAfterUnmap(out, call.from()));
         }
+    }
+
+    /** Preconditions of a write fault on a present PTE. */
+    static @Nullable Rejection canBeginWriteFault(Machine m, MmId mm, Va va) {
+        Rejection rejection = Guards.canBeginFault(m, mm, va);
+        if (rejection != null) {
+            return rejection;
+        }
+        if (!m.mm(mm).vmas().at(va).prot().writable()) {
+            return NOT_PERMITTED;
+        }
+        Pte.Present entry = m.mm(mm).present(va);
+        if (entry == null) {
+            return NOT_PRESENT;
+        }
+        if (m.mm(mm).pmdMapped(va)) {
+            return PMD_MAPPED;
+        }
+        return entry.prot() == Prot.RO ? null : NOT_ACCESSIBLE;
+    }
+
+    /**
+     * Whether the reference count proves a single owner ({@code wp_can_reuse_anon_folio}): one mapping, plus at most a
+     * swap cache reference that can be dropped. Never true for KSM pages; for large folios see {@link LargeReuse}.
+     */
+    static boolean hasSingleOwner(Machine m, Pfn page) {
+        int cache = m.folio(page).cached() ? 1 : 0;
+        boolean alone = !m.folio(page).large() && !m.folio(page).ksm() && m.references(page) == 1 + cache;
+        return alone && (cache == 0 || Release.canFreeSwap(m, page));
+    }
+
+    /** A page that is proven to have one owner is taken out of the swap cache, and is exclusive from now on. */
+    static Machine makeExclusive(Machine m, Pfn page) {
+        return Release.deleteFromSwapCache(m, page).withExclusive(page, true);
+    }
+
+    /** Rejects the copy if the page provably has one owner and no transient reference. */
+    static @Nullable Rejection copyGuard(Machine m, Pfn from, @Nullable Pfn to, boolean busy, Vma vma) {
+        return !busy && hasSingleOwner(m, from) ? EXCLUSIVE : Guards.canAllocate(m, to, vma.mte());
+    }
+
+    /** Copies the data, and the tags if valid, to a new page that the fault holds. */
+    static Outcome copyPage(Machine m, MmId mm, Va va, @Nullable Pfn to, boolean unshare) {
+        if (to == null) {
+            return Outcome.failed(Errno.ENOMEM, m);
+        }
+        Pfn from = m.mm(mm).presentAt(va).page();
+        return Outcome.ok(TagStorageUse.allocateFolio(
+                        m, to, Folio.NEW, m.mm(mm).vmas().at(va).mte())
+                .withPage(to, Folios.copy(m.page(from)))
+                .withCall(mm, new Copying(va, from, to, unshare)));
     }
 }

@@ -13,8 +13,7 @@ import dev.pagetwin.spec.state.Va;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The process ends; {@code zap} then clears it PTE by PTE, and the last one removes the address
- * space.
+ * The process exits. {@code zap} then clears its PTEs one by one, and the last {@code zap} removes the address space.
  */
 @Operation(kernel = "exit_mmap", by = PROGRAM, ends = MEMORY, text = "{mm} exits")
 public record Exit(MmId mm) implements Op {

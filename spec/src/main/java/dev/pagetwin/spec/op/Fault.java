@@ -17,8 +17,8 @@ import dev.pagetwin.spec.state.Vma;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * An anonymous fault: maps a zeroed, exclusive page, with zero tags in a tagged VMA. Locks:
- * {@code mmap_lock} (read), and the page table lock.
+ * An anonymous fault: maps a zeroed, exclusive page, with zero tags in a tagged VMA. Locks: {@code mmap_lock} (read),
+ * and the page table lock.
  *
  * @param write whether the access is a write; a read maps the page read-only
  * @param page the frame to use, or null if none can be allocated
@@ -38,7 +38,7 @@ public record Fault(MmId mm, Va va, boolean write, @Nullable Pfn page) implement
         if (m.mm(mm).ptes().has(va)) {
             return POPULATED;
         }
-        return Guards.allocates(m, page, m.mm(mm).vmas().at(va).mte());
+        return Guards.canAllocate(m, page, m.mm(mm).vmas().at(va).mte());
     }
 
     @Override
@@ -52,7 +52,7 @@ public record Fault(MmId mm, Va va, boolean write, @Nullable Pfn page) implement
     /** A new page with zero data, and with zero tags in a tagged VMA. */
     static Machine mapZeroed(Machine m, MmId mm, Va va, Pfn page, boolean write) {
         Vma vma = m.mm(mm).vmas().at(va);
-        Machine out = TagStorageUse.allocated(m, page, Folio.NEW, vma.mte());
+        Machine out = TagStorageUse.allocateFolio(m, page, Folio.NEW, vma.mte());
         Pte.Present entry = new Pte.Present(page, write ? Prot.RW : Prot.RO, vma.mte(), write);
         return zeroed(out, page, vma.mte()).withPte(mm, va, TagStorageUse.withStorageCheck(out, entry));
     }

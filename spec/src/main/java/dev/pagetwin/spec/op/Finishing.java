@@ -83,7 +83,7 @@ public final class Finishing {
 
     private static boolean isOutOfMemory(Machine m) {
         for (Pfn page : m.bounds().pfns()) {
-            if (Guards.allocates(m, page, /* tagged= */ true) == null) {
+            if (Guards.canAllocate(m, page, /* tagged= */ true) == null) {
                 return false;
             }
         }

@@ -12,8 +12,8 @@ import dev.pagetwin.spec.state.SlotId;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A slot leaves the swap slot cache and is free ({@code swapcache_free_entries}, {@code swap_range_free}); its saved
- * tags are invalidated first. Locks: swap device lock.
+ * A slot leaves the per-CPU swap slot cache. Its saved tags are freed, and it can be allocated again
+ * ({@code swap_range_free}). Locks: swap device lock.
  */
 @Operation(kernel = "swapcache_free_entries", ends = WORK, text = "{slot} is free")
 public record FlushSlot(SlotId slot) implements Op {

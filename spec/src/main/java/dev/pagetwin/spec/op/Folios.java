@@ -31,12 +31,12 @@ final class Folios {
     }
 
     /** How many migration entries refer to a page of the folio. */
-    static int migrations(Machine m, Pfn page) {
+    static int migrationEntries(Machine m, Pfn page) {
         return sum(m, page, m::migrations);
     }
 
     /** How many swap entries refer to a slot of a folio in the swap cache ({@code folio_swapped}). */
-    static int users(Machine m, Pfn page) {
+    static int swapCount(Machine m, Pfn page) {
         return sum(m, page, subpage -> m.users(slot(m, subpage)));
     }
 
@@ -58,7 +58,7 @@ final class Folios {
     }
 
     /** The expected reference count of an isolated, unmapped folio, including the swap cache's references. */
-    static int own(Folio folio) {
+    static int expectedReferences(Folio folio) {
         return 1 + (folio.cached() ? folio.pages() : 0);
     }
 
@@ -69,7 +69,7 @@ final class Folios {
      *
      * @param tagged whether the pages are for a tagged VMA, or get copied tags ({@code __GFP_TAGGED})
      */
-    static @Nullable Rejection allocates(Machine m, @Nullable Pfn page, int order, boolean tagged) {
+    static @Nullable Rejection canAllocate(Machine m, @Nullable Pfn page, int order, boolean tagged) {
         if (page == null) {
             return null;
         }
@@ -95,7 +95,7 @@ final class Folios {
     }
 
     /** Requires naturally aligned, free slots; null models a failed allocation. */
-    static @Nullable Rejection allocates(Machine m, @Nullable SlotId slot, int order) {
+    static @Nullable Rejection canAllocate(Machine m, @Nullable SlotId slot, int order) {
         if (slot == null) {
             return null;
         }
@@ -114,7 +114,7 @@ final class Folios {
     static boolean higherPriorityHasRoom(Machine m, SlotId slot, int order) {
         for (SlotId before : m.bounds().slotIds().subList(0, slot.index())) {
             boolean other = !m.bounds().swapDeviceOf(before).equals(m.bounds().swapDeviceOf(slot));
-            if (other && m.deviceStateOf(before) == SwapDeviceState.ON && allocates(m, before, order) == null) {
+            if (other && m.deviceStateOf(before) == SwapDeviceState.ON && canAllocate(m, before, order) == null) {
                 return true;
             }
         }
@@ -122,7 +122,7 @@ final class Folios {
     }
 
     /** Allocates the folio's slots and adds it to the swap cache. */
-    static Machine cached(Machine m, Pfn page, SlotId first) {
+    static Machine addToSwapCache(Machine m, Pfn page, SlotId first) {
         Machine out = m.withFolio(page, m.folio(page).withSlot(first));
         for (int i = 0; i < m.folio(page).pages(); i++) {
             out = out.withSlot(first.plus(i), new Slot(SlotState.IN_USE, m.blank()));
@@ -137,8 +137,8 @@ final class Folios {
         return (source.tagged() ? source : source.withoutTags(TagState.UNTAGGED)).withExclusive(false);
     }
 
-    /** Each page of a folio copied to a page of another one of the same size. */
-    static Machine copied(Machine m, Pfn from, Pfn to) {
+    /** Copies each page of a folio to another folio of the same size. */
+    static Machine copyPages(Machine m, Pfn from, Pfn to) {
         Machine out = m;
         int i = 0;
         for (Pfn page : m.pagesOf(from)) {
@@ -148,12 +148,12 @@ final class Folios {
     }
 
     /** Removes the folio from the swap cache and frees it; its slots now hold the data. */
-    static Machine removed(Machine m, Pfn page) {
+    static Machine removeFromSwapCache(Machine m, Pfn page) {
         return withExpectedInSlots(m.withFree(page), m, page);
     }
 
-    /** Like {@link #removed}, but the folio survives while it has references. */
-    static Machine removedUnlessReferenced(Machine m, Pfn page) {
+    /** Like {@link #removeFromSwapCache}, but the folio survives while it has references. */
+    static Machine removeFromSwapCacheAndPut(Machine m, Pfn page) {
         return Release.put(withExpectedInSlots(m.withFolio(page, m.folio(page).withSlot(null)), m, page), page);
     }
 
@@ -169,19 +169,19 @@ final class Folios {
     }
 
     /** Whether this is where the tags of the page are saved. */
-    static boolean savesAt(Machine m, SaveAt site, Pfn page) {
+    static boolean savesTagsAt(Machine m, SaveAt site, Pfn page) {
         return m.bounds().profile().save() == site && m.page(page).tagged();
     }
 
     /** Saves the page's tags to the slot, if the profile saves at this site. */
-    static Machine saved(Machine m, SaveAt site, Pfn page, SlotId slot) {
+    static Machine saveTags(Machine m, SaveAt site, Pfn page, SlotId slot) {
         Page expected = m.slot(slot).expected().withTags(m.page(page).tags());
-        return savesAt(m, site, page) ? m.withSlot(slot, m.slot(slot).withExpected(expected)) : m;
+        return savesTagsAt(m, site, page) ? m.withSlot(slot, m.slot(slot).withExpected(expected)) : m;
     }
 
     /** Whether writeback saves tags of the folio. */
-    static boolean anyToSave(Machine m, Pfn page) {
-        return m.pagesOf(page).stream().anyMatch(subpage -> savesAt(m, SaveAt.WRITEBACK, subpage))
-                && users(m, page) > 0;
+    static boolean hasTagsToSave(Machine m, Pfn page) {
+        return m.pagesOf(page).stream().anyMatch(subpage -> savesTagsAt(m, SaveAt.WRITEBACK, subpage))
+                && swapCount(m, page) > 0;
     }
 }

@@ -23,8 +23,8 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * fork copies the inheritable VMAs without {@code VM_LOCKED}; {@code fork.copy-pte} then copies the
- * PTEs one by one. Locks: {@code mmap_lock} of both (write), until the last PTE.
+ * fork copies the inheritable VMAs without {@code VM_LOCKED}; {@code fork.copy-pte} then copies the PTEs one by one.
+ * Locks: {@code mmap_lock} of both (write), until the last PTE.
  *
  * @param mm the parent
  * @param child an address space that does not exist yet
@@ -80,7 +80,7 @@ public record Fork(MmId mm, MmId child) implements Op {
     }
 
     /** Copies the parent's expected content to the child. */
-    static Machine withGhost(Machine m, MmId mm, MmId child, Va va) {
+    static Machine copyExpectedContent(Machine m, MmId mm, MmId child, Va va) {
         Content stored = m.mm(mm).ghost().at(va);
         return m.withGhost(child, va, g -> stored);
     }
@@ -95,10 +95,10 @@ public record Fork(MmId mm, MmId child) implements Op {
     }
 
     /**
-     * fork copies the next PTE and clears exclusivity. Present PTEs and migration entries are
-     * write-protected in both processes; a swap entry raises the swap count; a PTE that reclaim cleared is skipped. A
-     * PMD mapping is copied whole ({@code copy_huge_pmd}), or split first if pinned. If the swap count cannot be
-     * raised, fork fails with ENOMEM and the child is torn down. Locks: both page table locks.
+     * fork copies the next PTE and clears exclusivity. Present PTEs and migration entries are write-protected in both
+     * processes; a swap entry raises the swap count; a PTE that reclaim cleared is skipped. A PMD mapping is copied
+     * whole ({@code copy_huge_pmd}), or split first if pinned. If the swap count cannot be raised, fork fails with
+     * ENOMEM and the child is torn down. Locks: both page table locks.
      *
      * @param dup whether {@code swap_duplicate} succeeds
      */
@@ -116,7 +116,7 @@ public record Fork(MmId mm, MmId child) implements Op {
                 return CANNOT_FAIL;
             }
             Pte.Present entry = m.mm(mm).present(call.next());
-            boolean huge = m.mm(mm).leafOf(call.next()) != null;
+            boolean huge = m.mm(mm).pmdMapped(call.next());
             return !huge && entry != null && Mapping.staysExclusive(m, entry.page()) ? PINNED : null;
         }
 
@@ -137,7 +137,7 @@ public record Fork(MmId mm, MmId child) implements Op {
             Machine out = m;
             List<Va> pages = m.mm(mm).pagesAt(va);
             for (Va page : pages) {
-                out = withGhost(copied(out, call.child(), page), mm, call.child(), page);
+                out = copyExpectedContent(copyToChild(out, call.child(), page), mm, call.child(), page);
             }
             Leaf leaf = m.mm(mm).leaves().get(va);
             if (leaf != null) {
@@ -146,11 +146,11 @@ public record Fork(MmId mm, MmId child) implements Op {
             return Outcome.ok(proceed(out, mm, call.child(), va.index() + pages.size()));
         }
 
-        private Machine copied(Machine m, MmId child, Va va) {
+        private Machine copyToChild(Machine m, MmId child, Va va) {
             Pte pte = m.mm(mm).ptes().at(va);
             Pte copy = shared(pte);
             Machine out = m.withPte(mm, va, copy).withPte(child, va, copy);
-            return pte instanceof Pte.Present p ? Age.accessed(out, child, va).withExclusive(p.page(), false) : out;
+            return pte instanceof Pte.Present p ? Age.markYoung(out, child, va).withExclusive(p.page(), false) : out;
         }
     }
 }

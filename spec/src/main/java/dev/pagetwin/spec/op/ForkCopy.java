@@ -18,9 +18,9 @@ import dev.pagetwin.spec.state.Vma;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * fork copies data and tags of a possibly pinned page for the child. The parent's PTE is
- * unchanged, so COW cannot separate it from the device. On ENOMEM the child is torn down. Locks: both page table locks;
- * the frame was allocated without them.
+ * fork copies data and tags of a possibly pinned page for the child. The parent's PTE is unchanged, so COW cannot
+ * separate it from the device. On ENOMEM the child is torn down. Locks: both page table locks; the frame was allocated
+ * without them.
  *
  * @param mm the parent
  * @param page the frame to copy to, or null if none can be allocated
@@ -42,10 +42,10 @@ public record ForkCopy(MmId mm, @Nullable Pfn page) implements Op {
         if (entry == null || !Mapping.staysExclusive(m, entry.page())) {
             return NOT_PINNED;
         }
-        if (m.mm(mm).leafOf(call.next()) != null) {
+        if (m.mm(mm).pmdMapped(call.next())) {
             return PMD_MAPPED;
         }
-        return Guards.allocates(m, page, m.mm(mm).vmas().at(call.next()).mte());
+        return Guards.canAllocate(m, page, m.mm(mm).vmas().at(call.next()).mte());
     }
 
     @Override
@@ -58,8 +58,9 @@ public record ForkCopy(MmId mm, @Nullable Pfn page) implements Op {
         Page source = m.page(m.mm(mm).presentAt(va).page());
         Page copy = source.tagged() ? source : source.withoutTags(TagState.UNTAGGED);
         Vma vma = m.mm(call.child()).vmas().at(va);
-        Machine out = TagStorageUse.allocated(m, page, Folio.NEW, vma.mte()).withPage(page, copy);
-        out = Mapping.setNew(out, call.child(), va, new Pte.Present(page, vma.prot(), vma.mte(), /* dirty= */ true));
-        return Outcome.ok(Fork.proceed(Fork.withGhost(out, mm, call.child(), va), mm, call));
+        Machine out = TagStorageUse.allocateFolio(m, page, Folio.NEW, vma.mte()).withPage(page, copy);
+        out = Mapping.mapNewPage(
+                out, call.child(), va, new Pte.Present(page, vma.prot(), vma.mte(), /* dirty= */ true));
+        return Outcome.ok(Fork.proceed(Fork.copyExpectedContent(out, mm, call.child(), va), mm, call));
     }
 }

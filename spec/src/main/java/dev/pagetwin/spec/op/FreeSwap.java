@@ -9,10 +9,7 @@ import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.state.Pfn;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Removes a page with swap count zero from the swap cache and frees its slot. Locks: folio
- * lock.
- */
+/** Removes a page with swap count zero from the swap cache and frees its slot. Locks: folio lock. */
 @Operation(kernel = "folio_free_swap", ends = WORK, text = "{page} leaves the swap cache")
 public record FreeSwap(Pfn page) implements Op {
     @Override
@@ -26,6 +23,6 @@ public record FreeSwap(Pfn page) implements Op {
 
     @Override
     public Outcome step(Machine m) {
-        return Outcome.ok(Release.uncache(m, page));
+        return Outcome.ok(Release.deleteFromSwapCache(m, page));
     }
 }

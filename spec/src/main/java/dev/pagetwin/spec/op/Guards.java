@@ -76,8 +76,8 @@ final class Guards {
     }
 
     /** The frame chosen for an allocation is free; null is an allocation that fails, which needs no frame. */
-    static @Nullable Rejection allocates(Machine m, @Nullable Pfn page, boolean tagged) {
-        return Folios.allocates(m, page, 0, tagged);
+    static @Nullable Rejection canAllocate(Machine m, @Nullable Pfn page, boolean tagged) {
+        return Folios.canAllocate(m, page, 0, tagged);
     }
 
     /** A slot can be allocated, and this one is free; null is a search that finds none. */
@@ -85,12 +85,12 @@ final class Guards {
         return canAllocSlots(m, slot, 0);
     }
 
-    /** The same for each page of a folio of this order, from the slot on. */
+    /** The slots for a folio of this order are free, on the enabled device of highest priority that has room. */
     static @Nullable Rejection canAllocSlots(Machine m, @Nullable SlotId slot, int order) {
         boolean on = slot == null
                 ? m.devices().any(state -> state == SwapDeviceState.ON)
                 : m.deviceStateOf(slot) == SwapDeviceState.ON;
-        Rejection rejection = on ? Folios.allocates(m, slot, order) : Rejection.SWAP_NOT_ON;
+        Rejection rejection = on ? Folios.canAllocate(m, slot, order) : Rejection.SWAP_NOT_ON;
         if (rejection != null) {
             return rejection;
         }
@@ -123,7 +123,7 @@ final class Guards {
     }
 
     /** The PTE permits the access. */
-    static @Nullable Rejection accesses(Machine m, MmId mm, Va va, boolean write) {
+    static @Nullable Rejection canAccess(Machine m, MmId mm, Va va, boolean write) {
         if (!m.alive(mm)) {
             return Rejection.NO_SUCH_MM;
         }
@@ -141,7 +141,7 @@ final class Guards {
     /** A present PTE, not a PMD mapping, can be unmapped; the caller holds the folio lock. */
     static @Nullable Rejection canUnmapPte(Machine m, MmId mm, Va va) {
         Rejection rejection = canUnmapPteOrPmd(m, mm, va);
-        return rejection == null && m.mm(mm).leafOf(va) != null ? Rejection.PMD_MAPPED : rejection;
+        return rejection == null && m.mm(mm).pmdMapped(va) ? Rejection.PMD_MAPPED : rejection;
     }
 
     /** Like {@link #canUnmapPte}, but also accepts a PMD mapping. */
@@ -167,7 +167,7 @@ final class Guards {
     }
 
     /** No page of the range is in a {@code VM_LOCKED} VMA. */
-    static @Nullable Rejection notLocked(Machine m, MmId mm, Va va, int len) {
+    static @Nullable Rejection notMlocked(Machine m, MmId mm, Va va, int len) {
         for (int i = 0; i < len; i++) {
             Vma vma = m.mm(mm).vmas().get(va.plus(i));
             if (vma != null && vma.locked()) {

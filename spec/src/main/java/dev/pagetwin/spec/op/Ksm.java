@@ -24,28 +24,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public final class Ksm {
     private Ksm() {}
 
-    /** ksmd finds a present order-0 page at the address. */
-    private static @Nullable Rejection finds(Machine m, MmId mm, Va va) {
-        Rejection rejection = Guards.canBeginPrivateFault(m, mm, va);
-        if (rejection != null) {
-            return rejection;
-        }
-        Pte.Present entry = m.mm(mm).present(va);
-        if (entry == null) {
-            return NOT_PRESENT;
-        }
-        return m.folio(entry.page()).large() ? LARGE : null;
-    }
-
-    /** Releases the page that the PTE mapped before the merge. */
-    private static Machine replaced(Machine m, MmId mm, Va va, Machine remapped) {
-        return Release.unmapped(remapped, m.mm(mm).presentAt(va).page());
-    }
-
     /**
-     * KSM makes the PTE read-only and clean so that the page is stable for comparison. The
-     * folio becomes dirty, non-exclusive and a KSM page. Fails with EBUSY if it has references besides mappings and the
-     * swap cache, since their holder could write to it. Locks: {@code mmap_lock} (read); folio lock; page table lock.
+     * KSM makes the PTE read-only and clean so that the page is stable for comparison. The folio becomes dirty,
+     * non-exclusive and a KSM page. Fails with EBUSY if it has references besides mappings and the swap cache, since
+     * their holder could write to it. Locks: {@code mmap_lock} (read); folio lock; page table lock.
      *
      * @param busy whether another task holds a transient reference
      */
@@ -53,7 +35,7 @@ public final class Ksm {
     public record Protect(MmId mm, Va va, boolean busy) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection rejection = finds(m, mm, va);
+            Rejection rejection = canScan(m, mm, va);
             if (rejection != null) {
                 return rejection;
             }
@@ -77,8 +59,7 @@ public final class Ksm {
     }
 
     /**
-     * KSM points the PTE at an identical page. Locks: {@code mmap_lock} (read); both folio
-     * locks; page table lock.
+     * KSM points the PTE at an identical page. Locks: {@code mmap_lock} (read); both folio locks; page table lock.
      *
      * @param page the page to map instead
      */
@@ -86,7 +67,7 @@ public final class Ksm {
     public record Merge(MmId mm, Va va, Pfn page) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection rejection = finds(m, mm, va);
+            Rejection rejection = canScan(m, mm, va);
             if (rejection != null) {
                 return rejection;
             }
@@ -123,7 +104,7 @@ public final class Ksm {
             Vma vma = m.mm(mm).vmas().at(va);
             Pte.Present merged = new Pte.Present(page, vma.prot().min(Prot.RO), vma.mte(), /* dirty= */ false);
             Machine out = m.withFolio(old.page(), own.withDirty(own.dirty() || old.dirty()));
-            return Outcome.ok(replaced(m, mm, va, Mapping.set(out, mm, va, merged)));
+            return Outcome.ok(releaseOldPage(m, mm, va, Mapping.setPte(out, mm, va, merged)));
         }
     }
 
@@ -135,7 +116,7 @@ public final class Ksm {
     public record MergeZero(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection rejection = finds(m, mm, va);
+            Rejection rejection = canScan(m, mm, va);
             if (rejection != null) {
                 return rejection;
             }
@@ -156,7 +137,25 @@ public final class Ksm {
             Vma vma = m.mm(mm).vmas().at(va);
             Machine out = m.withFolio(old.page(), own.withDirty(own.dirty() || old.dirty()))
                     .withPte(mm, va, new Pte.Zero(vma.prot().readable(), vma.mte()));
-            return Outcome.ok(replaced(m, mm, va, out));
+            return Outcome.ok(releaseOldPage(m, mm, va, out));
         }
+    }
+
+    /** ksmd finds a present order-0 page at the address. */
+    private static @Nullable Rejection canScan(Machine m, MmId mm, Va va) {
+        Rejection rejection = Guards.canBeginPrivateFault(m, mm, va);
+        if (rejection != null) {
+            return rejection;
+        }
+        Pte.Present entry = m.mm(mm).present(va);
+        if (entry == null) {
+            return NOT_PRESENT;
+        }
+        return m.folio(entry.page()).large() ? LARGE : null;
+    }
+
+    /** Releases the page that the PTE mapped before the merge. */
+    private static Machine releaseOldPage(Machine m, MmId mm, Va va, Machine remapped) {
+        return Release.putAfterUnmap(remapped, m.mm(mm).presentAt(va).page());
     }
 }

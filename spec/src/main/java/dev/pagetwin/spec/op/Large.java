@@ -27,30 +27,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public final class Large {
     private Large() {}
 
-    /** Requires a naturally aligned range within one private VMA. */
-    static @Nullable Rejection range(Machine m, MmId mm, Va va, int order) {
-        Rejection rejection = Guards.canBeginRangeCall(m, mm, va, 1 << order);
-        if (rejection != null) {
-            return rejection;
-        }
-        if (!Bounds.aligned(va.index(), order, m.bounds().vas())) {
-            return NOT_ALIGNED;
-        }
-        Mm space = m.mm(mm);
-        if (space.vmas().at(va).shared()) {
-            return FILE_BACKED;
-        }
-        for (int i = 1; i < 1 << order; i++) {
-            if (!space.vmas().at(va.plus(i)).equals(space.vmas().at(va))) {
-                return SPANS_VMAS;
-            }
-        }
-        return null;
-    }
-
     /**
-     * A first write to a range that has no PTE yet ({@code do_anonymous_page} with {@code alloc_anon_folio}): a zeroed
-     * large folio, each page mapped by a PTE of its own. Locks: {@code mmap_lock} (read), and the page table lock.
+     * A write fault on an empty, aligned range allocates a zeroed large folio ({@code alloc_anon_folio}), and maps each
+     * page with its own PTE. Locks: {@code mmap_lock} (read), and the page table lock.
      *
      * @param va the first page of the range
      * @param page the first frame to use, or null if no such folio can be allocated
@@ -59,7 +38,7 @@ public final class Large {
     public record Fault(MmId mm, Va va, int order, @Nullable Pfn page) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection rejection = range(m, mm, va, order);
+            Rejection rejection = alignedPrivateRange(m, mm, va, order);
             if (rejection != null) {
                 return rejection;
             }
@@ -71,7 +50,7 @@ public final class Large {
                     return POPULATED;
                 }
             }
-            return Folios.allocates(m, page, order, m.mm(mm).vmas().at(va).mte());
+            return Folios.canAllocate(m, page, order, m.mm(mm).vmas().at(va).mte());
         }
 
         @Override
@@ -80,7 +59,7 @@ public final class Large {
                 return Outcome.failed(Errno.ENOMEM, m);
             }
             Vma vma = m.mm(mm).vmas().at(va);
-            Machine out = TagStorageUse.allocated(m, page, Folio.of(order), vma.mte());
+            Machine out = TagStorageUse.allocateFolio(m, page, Folio.of(order), vma.mte());
             return Outcome.ok(mapZeroed(out, mm, va, page));
         }
     }
@@ -128,5 +107,26 @@ public final class Large {
             }
             return Outcome.failed(Errno.ENOMEM, out);
         }
+    }
+
+    /** Requires a naturally aligned range within one private VMA. */
+    static @Nullable Rejection alignedPrivateRange(Machine m, MmId mm, Va va, int order) {
+        Rejection rejection = Guards.canBeginRangeCall(m, mm, va, 1 << order);
+        if (rejection != null) {
+            return rejection;
+        }
+        if (!Bounds.aligned(va.index(), order, m.bounds().vas())) {
+            return NOT_ALIGNED;
+        }
+        Mm space = m.mm(mm);
+        if (space.vmas().at(va).shared()) {
+            return FILE_BACKED;
+        }
+        for (int i = 1; i < 1 << order; i++) {
+            if (!space.vmas().at(va.plus(i)).equals(space.vmas().at(va))) {
+                return SPANS_VMAS;
+            }
+        }
+        return null;
     }
 }

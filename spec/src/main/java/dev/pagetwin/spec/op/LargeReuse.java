@@ -13,14 +13,14 @@ import dev.pagetwin.spec.state.Va;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A write fault reuses a page of a large folio that only this process refers to. Linux 7.3 does so where 6.12 copies. The folio leaves the swap cache, and
- * only this page becomes exclusive. Locks: as for {@code cow.reuse}.
+ * A write fault reuses a page of a large folio that only this process refers to. Linux 7.3 does so where 6.12 copies.
+ * The folio leaves the swap cache, and only this page becomes exclusive. Locks: as for {@code cow.reuse}.
  */
 @Operation(kernel = "__wp_can_reuse_large_anon_folio", text = "{mm} reuses the page of its large folio at {va}")
 public record LargeReuse(MmId mm, Va va) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {
-        Rejection rejection = Cow.guard(m, mm, va);
+        Rejection rejection = Cow.canBeginWriteFault(m, mm, va);
         if (rejection != null) {
             return rejection;
         }
@@ -28,14 +28,14 @@ public record LargeReuse(MmId mm, Va va) implements Op {
         if (!m.folio(page).large()) {
             return NOT_LARGE;
         }
-        return m.page(page).exclusive() || sole(m, page) ? null : SHARED;
+        return m.page(page).exclusive() || hasSingleOwner(m, page) ? null : SHARED;
     }
 
     /**
      * Whether the only references are this process's PTEs and a swap cache that can be freed. The last mapped page of a
      * folio is copied all the same, which frees the folio.
      */
-    private boolean sole(Machine m, Pfn page) {
+    private boolean hasSingleOwner(Machine m, Pfn page) {
         Pfn head = m.head(page);
         int own = m.mm(mm)
                 .ptes()

@@ -25,8 +25,8 @@ public final class LargeSwapIn {
 
     /**
      * The aligned range of slots around the fault's is read into a new folio: in the swap cache
-     * ({@code swap_cache_alloc_folio}), or, until Linux 6.18, bypassing it. On failure the
-     * kernel falls back to smaller orders, and finally to {@code swap-in.read}. Locks: the lock of the slots' cluster.
+     * ({@code swap_cache_alloc_folio}), or, until Linux 6.18, bypassing it. On failure the kernel falls back to smaller
+     * orders, and finally to {@code swap-in.read}. Locks: the lock of the slots' cluster.
      *
      * @param page the first frame to read into
      * @param bypass whether the swap cache is skipped, which claims the slots
@@ -35,37 +35,37 @@ public final class LargeSwapIn {
     public record Read(MmId mm, Pfn page, int order, boolean bypass) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection rejection = SwapIn.reads(m, mm);
+            Rejection rejection = SwapIn.needsPage(m, mm);
             if (rejection != null) {
                 return rejection;
             }
             SwappingIn call = m.call(mm, SwappingIn.class);
-            rejection = range(m, call);
-            SlotId first = call.slot().plus(-distance(call));
+            rejection = alignedPrivateRange(m, call);
+            SlotId first = call.slot().plus(-indexInFolio(call));
             for (int i = 0; rejection == null && i < 1 << order; i++) {
-                rejection = SwapIn.unreadable(m, first.plus(i));
+                rejection = SwapIn.canReadSlot(m, first.plus(i));
             }
             for (int i = 0; rejection == null && bypass && i < 1 << order; i++) {
                 rejection = SwapIn.bypassesSwapCache(m, first.plus(i)) ? null : NO_BYPASS;
             }
             return rejection == null
-                    ? Folios.allocates(
+                    ? Folios.canAllocate(
                             m, page, order, m.mm(mm).vmas().at(call.va()).mte())
                     : rejection;
         }
 
         /** How many slots of the range come before the fault's. */
-        private int distance(SwappingIn call) {
+        private int indexInFolio(SwappingIn call) {
             return call.slot().index() & (1 << order) - 1;
         }
 
         /** The addresses that belong to the slots are an aligned range, too, and of one private VMA. */
-        private @Nullable Rejection range(Machine m, SwappingIn call) {
+        private @Nullable Rejection alignedPrivateRange(Machine m, SwappingIn call) {
             Vma vma = m.mm(mm).vmas().at(call.va());
             if (vma.shared()) {
                 return FILE_BACKED;
             }
-            int first = call.va().index() - distance(call);
+            int first = call.va().index() - indexInFolio(call);
             if (first < 0 || !Bounds.aligned(first, order, m.bounds().vas())) {
                 return NOT_ALIGNED;
             }
@@ -80,7 +80,7 @@ public final class LargeSwapIn {
         @Override
         public Outcome step(Machine m) {
             SwappingIn call = m.call(mm, SwappingIn.class);
-            int before = distance(call);
+            int before = indexInFolio(call);
             boolean mte = m.mm(mm).vmas().at(call.va()).mte();
             Machine read = SwapIn.read(m, call.slot().plus(-before), page, order, mte, bypass);
             return Outcome.ok(read.withCall(mm, new SwappingIn(call.va(), call.slot(), page.plus(before), bypass)));
@@ -97,7 +97,7 @@ public final class LargeSwapIn {
     public record Map(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection rejection = SwapIn.maps(m, mm);
+            Rejection rejection = SwapIn.canMap(m, mm);
             if (rejection != null) {
                 return rejection;
             }
@@ -107,7 +107,7 @@ public final class LargeSwapIn {
             }
             Vma vma = m.mm(mm).vmas().at(call.va());
             boolean waits = m.pagesOf(call.held()).stream()
-                    .anyMatch(subpage -> Mapping.waitsForTags(m, Mapping.swappedIn(vma, subpage)) != null);
+                    .anyMatch(subpage -> Mapping.waitsForTags(m, Mapping.swapInPte(vma, subpage)) != null);
             return waits ? TAGS_LOCKED : null;
         }
 
@@ -115,8 +115,8 @@ public final class LargeSwapIn {
         public Outcome step(Machine m) {
             SwappingIn call = m.call(mm, SwappingIn.class);
             Pfn page = call.held();
-            if (unchanged(m, call)) {
-                return Outcome.ok(whole(m, call));
+            if (swapEntriesMatch(m, call)) {
+                return Outcome.ok(mapWholeFolio(m, call));
             }
             Folio folio = m.folio(page);
             if (call.bypass()) {
@@ -132,11 +132,11 @@ public final class LargeSwapIn {
                     entry != null && entry.slot().equals(call.slot()) && Objects.equals(call.slot(), m.slotOf(page));
             return inUse || !ours
                     ? new SwapIn.Map(mm).step(m)
-                    : Outcome.failed(Errno.EAGAIN, Folios.removedUnlessReferenced(m.withCall(mm, null), page));
+                    : Outcome.failed(Errno.EAGAIN, Folios.removeFromSwapCacheAndPut(m.withCall(mm, null), page));
         }
 
         /** Whether the swap entries still match the folio: consecutive slots, all or none exclusive. */
-        private boolean unchanged(Machine m, SwappingIn call) {
+        private boolean swapEntriesMatch(Machine m, SwappingIn call) {
             Pte.Swap entry = m.mm(mm).swap(call.va());
             Vma vma = m.mm(mm).vmas().at(call.va());
             boolean held = call.bypass() || Objects.equals(call.slot(), m.slotOf(call.held()));
@@ -153,7 +153,7 @@ public final class LargeSwapIn {
                     });
         }
 
-        private Machine whole(Machine m, SwappingIn call) {
+        private Machine mapWholeFolio(Machine m, SwappingIn call) {
             Machine out = m.withCall(mm, null);
             for (Pfn subpage : m.pagesOf(call.held())) {
                 int distance = subpage.index() - call.held().index();

@@ -23,23 +23,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public final class LazyFree {
     private LazyFree() {}
 
-    /** Preconditions for discarding a PTE of a lazyfree folio. */
-    static @Nullable Rejection discards(Machine m, MmId mm, Va va) {
-        Rejection rejection = Guards.canUnmapPteOrPmd(m, mm, va);
-        if (rejection != null) {
-            return rejection;
-        }
-        Folio folio = m.folio(m.mm(mm).presentAt(va).page());
-        if (folio.locked()) {
-            return FOLIO_LOCKED;
-        }
-        return folio.lazyFree() ? Guards.notLocked(m, mm, va, 1) : NOT_LAZY_FREE;
-    }
-
     /**
-     * {@code MADV_FREE} on one page. A swap entry is freed at once; a page is cleaned,
-     * removed from the swap cache and marked lazyfree. Skipped if the page is shared, KSM, dirty and locked, or in a
-     * large folio, or if its slot has users. Locks: {@code mmap_lock} (read); page table lock; folio lock.
+     * {@code MADV_FREE} on one page. A swap entry is freed at once; a page is cleaned, removed from the swap cache and
+     * marked lazyfree. Skipped if the page is shared, KSM, dirty and locked, or in a large folio, or if its slot has
+     * users. Locks: {@code mmap_lock} (read); page table lock; folio lock.
      *
      * <p>The kernel checks the map count only if the folio is dirty or in the swap cache. A page that bypassed the swap
      * cache is neither, and after fork its content would vanish for the child too.
@@ -50,44 +37,45 @@ public final class LazyFree {
         public @Nullable Rejection guard(Machine m) {
             Rejection rejection = Guards.canBeginPrivateFault(m, mm, va);
             if (rejection == null) {
-                rejection = Guards.notLocked(m, mm, va, 1);
+                rejection = Guards.notMlocked(m, mm, va, 1);
             }
             if (rejection != null) {
                 return rejection;
             }
-            return m.mm(mm).leafOf(va) == null ? null : PMD_MAPPED;
+            return m.mm(mm).pmdMapped(va) ? PMD_MAPPED : null;
         }
 
         @Override
         public Outcome step(Machine m) {
             Pte pte = m.mm(mm).ptes().get(va);
             if (pte instanceof Pte.Swap) {
-                return Outcome.ok(Zap.entry(m, mm, va, ZapReason.DONTNEED));
+                return Outcome.ok(Zap.zapPte(m, mm, va, ZapReason.DONTNEED));
             }
             if (!(pte instanceof Pte.Present entry)) {
                 return Outcome.ok(m);
             }
-            return Outcome.ok((passes(m, entry.page()) ? marked(m, entry) : m).withGhost(mm, va, Content::lazilyFreed));
+            return Outcome.ok((canBecomeLazyFree(m, entry.page()) ? markLazyFree(m, entry) : m)
+                    .withGhost(mm, va, Content::lazilyFreed));
         }
 
-        private static boolean passes(Machine m, Pfn page) {
+        private static boolean canBecomeLazyFree(Machine m, Pfn page) {
             Folio folio = m.folio(page);
             boolean needsLock = folio.cached() || folio.dirty();
             boolean stays = folio.cached() && !Release.canFreeSwap(m, page);
             return !folio.large() && !folio.ksm() && m.mappings(page) == 1 && !stays && !(needsLock && folio.locked());
         }
 
-        private Machine marked(Machine m, Pte.Present entry) {
-            Machine out = Release.uncache(m, entry.page());
+        private Machine markLazyFree(Machine m, Pte.Present entry) {
+            Machine out = Release.deleteFromSwapCache(m, entry.page());
             Folio folio = out.folio(entry.page()).withDirty(false).withLazyFree(true);
             return out.withFolio(entry.page(), folio).withPte(mm, va, entry.withDirty(false));
         }
     }
 
     /**
-     * Reclaim clears one PTE of a lazyfree page, freeing it with the last; the address then
-     * reads as zero. If the page was redirtied or has an extra reference, fails with EBUSY and makes it swap-backed
-     * again. Locks: folio lock and page table lock.
+     * Reclaim clears one PTE of a lazyfree page, freeing it with the last; the address then reads as zero. If the page
+     * was redirtied or has an extra reference, fails with EBUSY and makes it swap-backed again. Locks: folio lock and
+     * page table lock.
      *
      * @param busy whether another task holds a transient reference
      */
@@ -95,7 +83,7 @@ public final class LazyFree {
     public record Discard(MmId mm, Va va, boolean busy) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection rejection = discards(m, mm, va);
+            Rejection rejection = canDiscard(m, mm, va);
             return rejection == null && m.folio(m.mm(mm).presentAt(va).page()).large() ? LARGE : rejection;
         }
 
@@ -110,8 +98,22 @@ public final class LazyFree {
                 return Outcome.failed(Errno.EBUSY, m.withFolio(page, kept));
             }
             ZapReason reason = m.mm(mm).vmas().has(va) ? ZapReason.DONTNEED : ZapReason.MUNMAP;
-            Machine out = m.withMm(mm, Zap.forget(m, m.mm(mm), va, reason).withoutPte(va));
+            Machine out = m.withMm(
+                    mm, Zap.resetExpectedContent(m, m.mm(mm), va, reason).withoutPte(va));
             return Outcome.ok(Release.put(out, page));
         }
+    }
+
+    /** Preconditions for discarding a PTE of a lazyfree folio. */
+    static @Nullable Rejection canDiscard(Machine m, MmId mm, Va va) {
+        Rejection rejection = Guards.canUnmapPteOrPmd(m, mm, va);
+        if (rejection != null) {
+            return rejection;
+        }
+        Folio folio = m.folio(m.mm(mm).presentAt(va).page());
+        if (folio.locked()) {
+            return FOLIO_LOCKED;
+        }
+        return folio.lazyFree() ? Guards.notMlocked(m, mm, va, 1) : NOT_LAZY_FREE;
     }
 }

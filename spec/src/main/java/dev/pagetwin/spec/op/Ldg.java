@@ -21,7 +21,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public record Ldg(MmId mm, Va va, int granule) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {
-        Rejection rejection = Guards.accesses(m, mm, va, /* write= */ false);
+        Rejection rejection = Guards.canAccess(m, mm, va, /* write= */ false);
         return rejection == null ? tagged(m, mm, va) : rejection;
     }
 

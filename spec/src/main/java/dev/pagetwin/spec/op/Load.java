@@ -15,7 +15,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public record Load(MmId mm, Va va) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {
-        return Guards.accesses(m, mm, va, /* write= */ false);
+        return Guards.canAccess(m, mm, va, /* write= */ false);
     }
 
     @Override

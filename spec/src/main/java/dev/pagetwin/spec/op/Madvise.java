@@ -12,9 +12,9 @@ import dev.pagetwin.spec.state.Va;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * madvise. {@code MADV_DONTNEED} clears the range in {@code zap} steps; shmem keeps its content.
- * {@code MADV_PAGEOUT} is only a hint to reclaim. Locks: {@code mmap_lock} (read). The kernel zaps the VMAs that
- * precede a locked one; the model rejects the whole call.
+ * {@code MADV_DONTNEED} clears the range in {@code zap} steps; shmem keeps its content. {@code MADV_PAGEOUT} is only a
+ * hint to reclaim. The kernel zaps the VMAs that precede a locked one; the model rejects the whole call. Locks:
+ * {@code mmap_lock} (read).
  *
  * @param len pages, at least 1
  */
@@ -23,7 +23,7 @@ public record Madvise(MmId mm, Va va, int len, Advice advice) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {
         Rejection rejection = Guards.canBeginRangeCall(m, mm, va, len);
-        return rejection == null ? Guards.notLocked(m, mm, va, len) : rejection;
+        return rejection == null ? Guards.notMlocked(m, mm, va, len) : rejection;
     }
 
     @Override

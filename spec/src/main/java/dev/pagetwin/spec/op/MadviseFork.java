@@ -13,8 +13,8 @@ import dev.pagetwin.spec.state.Va;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Sets or clears {@code VM_DONTCOPY} or {@code VM_WIPEONFORK} for later forks. Only
- * private memory can be wiped. Locks: {@code mmap_lock} (write).
+ * Sets or clears {@code VM_DONTCOPY} or {@code VM_WIPEONFORK} for later forks. Only private memory can be wiped. Locks:
+ * {@code mmap_lock} (write).
  *
  * @param len pages, at least 1
  */
@@ -23,10 +23,16 @@ public record MadviseFork(MmId mm, Va va, int len, ForkAdvice advice) implements
     @Override
     public @Nullable Rejection guard(Machine m) {
         Rejection rejection = Guards.canBeginRangeCall(m, mm, va, len);
-        for (int i = 0; i < len && rejection == null && advice == ForkAdvice.WIPEONFORK; i++) {
-            rejection = m.mm(mm).vmas().at(va.plus(i)).shared() ? FILE_BACKED : null;
+        if (rejection != null) {
+            return rejection;
         }
-        return rejection;
+        for (int i = 0; i < len; i++) {
+            if (advice == ForkAdvice.WIPEONFORK
+                    && m.mm(mm).vmas().at(va.plus(i)).shared()) {
+                return FILE_BACKED;
+            }
+        }
+        return null;
     }
 
     @Override

@@ -22,20 +22,20 @@ final class Mapping {
      * {@code set_pte_at}: zeroes the tags of an untagged page before a PTE exposes them. If the page has no tag
      * storage, installs a fault-on-access PTE instead.
      */
-    static Machine set(Machine m, MmId mm, Va va, Pte.Present entry) {
+    static Machine setPte(Machine m, MmId mm, Va va, Pte.Present entry) {
         if (entry.exposesTags() && !m.hasStorage(entry.page())) {
-            return Age.beside(m.withPte(mm, va, entry.waiting()), mm, va);
+            return Age.makeOldPtesUnknown(m.withPte(mm, va, entry.waiting()), mm, va);
         }
         Page page = m.page(entry.page());
         boolean clear = entry.exposesTags() && !page.tagged();
         Machine out =
                 clear ? m.withPage(entry.page(), page.withTags(m.zeroContent().tags())) : m;
-        return Age.beside(out.withPte(mm, va, entry), mm, va);
+        return Age.makeOldPtesUnknown(out.withPte(mm, va, entry), mm, va);
     }
 
     /** {@code folio_add_new_anon_rmap}: maps a new page as exclusive. */
-    static Machine setNew(Machine m, MmId mm, Va va, Pte.Present entry) {
-        return set(m.withExclusive(entry.page(), true), mm, va, entry);
+    static Machine mapNewPage(Machine m, MmId mm, Va va, Pte.Present entry) {
+        return setPte(m.withExclusive(entry.page(), true), mm, va, entry);
     }
 
     /**
@@ -56,12 +56,12 @@ final class Mapping {
     }
 
     /** The read-only PTE that swapoff and swap-in install; {@link WritableSwapIn} can make it writable. */
-    static Pte.Present swappedIn(Vma vma, Pfn page) {
+    static Pte.Present swapInPte(Vma vma, Pfn page) {
         return new Pte.Present(page, vma.prot().min(Prot.RO), vma.mte(), /* dirty= */ false);
     }
 
     /** The PTE that replaces a migration entry; a private one is writable only if it was before. */
-    static Pte.Present remapped(Vma vma, Pfn page, Pte.Migration entry) {
+    static Pte.Present pteAfterMigration(Vma vma, Pfn page, Pte.Migration entry) {
         return new Pte.Present(page, vma.pteProt(entry.writable() ? Prot.RW : Prot.RO), vma.mte(), entry.dirty());
     }
 
@@ -82,23 +82,24 @@ final class Mapping {
         if (exclusive) {
             restored = restored.withExclusive(page, true);
         }
-        return Release.swapFree(set(restored, mm, va, swappedIn(m.mm(mm).vmas().at(va), page)), slot);
+        return Release.swapFree(
+                setPte(restored, mm, va, swapInPte(m.mm(mm).vmas().at(va), page)), slot);
     }
 
     /** Restores each page of a swap cache folio from its own slot; after a bypass, one page from the given slot. */
     private static Machine restoreFolio(Machine m, Pfn page, SlotId slot) {
         if (!m.folio(page).cached()) {
-            return restore(m, page, slot);
+            return restoreTags(m, page, slot);
         }
         Machine out = m;
         for (Pfn subpage : m.pagesOf(page)) {
-            out = restore(out, subpage, Folios.slot(m, subpage));
+            out = restoreTags(out, subpage, Folios.slot(m, subpage));
         }
         return out;
     }
 
     /** {@code arch_swap_restore}: gives an untagged page the slot's saved tags. */
-    static Machine restore(Machine m, Pfn page, SlotId id) {
+    static Machine restoreTags(Machine m, Pfn page, SlotId id) {
         Page expected = m.slot(id).expected();
         boolean restoresTags = expected.tagged() && !m.page(page).tagged();
         return restoresTags ? m.withPage(page, m.page(page).withTags(expected.tags())) : m;
@@ -116,11 +117,11 @@ final class Mapping {
         if (m.folio(entry.page()).copyUncommitted()) {
             return Rejection.NOT_MOVED;
         }
-        return waitsForTags(m, remapped(m, mm, va, entry));
+        return waitsForTags(m, pteAfterMigration(m, mm, va, entry));
     }
 
     /** The PTE that a migration entry becomes. */
-    static Pte.Present remapped(Machine m, MmId mm, Va va, Pte.Migration entry) {
-        return remapped(m.mm(mm).vmas().at(va), m.migrationTarget(entry.page()), entry);
+    static Pte.Present pteAfterMigration(Machine m, MmId mm, Va va, Pte.Migration entry) {
+        return pteAfterMigration(m.mm(mm).vmas().at(va), m.migrationTarget(entry.page()), entry);
     }
 }

@@ -24,15 +24,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public final class Migrate {
     private Migrate() {}
 
-    /** {@code folio_unlock}, then drops the isolation reference. */
-    private static Machine unlock(Machine m, Pfn page) {
-        return Release.put(
-                m.withFolio(page, m.folio(page).withLock(FolioLock.NONE).withTo(null)), page);
-    }
-
     /**
-     * Isolates and locks a mapped, page cache or swap cache page. Locks: folio lock,
-     * until finish.
+     * Migration isolates and locks a folio that is mapped, or in the page cache or swap cache. Locks: folio lock, until
+     * finish.
      */
     @Operation(kernel = "isolate_folio_to_list", text = "migration isolates {page}")
     public record Isolate(Pfn page) implements Op {
@@ -58,8 +52,8 @@ public final class Migrate {
     }
 
     /**
-     * One PTE of an isolated page becomes a migration entry, which remembers that the page
-     * was exclusive; EBUSY if it is pinned. Locks: folio lock and page table lock.
+     * Migration replaces one PTE of an isolated page with a migration entry, which keeps the exclusive bit. Fails with
+     * EBUSY if the page is pinned. Locks: folio lock and page table lock.
      */
     @Operation(kernel = "try_to_migrate_one", text = "{va} of {mm} becomes a migration entry")
     public record Unmap(MmId mm, Va va) implements Op {
@@ -81,8 +75,8 @@ public final class Migrate {
     }
 
     /**
-     * The unmapped page's data and tags are copied to a new page, or to that of {@code migrate-alloc} or of a failed move
-     * ({@code folio_mc_copy}, {@code copy_highpage}). Locks: the locks of both folios.
+     * Migration copies the unmapped folio's data and tags ({@code copy_highpage}). The destination is allocated now,
+     * unless {@code migrate-alloc} or an earlier attempt has done so. Locks: the locks of both folios.
      *
      * @param to the frame to copy to, or null if none can be allocated, which the kernel tries before it unmaps
      */
@@ -103,7 +97,7 @@ public final class Migrate {
             if (m.folio(page).copyUncommitted()) {
                 return Objects.equals(m.folio(page).destination(), to) ? null : COPIED;
             }
-            return Folios.allocates(m, to, m.folio(page).order(), TagStorageUse.wanted(m, page));
+            return Folios.canAllocate(m, to, m.folio(page).order(), TagStorageUse.needsTaggableDestination(m, page));
         }
 
         @Override
@@ -114,7 +108,7 @@ public final class Migrate {
             Machine out = m.folio(page).copyUncommitted()
                     ? m
                     : new MigrateAlloc(page, to).step(m).machine();
-            return Outcome.ok(Folios.copied(out, page, to)
+            return Outcome.ok(Folios.copyPages(out, page, to)
                     .withFolio(page, m.folio(page).withTo(new Destination(to, /* moved= */ false))));
         }
     }
@@ -149,10 +143,7 @@ public final class Migrate {
         }
     }
 
-    /**
-     * Aborts migration and frees the destination; the source is remapped later. Locks:
-     * the locks of both folios.
-     */
+    /** Aborts migration and frees the destination; the source is remapped later. Locks: the locks of both folios. */
     @Operation(kernel = "migrate_folio_undo_dst", ends = WORK, text = "the copy of {page} is discarded")
     public record Undo(Pfn page) implements Op {
         @Override
@@ -168,8 +159,8 @@ public final class Migrate {
     }
 
     /**
-     * Replaces a migration entry with a PTE under the VMA's current permissions. It maps
-     * the destination after a successful move, else the source. Locks: the locks of both folios, page table lock.
+     * Replaces a migration entry with a PTE under the VMA's current permissions. It maps the destination after a
+     * successful move, else the source. Locks: the locks of both folios, page table lock.
      */
     @Operation(kernel = "remove_migration_pte", ends = WORK, text = "migration remaps {va} of {mm}")
     public record Remap(MmId mm, Va va) implements Op {
@@ -178,17 +169,17 @@ public final class Migrate {
             if (!m.alive(mm)) {
                 return NO_SUCH_MM;
             }
-            boolean huge = m.mm(mm).leafOf(va) != null;
+            boolean huge = m.mm(mm).pmdMapped(va);
             return huge && m.mm(mm).migration(va) != null ? PMD_MAPPED : Mapping.readyToRemap(m, mm, va);
         }
 
         @Override
         public Outcome step(Machine m) {
             Pte.Migration entry = (Pte.Migration) m.mm(mm).ptes().at(va);
-            Pte.Present remapped = Mapping.remapped(m, mm, va, entry);
+            Pte.Present remapped = Mapping.pteAfterMigration(m, mm, va, entry);
             boolean exclusive = entry.exclusive() && !m.file().holds(remapped.page());
             Machine out = exclusive ? m.withExclusive(remapped.page(), true) : m;
-            return Outcome.ok(Mapping.set(out, mm, va, remapped));
+            return Outcome.ok(Mapping.setPte(out, mm, va, remapped));
         }
     }
 
@@ -207,7 +198,7 @@ public final class Migrate {
             if (m.folio(page).copyUncommitted()) {
                 return NOT_MOVED;
             }
-            return Folios.migrations(m, page) > 0 ? STILL_MIGRATING : null;
+            return Folios.migrationEntries(m, page) > 0 ? STILL_MIGRATING : null;
         }
 
         @Override
@@ -232,5 +223,11 @@ public final class Migrate {
             return MOVED;
         }
         return m.folio(page).copyUncommitted() ? null : NOT_COPIED;
+    }
+
+    /** {@code folio_unlock}, then drops the isolation reference. */
+    private static Machine unlock(Machine m, Pfn page) {
+        return Release.put(
+                m.withFolio(page, m.folio(page).withLock(FolioLock.NONE).withTo(null)), page);
     }
 }

@@ -13,9 +13,9 @@ import dev.pagetwin.spec.state.Pfn;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Migration allocates the destination before it unmaps the source ({@code get_new_folio} in {@code migrate_folio_unmap}).
- * Whether the destination gets tag storage is decided now, though mprotect can still tag the source before
- * {@code migrate.copy}. Without this step, {@code migrate.copy} allocates, and it models a failed allocation either way.
+ * Migration allocates the destination before it unmaps the source. Whether the destination gets tag storage is decided
+ * now, though mprotect can still tag the source before the copy. The step is optional: {@code migrate.copy} can
+ * allocate too, and only that step models a failed allocation.
  *
  * @param to the first frame of the destination
  */
@@ -30,17 +30,17 @@ public record MigrateAlloc(Pfn page, Pfn to) implements Op {
         if (m.folio(page).to() != null) {
             return COPIED;
         }
-        if (Folios.migrations(m, page) > 0) {
+        if (Folios.migrationEntries(m, page) > 0) {
             return STILL_MIGRATING;
         }
-        return Folios.allocates(m, to, m.folio(page).order(), TagStorageUse.wanted(m, page));
+        return Folios.canAllocate(m, to, m.folio(page).order(), TagStorageUse.needsTaggableDestination(m, page));
     }
 
     @Override
     public Outcome step(Machine m) {
         Folio source = m.folio(page);
         Folio destination = Folio.of(source.order()).withLock(FolioLock.DESTINATION);
-        Machine out = TagStorageUse.allocated(m, to, destination, TagStorageUse.wanted(m, page));
+        Machine out = TagStorageUse.allocateFolio(m, to, destination, TagStorageUse.needsTaggableDestination(m, page));
         return Outcome.ok(out.withFolio(page, source.withTo(Destination.allocated(to))));
     }
 }

@@ -11,9 +11,9 @@ import dev.pagetwin.spec.state.Va;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Sets {@code VM_LOCKED} on a range, so reclaim skips its PTEs; migration, KSM and zap do not.
- * Swapped pages return through separate faults ({@code mm_populate}), so a locked VMA may hold swap entries for a
- * while. A PMD mapping across either end is split. Locks: {@code mmap_lock} (write).
+ * Sets {@code VM_LOCKED} on a range, so reclaim skips its PTEs; migration, KSM and zap do not. Swapped pages return
+ * through separate faults ({@code mm_populate}), so a locked VMA may hold swap entries for a while. A PMD mapping
+ * across either end is split. Locks: {@code mmap_lock} (write).
  *
  * @param len pages, at least 1
  */
@@ -26,11 +26,11 @@ public record Mlock(MmId mm, Va va, int len) implements Op {
 
     @Override
     public Outcome step(Machine m) {
-        return Outcome.ok(locked(m, mm, va, len, true));
+        return Outcome.ok(setVmLocked(m, mm, va, len, true));
     }
 
     /** Sets or clears {@code VM_LOCKED} on the range. */
-    static Machine locked(Machine m, MmId mm, Va va, int len, boolean value) {
+    static Machine setVmLocked(Machine m, MmId mm, Va va, int len, boolean value) {
         Mm space = m.mm(mm);
         for (int i = 0; i < len; i++) {
             Va page = va.plus(i);

@@ -21,8 +21,8 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Changes the VMAs of a range; later steps change the PTEs. A private PTE becomes writable at
- * once only if its page is exclusive. {@code VM_MTE} is sticky. Locks: {@code mmap_lock} (write), until the last PTE.
+ * Changes the VMAs of a range; later steps change the PTEs. A private PTE becomes writable at once only if its page is
+ * exclusive. {@code VM_MTE} is sticky. Locks: {@code mmap_lock} (write), until the last PTE.
  *
  * @param len pages, at least 1
  * @param mte whether {@code PROT_MTE} is requested; without it a VMA keeps its setting
@@ -57,7 +57,7 @@ public record Mprotect(MmId mm, Va va, int len, Prot prot, boolean mte) implemen
     }
 
     /** The PTE under the VMA's new attributes ({@code can_change_pte_writable}). */
-    static Pte.Present changed(Machine m, Pte.Present entry, Vma vma) {
+    static Pte.Present withVmaAttributes(Machine m, Pte.Present entry, Vma vma) {
         Prot most = m.page(entry.page()).exclusive() ? Prot.RW : Prot.RO;
         return new Pte.Present(entry.page(), vma.pteProt(most), vma.mte(), entry.dirty(), entry.age());
     }
@@ -66,9 +66,11 @@ public record Mprotect(MmId mm, Va va, int len, Prot prot, boolean mte) implemen
         return m.alive(mm) && m.mm(mm).call() instanceof Protecting p ? p : null;
     }
 
-    static Pte.@Nullable Present target(Machine m, MmId mm, Va va) {
+    static Pte.@Nullable Present newPte(Machine m, MmId mm, Va va) {
         Pte.Present entry = m.mm(mm).present(va);
-        return entry == null ? null : changed(m, entry, m.mm(mm).vmas().at(va));
+        return entry == null
+                ? null
+                : withVmaAttributes(m, entry, m.mm(mm).vmas().at(va));
     }
 
     /**
@@ -87,14 +89,14 @@ public record Mprotect(MmId mm, Va va, int len, Prot prot, boolean mte) implemen
             if (call == null) {
                 return NO_SUCH_CALL;
             }
-            Pte.Present target = target(m, mm, call.next());
+            Pte.Present target = newPte(m, mm, call.next());
             if (target == null) {
                 return NOT_PRESENT;
             }
-            if (m.mm(mm).leafOf(call.next()) != null) {
+            if (m.mm(mm).pmdMapped(call.next())) {
                 return PMD_MAPPED;
             }
-            if (call.clearing() || !TagStorageUse.initTags(m, target)) {
+            if (call.clearing() || !TagStorageUse.needsTagInit(m, target)) {
                 return TAGS_VALID;
             }
             return Mapping.waitsForTags(m, target);
@@ -110,9 +112,9 @@ public record Mprotect(MmId mm, Va va, int len, Prot prot, boolean mte) implemen
     }
 
     /**
-     * Applies the VMA's attributes to the next PTE, unless reclaim has unmapped it. A
-     * migration entry always becomes read-only, and its tags are handled on remap. A PMD mapping changes whole, with
-     * its tags initialised in the same step ({@code change_huge_pmd}). Locks: the page table lock.
+     * Applies the VMA's attributes to the next PTE, unless reclaim has unmapped it. A migration entry always becomes
+     * read-only, and its tags are handled on remap. A PMD mapping changes whole, with its tags initialised in the same
+     * step ({@code change_huge_pmd}). Locks: the page table lock.
      */
     @Operation(kernel = "change_pte_range", ends = CALL, text = "mprotect changes a PTE of {mm}")
     public record ChangePte(MmId mm) implements Op {
@@ -129,14 +131,14 @@ public record Mprotect(MmId mm, Va va, int len, Prot prot, boolean mte) implemen
                 return null;
             }
             for (Va va : m.mm(mm).pagesAt(call.next())) {
-                Pte.Present target = target(m, mm, va);
+                Pte.Present target = newPte(m, mm, va);
                 if (target != null && Mapping.waitsForTags(m, target) != null) {
                     return Mapping.waitsForTags(m, target);
                 }
             }
-            Pte.Present target = target(m, mm, call.next());
-            boolean alone = m.mm(mm).leafOf(call.next()) == null;
-            boolean expose = target != null && TagStorageUse.initTags(m, target);
+            Pte.Present target = newPte(m, mm, call.next());
+            boolean alone = !m.mm(mm).pmdMapped(call.next());
+            boolean expose = target != null && TagStorageUse.needsTagInit(m, target);
             return alone && expose ? TAGS_NOT_CLEARED : null;
         }
 
@@ -146,14 +148,14 @@ public record Mprotect(MmId mm, Va va, int len, Prot prot, boolean mte) implemen
             List<Va> pages = m.mm(mm).pagesAt(call.next());
             Machine out = m;
             for (Va va : pages) {
-                Pte.Present target = target(m, mm, va);
-                out = target == null ? withoutPage(out, va) : Mapping.set(out, mm, va, target);
+                Pte.Present target = newPte(m, mm, va);
+                out = target == null ? changeOtherEntry(out, va) : Mapping.setPte(out, mm, va, target);
             }
             return Outcome.ok(proceed(out, mm, call.next().index() + pages.size(), call.last()));
         }
 
         /** Handles a migration entry, a zero page PTE, or a PTE that reclaim has unmapped. */
-        private Machine withoutPage(Machine m, Va va) {
+        private Machine changeOtherEntry(Machine m, Va va) {
             Pte pte = m.mm(mm).ptes().get(va);
             Vma vma = m.mm(mm).vmas().at(va);
             if (pte instanceof Pte.Migration migrating) {

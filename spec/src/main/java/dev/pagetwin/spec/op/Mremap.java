@@ -25,8 +25,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Resizes part of a VMA in place, or moves it. A move unmaps the destination and any truncated tail
  * ({@code mremap.clear}), moves the PTEs one by one ({@code mremap.move-pte}), then removes the old VMA. A failure does
- * not restore the destination or the tail. Locks: {@code mmap_lock} (write), until the last PTE. The kernel detects a
- * range that spans VMAs only after unmapping the destination; the model rejects the whole call.
+ * not restore the destination or the tail. The kernel detects a range that spans VMAs only after unmapping the
+ * destination; the model rejects the whole call. Locks: {@code mmap_lock} (write), until the last PTE.
  *
  * @param len pages, at least 1
  * @param size the new length in pages, at least 1
@@ -182,15 +182,14 @@ public record Mremap(
         public Outcome step(Machine m) {
             Moving call = m.call(mm, Moving.class);
             Va page = toClear(m, mm, call);
-            Machine out = page == null ? m : Zap.whole(m, mm, page, ZapReason.MUNMAP);
+            Machine out = page == null ? m : Zap.zapPteOrPmd(m, mm, page, ZapReason.MUNMAP);
             return Outcome.ok(startIfClear(out, mm, call));
         }
     }
 
     /**
-     * Moves the next PTE unchanged, unless reclaim has cleared it. A PMD mapping moves whole
-     * ({@code move_huge_pmd}). If page table allocation fails, mremap rolls back and fails with ENOMEM. Locks: both
-     * page table locks.
+     * Moves the next PTE unchanged, unless reclaim has cleared it. A PMD mapping moves whole ({@code move_huge_pmd}).
+     * If page table allocation fails, mremap rolls back and fails with ENOMEM. Locks: both page table locks.
      *
      * @param table whether the destination page table can be allocated
      */

@@ -23,6 +23,6 @@ public record Munlock(MmId mm, Va va, int len) implements Op {
 
     @Override
     public Outcome step(Machine m) {
-        return Outcome.ok(Mlock.locked(m, mm, va, len, false));
+        return Outcome.ok(Mlock.setVmLocked(m, mm, va, len, false));
     }
 }

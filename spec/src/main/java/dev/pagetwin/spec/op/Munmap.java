@@ -12,8 +12,8 @@ import dev.pagetwin.spec.state.Va;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Removes the VMAs of a range; {@code zap} then clears it PTE by PTE. Locks: {@code mmap_lock}
- * (write), until the last zap.
+ * Removes the VMAs of a range. {@code zap} then clears the PTEs one by one. Locks: {@code mmap_lock} (write), until the
+ * last zap.
  *
  * @param len pages, at least 1
  */

@@ -28,17 +28,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public final class Pageout {
     private Pageout() {}
 
-    private static @Nullable Rejection isolated(Machine m, Pfn page) {
-        return Guards.isolated(m, page, FolioLock.PAGEOUT);
-    }
-
-    private static Machine unlocked(Machine m, Pfn page) {
-        return m.withFolio(page, m.folio(page).withLock(FolioLock.NONE));
-    }
-
     /**
-     * A page of the page cache is locked. Locks: folio lock, until writepage fails or
-     * putback, and beyond a writepage that succeeds.
+     * Reclaim isolates and locks a shmem page in the page cache. Locks: folio lock, until putback or a failed
+     * writepage; after a successful one, reclaim keeps it.
      */
     @Operation(kernel = "isolate_lru_folios", text = "reclaim isolates {page}")
     public record Isolate(Pfn page) implements Op {
@@ -59,10 +51,7 @@ public final class Pageout {
         }
     }
 
-    /**
-     * Clears one PTE of an isolated shmem page, leaving no swap entry. Locks: folio lock and
-     * page table lock.
-     */
+    /** Clears one PTE of an isolated shmem page, leaving no swap entry. Locks: folio lock and page table lock. */
     @Operation(kernel = "try_to_unmap_one", text = "{va} of {mm} is unmapped")
     public record Unmap(MmId mm, Va va) implements Op {
         @Override
@@ -71,7 +60,7 @@ public final class Pageout {
             if (rejection == null) {
                 rejection = isolated(m, m.mm(mm).presentAt(va).page());
             }
-            return rejection == null ? Guards.notLocked(m, mm, va, 1) : rejection;
+            return rejection == null ? Guards.notMlocked(m, mm, va, 1) : rejection;
         }
 
         @Override
@@ -84,8 +73,9 @@ public final class Pageout {
     }
 
     /**
-     * The unmapped page gets a slot, moves to the swap cache, and leaves a swap entry in the shmem file; {@code reclaim.writeback} then writes it. On ENOSPC it stays in the page cache. Where
-     * tags are saved at unmap, shmem tags are saved here, which may fail with ENOMEM. Locks: folio lock.
+     * The unmapped page gets a slot, moves to the swap cache, and leaves a swap entry in the shmem file;
+     * {@code reclaim.writeback} then writes it. On ENOSPC it stays in the page cache. Where tags are saved at unmap,
+     * shmem tags are saved here, which may fail with ENOMEM. Locks: folio lock.
      *
      * @param slot the slot to use, or null if none is found
      * @param tagalloc whether tag allocation succeeds, if the design saves tags in this step
@@ -105,7 +95,7 @@ public final class Pageout {
             if (rejection != null) {
                 return rejection;
             }
-            boolean saves = slot != null && Folios.savesAt(m, SaveAt.UNMAP, page);
+            boolean saves = slot != null && Folios.savesTagsAt(m, SaveAt.UNMAP, page);
             return tagalloc == Alloc.FAILS && !saves ? CANNOT_FAIL : null;
         }
 
@@ -122,7 +112,7 @@ public final class Pageout {
             Machine out = m.withFolio(page, folio)
                     .withSlot(slot, new Slot(SlotState.IN_USE, m.blank()))
                     .withFile(m.file().with(off, new FileEntry.Swapped(slot)));
-            return Outcome.ok(Folios.saved(out, SaveAt.UNMAP, page, slot));
+            return Outcome.ok(Folios.saveTags(out, SaveAt.UNMAP, page, slot));
         }
     }
 
@@ -138,5 +128,13 @@ public final class Pageout {
         public Outcome step(Machine m) {
             return Outcome.ok(unlocked(m, page));
         }
+    }
+
+    private static @Nullable Rejection isolated(Machine m, Pfn page) {
+        return Guards.isolated(m, page, FolioLock.PAGEOUT);
+    }
+
+    private static Machine unlocked(Machine m, Pfn page) {
+        return m.withFolio(page, m.folio(page).withLock(FolioLock.NONE));
     }
 }

@@ -26,12 +26,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public record Pin(MmId mm, Va va, boolean write) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {
-        Rejection rejection = pins(m, mm, va, write);
+        Rejection rejection = canPin(m, mm, va, write);
         return rejection == null && m.blockAround(m.mm(mm).presentAt(va).page()) != null ? TAG_STORAGE : rejection;
     }
 
     /** Preconditions of both short-term and long-term pins. */
-    static @Nullable Rejection pins(Machine m, MmId mm, Va va, boolean write) {
+    static @Nullable Rejection canPin(Machine m, MmId mm, Va va, boolean write) {
         if (!m.alive(mm)) {
             return NO_SUCH_MM;
         }
@@ -39,7 +39,7 @@ public record Pin(MmId mm, Va va, boolean write) implements Op {
         if (space.call() instanceof Forking || space.exiting() || m.beingForked(mm)) {
             return MMAP_LOCKED;
         }
-        Rejection rejection = Guards.accesses(m, mm, va, write);
+        Rejection rejection = Guards.canAccess(m, mm, va, write);
         if (rejection != null) {
             return rejection;
         }

@@ -25,8 +25,8 @@ public final class Pmd {
     private Pmd() {}
 
     /**
-     * A first write to an aligned range that has no PTE yet: as
-     * {@code large.fault}, but a PMD maps the folio.
+     * A write fault on an empty, aligned range allocates a zeroed THP. As {@code large.fault}, but one PMD maps the
+     * folio.
      *
      * @param va the first page of the range
      * @param page the first frame to use, or null if no such folio can be allocated
@@ -52,9 +52,8 @@ public final class Pmd {
     }
 
     /**
-     * Splits a present or migration PMD into equivalent PTEs. Before a folio split it
-     * installs migration entries, unless the page is pinned; no architecture hook is called for these. Locks: the page
-     * table lock.
+     * Splits a present or migration PMD into equivalent PTEs. Before a folio split it installs migration entries,
+     * unless the page is pinned; no architecture hook is called for these. Locks: the page table lock.
      *
      * @param va the first page of the PMD mapping
      * @param freeze whether migration entries are wanted
@@ -63,7 +62,7 @@ public final class Pmd {
     public record Split(MmId mm, Va va, boolean freeze) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection rejection = PmdMappings.begins(m, mm, va);
+            Rejection rejection = PmdMappings.startsAt(m, mm, va);
             if (rejection != null || !freeze) {
                 return rejection;
             }
@@ -75,13 +74,13 @@ public final class Pmd {
         public Outcome step(Machine m) {
             boolean frozen =
                     freeze && !Mapping.staysExclusive(m, m.mm(mm).presentAt(va).page());
-            return Outcome.ok(PmdMappings.split(frozen ? PmdMappings.migrating(m, mm, va) : m, mm, va));
+            return Outcome.ok(PmdMappings.split(frozen ? PmdMappings.toMigrationEntries(m, mm, va) : m, mm, va));
         }
     }
 
     /**
-     * Replaces an isolated folio's PMD mapping with a migration entry; EBUSY if it is
-     * pinned. No architecture hook is called. Locks: folio lock and page table lock.
+     * Replaces an isolated folio's PMD mapping with a migration entry; EBUSY if it is pinned. No architecture hook is
+     * called. Locks: folio lock and page table lock.
      *
      * @param va the first page of the PMD mapping
      */
@@ -97,13 +96,13 @@ public final class Pmd {
             if (Mapping.staysExclusive(m, m.mm(mm).presentAt(va).page())) {
                 return Outcome.failed(Errno.EBUSY, m);
             }
-            return Outcome.ok(PmdMappings.migrating(m, mm, va));
+            return Outcome.ok(PmdMappings.toMigrationEntries(m, mm, va));
         }
     }
 
     /**
-     * Restores a PMD mapping after migration, under the VMA's current permissions.
-     * Locks: the locks of both folios, page table lock.
+     * Restores a PMD mapping after migration, under the VMA's current permissions. Locks: the locks of both folios,
+     * page table lock.
      *
      * @param va the first page of the PMD mapping
      */
@@ -111,7 +110,7 @@ public final class Pmd {
     public record Remap(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection rejection = PmdMappings.begins(m, mm, va);
+            Rejection rejection = PmdMappings.startsAt(m, mm, va);
             if (rejection != null) {
                 return rejection;
             }
@@ -135,9 +134,9 @@ public final class Pmd {
     }
 
     /**
-     * A write fault reuses a PMD-mapped THP with a single owner. If it is shared, the PMD
-     * is split instead and each page is copied on write. Locks: {@code mmap_lock} (read); page table lock; for a folio
-     * that is not exclusive also its lock.
+     * A write fault reuses a PMD-mapped THP with a single owner. If it is shared, the PMD is split instead and each
+     * page is copied on write. Locks: {@code mmap_lock} (read); page table lock; for a folio that is not exclusive also
+     * its lock.
      *
      * @param va the first page of the PMD mapping
      */
@@ -163,11 +162,11 @@ public final class Pmd {
             if (entry.prot() != Prot.RO) {
                 return NOT_ACCESSIBLE;
             }
-            return m.page(entry.page()).exclusive() || sole(m, entry.page()) ? null : SHARED;
+            return m.page(entry.page()).exclusive() || hasSingleOwner(m, entry.page()) ? null : SHARED;
         }
 
         /** Whether the only references are the PMD mapping and a swap cache that can be freed. */
-        private static boolean sole(Machine m, Pfn page) {
+        private static boolean hasSingleOwner(Machine m, Pfn page) {
             int cache = m.folio(page).cached() ? m.folio(page).pages() : 0;
             return m.references(page) == 1 + cache && (cache == 0 || Release.canFreeSwap(m, page));
         }
@@ -175,12 +174,12 @@ public final class Pmd {
         @Override
         public Outcome step(Machine m) {
             Pfn page = m.mm(mm).presentAt(va).page();
-            Machine out = m.page(page).exclusive() ? m : Release.uncache(m, page);
+            Machine out = m.page(page).exclusive() ? m : Release.deleteFromSwapCache(m, page);
             for (Va address : m.mm(mm).pagesAt(va)) {
                 Pte.Present entry = m.mm(mm).presentAt(address);
                 out = out.withExclusive(entry.page(), true).withPte(mm, address, entry.withProt(Prot.RW));
             }
-            return Outcome.ok(Age.written(out, mm, va));
+            return Outcome.ok(Age.markYoungAndDirty(out, mm, va));
         }
     }
 }

@@ -17,7 +17,7 @@ final class PmdMappings {
     private PmdMappings() {}
 
     /** A PMD mapping begins at the address. */
-    static @Nullable Rejection begins(Machine m, MmId mm, Va va) {
+    static @Nullable Rejection startsAt(Machine m, MmId mm, Va va) {
         if (!m.alive(mm)) {
             return NO_SUCH_MM;
         }
@@ -65,13 +65,13 @@ final class PmdMappings {
     }
 
     /** Whether the folio has a PMD mapping or PMD migration entry. */
-    static boolean names(Machine m, Pfn page) {
+    static boolean anyRefersTo(Machine m, Pfn page) {
         Pfn head = m.head(page);
         return m.mms().any(mm -> mm.leaves().keys().stream().anyMatch(va -> Objects.equals(head, mm.page(va))));
     }
 
     /** Installs a migration entry for each page of a PMD mapping. */
-    static Machine migrating(Machine m, MmId mm, Va va) {
+    static Machine toMigrationEntries(Machine m, MmId mm, Va va) {
         Machine out = m;
         for (Va address : m.mm(mm).pagesAt(va)) {
             Pte.Present entry = m.mm(mm).presentAt(address);

@@ -25,78 +25,80 @@ final class PteBatch {
      * {@code write} is set ({@code FPB_RESPECT_WRITE}), so that no surviving PTE gains it.
      */
     static List<Va> matching(Machine m, MmId mm, @Nullable Va from, Va last, boolean write, Predicate<Pfn> wanted) {
-        List<Va> run = new ArrayList<>();
+        List<Va> batch = new ArrayList<>();
         Mm space = m.mm(mm);
         Pte.Present first = from == null ? null : space.present(from);
         if (from == null || first == null) {
-            return run;
+            return batch;
         }
         for (int i = from.index(); i <= last.index(); i++) {
             Va va = Va.of(i);
             Pte.Present entry = space.present(va);
-            Pfn page = first.page().plus(run.size());
+            Pfn page = first.page().plus(batch.size());
             boolean matches = entry != null
-                    && space.leafOf(va) == null
+                    && !space.pmdMapped(va)
                     && page.index() < m.bounds().pages()
-                    && common(entry, write).equals(common(first, write).withPage(page))
+                    && comparableBits(entry, write)
+                            .equals(comparableBits(first, write).withPage(page))
                     && m.head(page).equals(m.head(first.page()))
                     && Objects.equals(space.vmas().get(va), space.vmas().get(from));
             if (!matches || !wanted.test(page)) {
-                return run;
+                return batch;
             }
-            run.add(va);
+            batch.add(va);
         }
-        return run;
+        return batch;
     }
 
-    private static Pte.Present common(Pte.Present entry, boolean write) {
+    private static Pte.Present comparableBits(Pte.Present entry, boolean write) {
         return write || !entry.prot().writable()
                 ? entry.unmarked()
                 : entry.unmarked().withProt(Prot.RO);
     }
 
     /** Spreads the young and dirty bits over the batch. */
-    static Machine gathered(Machine m, MmId mm, List<Va> run) {
-        boolean young = run.stream().anyMatch(va -> m.mm(mm).presentAt(va).age() == YOUNG);
-        Machine out = withDirty(m, mm, run, anyDirty(m, mm, run));
-        for (Va va : run) {
+    static Machine gatherYoungAndDirty(Machine m, MmId mm, List<Va> batch) {
+        boolean young = batch.stream().anyMatch(va -> m.mm(mm).presentAt(va).age() == YOUNG);
+        Machine out = withDirty(m, mm, batch, anyDirty(m, mm, batch));
+        for (Va va : batch) {
             if (young) {
-                out = Age.accessed(out, mm, va);
+                out = Age.markYoung(out, mm, va);
             }
         }
         return out;
     }
 
-    static boolean anyDirty(Machine m, MmId mm, List<Va> run) {
-        return run.stream().anyMatch(va -> m.mm(mm).presentAt(va).dirty());
+    static boolean anyDirty(Machine m, MmId mm, List<Va> batch) {
+        return batch.stream().anyMatch(va -> m.mm(mm).presentAt(va).dirty());
     }
 
-    static Machine withDirty(Machine m, MmId mm, List<Va> run, boolean dirty) {
+    static Machine withDirty(Machine m, MmId mm, List<Va> batch, boolean dirty) {
         Machine out = m;
-        for (Va va : run) {
+        for (Va va : batch) {
             out = out.withPte(mm, va, m.mm(mm).presentAt(va).withDirty(dirty));
         }
         return out;
     }
 
     /** Applies a single-PTE step to each PTE of the batch. */
-    static Outcome each(Machine m, MmId mm, List<Va> run, Op singleStep) {
-        Machine out = gathered(m, mm, run);
-        for (int i = 0; i < run.size(); i++) {
+    static Outcome applyToEach(Machine m, MmId mm, List<Va> batch, Op singleStep) {
+        Machine out = gatherYoungAndDirty(m, mm, batch);
+        for (int i = 0; i < batch.size(); i++) {
             out = singleStep.step(out).machine();
         }
         return Outcome.ok(out);
     }
 
     /** The addresses of a large folio that is fully mapped from here, by PTEs or a PMD; otherwise empty. */
-    static List<Va> whole(Machine m, MmId mm, Va va, boolean write) {
+    static List<Va> wholeFolio(Machine m, MmId mm, Va va, boolean write) {
         if (m.mm(mm).leaves().has(va)) {
             return m.mm(mm).present(va) == null ? List.of() : m.mm(mm).pagesAt(va);
         }
-        List<Va> run = matching(m, mm, va, Guards.last(m.bounds()), write, page -> true);
-        return run.size() > 1
-                        && run.size() == m.folio(m.mm(mm).presentAt(va).page()).pages()
-                ? run
+        List<Va> batch = matching(m, mm, va, Guards.last(m.bounds()), write, page -> true);
+        return batch.size() > 1
+                        && batch.size()
+                                == m.folio(m.mm(mm).presentAt(va).page()).pages()
+                ? batch
                 : List.of();
     }
 }

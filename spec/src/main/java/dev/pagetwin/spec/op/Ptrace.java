@@ -23,21 +23,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public final class Ptrace {
     private Ptrace() {}
 
-    private static @Nullable Rejection finds(Machine m, MmId mm, Va va) {
-        Rejection rejection = Guards.canBeginFault(m, mm, va);
-        if (rejection != null) {
-            return rejection;
-        }
-        return m.mm(mm).mapped(va) == null ? NOT_PRESENT : null;
-    }
-
-    private static @Nullable Rejection tagged(Machine m, MmId mm, Va va) {
-        return m.mm(mm).vmas().at(va).mte() ? null : NOT_TAGGED;
-    }
-
     /**
-     * {@code PTRACE_PEEKMTETAGS}, one granule. The zero page has zero tags, and so has a page without valid ones.
-     * Locks: {@code mmap_lock} (read).
+     * A tracer reads one granule's tag ({@code PTRACE_PEEKMTETAGS}). The zero page and a page without
+     * {@code PG_mte_tagged} read as tag 0. Locks: {@code mmap_lock} (read).
      *
      * @param granule from 0
      */
@@ -45,9 +33,9 @@ public final class Ptrace {
     public record Peek(MmId mm, Va va, int granule) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection rejection = finds(m, mm, va);
+            Rejection rejection = canReachPage(m, mm, va);
             if (rejection == null) {
-                rejection = tagged(m, mm, va);
+                rejection = inTaggedVma(m, mm, va);
             }
             if (rejection != null) {
                 return rejection;
@@ -63,8 +51,9 @@ public final class Ptrace {
     }
 
     /**
-     * {@code PTRACE_POKEMTETAGS}, one granule: the tag is written, and the page held. Only through a writable entry, as
-     * any other page may be shared; a write fault makes it so. Locks: {@code mmap_lock} (read), until finish.
+     * A tracer writes one granule's tag ({@code PTRACE_POKEMTETAGS}), and keeps a reference on the page. The PTE must
+     * be writable, since a read-only page may be shared; otherwise a write fault comes first. Locks: {@code mmap_lock}
+     * (read), until finish.
      *
      * @param granule from 0
      * @param tag 0 to 15
@@ -73,13 +62,13 @@ public final class Ptrace {
     public record Poke(MmId mm, Va va, int granule, int tag) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection rejection = finds(m, mm, va);
+            Rejection rejection = canReachPage(m, mm, va);
             if (rejection != null) {
                 return rejection;
             }
             Pte.Mapped entry = m.mm(mm).mapped(va);
             boolean writable = entry != null && entry.prot().writable();
-            return writable ? tagged(m, mm, va) : NOT_ACCESSIBLE;
+            return writable ? inTaggedVma(m, mm, va) : NOT_ACCESSIBLE;
         }
 
         @Override
@@ -93,7 +82,8 @@ public final class Ptrace {
     }
 
     /**
-     * After a ptrace tag write, which bypasses the PTE's dirty bit, dirties and releases the folio. Until then only the reference prevents reclaim. Locks: folio lock.
+     * After a ptrace tag write, which bypasses the PTE's dirty bit, dirties and releases the folio. Until then only the
+     * reference prevents reclaim. Locks: folio lock.
      */
     @Operation(kernel = "set_page_dirty_lock", ends = CALL, text = "the tracer of {mm} marks the page dirty")
     public record Finish(MmId mm) implements Op {
@@ -114,5 +104,17 @@ public final class Ptrace {
             Machine out = m.withFolio(page, m.folio(page).withDirty(true)).withCall(mm, null);
             return Outcome.ok(Release.put(out, page));
         }
+    }
+
+    private static @Nullable Rejection canReachPage(Machine m, MmId mm, Va va) {
+        Rejection rejection = Guards.canBeginFault(m, mm, va);
+        if (rejection != null) {
+            return rejection;
+        }
+        return m.mm(mm).mapped(va) == null ? NOT_PRESENT : null;
+    }
+
+    private static @Nullable Rejection inTaggedVma(Machine m, MmId mm, Va va) {
+        return m.mm(mm).vmas().at(va).mte() ? null : NOT_TAGGED;
     }
 }

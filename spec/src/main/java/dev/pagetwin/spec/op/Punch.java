@@ -15,9 +15,9 @@ import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A hole is punched, as by {@code MADV_REMOVE}: the page leaves all page tables, then the
- * page cache, or its slot is freed. One step, as faults wait for the folio lock, and what hardware reads or writes in
- * between might as well come before. Locks: folio lock.
+ * Punches a hole in the shmem file, as {@code MADV_REMOVE} does. A resident page is unmapped everywhere and leaves the
+ * page cache; a swapped page's slot is freed. This is one step, because faults wait for the folio lock, and an access
+ * in between is equivalent to one just before. Locks: folio lock.
  */
 @Operation(kernel = "shmem_undo_range", by = PROGRAM, text = "{off} is punched")
 public record Punch(Offset off) implements Op {
@@ -30,11 +30,14 @@ public record Punch(Offset off) implements Op {
         if (m.folio(page).locked()) {
             return FOLIO_LOCKED;
         }
-        boolean[] held = {false};
-        m.mms()
-                .forEach((mm, space) -> space.ptes()
-                        .forEach((va, pte) -> held[0] |= m.pteLocked(mm, va) && Objects.equals(page, space.page(va))));
-        return held[0] ? PTE_LOCKED : null;
+        for (MmId mm : m.mms().keys()) {
+            for (Va va : m.mm(mm).ptes().keys()) {
+                if (m.pteLocked(mm, va) && Objects.equals(page, m.mm(mm).page(va))) {
+                    return PTE_LOCKED;
+                }
+            }
+        }
+        return null;
     }
 
     @Override

@@ -12,8 +12,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public record Readahead(SlotId slot, Pfn page) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {
-        Rejection rejection = SwapIn.unreadable(m, slot);
-        return rejection == null ? Guards.allocates(m, page, /* tagged= */ false) : rejection;
+        Rejection rejection = SwapIn.canReadSlot(m, slot);
+        return rejection == null ? Guards.canAllocate(m, page, /* tagged= */ false) : rejection;
     }
 
     @Override

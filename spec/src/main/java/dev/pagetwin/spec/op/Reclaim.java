@@ -22,13 +22,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public final class Reclaim {
     private Reclaim() {}
 
-    private static Machine unlocked(Machine m, Pfn page) {
-        return m.withFolio(page, m.folio(page).withLock(FolioLock.NONE));
-    }
-
     /**
-     * A mapped folio is locked and gets one slot per page. Locks: folio lock, until writeback,
-     * drop or putback.
+     * Reclaim locks a mapped anonymous folio, allocates one swap slot per page, and adds the folio to the swap cache,
+     * dirty. Locks: folio lock, until writeback, drop or putback.
      *
      * @param slot the first slot to use, or null if none are found
      */
@@ -61,7 +57,7 @@ public final class Reclaim {
                 return Outcome.failed(Errno.ENOSPC, m);
             }
             Folio folio = m.folio(page).withDirty(true).withLock(FolioLock.RECLAIM);
-            return Outcome.ok(Folios.cached(m.withFolio(page, folio), page, slot));
+            return Outcome.ok(Folios.addToSwapCache(m.withFolio(page, folio), page, slot));
         }
     }
 
@@ -80,8 +76,8 @@ public final class Reclaim {
     }
 
     /**
-     * Replaces one PTE of an isolated page with a swap entry that keeps the exclusive bit.
-     * On ENOMEM, or EBUSY for a pinned page, the PTE and counts are restored. Locks: folio lock and page table lock.
+     * Replaces one PTE of an isolated page with a swap entry that keeps the exclusive bit. On ENOMEM, or EBUSY for a
+     * pinned page, the PTE and counts are restored. Locks: folio lock and page table lock.
      *
      * @param dup whether {@code swap_duplicate} succeeds
      * @param tagalloc whether tag allocation succeeds, if the design saves tags in this step
@@ -98,12 +94,12 @@ public final class Reclaim {
             if (m.folio(entry.page()).lock() != FolioLock.RECLAIM) {
                 return NOT_ISOLATED;
             }
-            rejection = Guards.notLocked(m, mm, va, 1);
+            rejection = Guards.notMlocked(m, mm, va, 1);
             if (rejection != null) {
                 return rejection;
             }
-            boolean shown = entry.tagged() || !m.bounds().profile().scrub();
-            boolean saves = Folios.savesAt(m, SaveAt.UNMAP, entry.page()) && shown && dup == Alloc.OK;
+            boolean savesForPte = entry.tagged() || !m.bounds().profile().scrub();
+            boolean saves = Folios.savesTagsAt(m, SaveAt.UNMAP, entry.page()) && savesForPte && dup == Alloc.OK;
             return tagalloc == Alloc.FAILS && !saves ? CANNOT_FAIL : null;
         }
 
@@ -118,13 +114,13 @@ public final class Reclaim {
             }
             SlotId slot = Folios.slot(m, page);
             Pte.Swap nonPresent = new Pte.Swap(slot, m.page(page).exclusive());
-            return Outcome.ok(Mapping.replace(Folios.saved(m, SaveAt.UNMAP, page, slot), mm, va, nonPresent));
+            return Outcome.ok(Mapping.replace(Folios.saveTags(m, SaveAt.UNMAP, page, slot), mm, va, nonPresent));
         }
     }
 
     /**
-     * Writes an unmapped folio to swap and saves its tags. With no swap entry left, it leaves
-     * the swap cache instead. If saving tags fails (ENOMEM), it stays dirty in the swap cache. Locks: folio lock.
+     * Writes an unmapped folio to swap and saves its tags. With no swap entry left, it leaves the swap cache instead.
+     * If saving tags fails (ENOMEM), it stays dirty in the swap cache. Locks: folio lock.
      *
      * @param tagalloc whether tag allocation succeeds, if the design saves tags in this step
      */
@@ -142,28 +138,28 @@ public final class Reclaim {
             if (!m.folio(page).dirty()) {
                 return CLEAN;
             }
-            return tagalloc == Alloc.FAILS && !Folios.anyToSave(m, page) ? CANNOT_FAIL : null;
+            return tagalloc == Alloc.FAILS && !Folios.hasTagsToSave(m, page) ? CANNOT_FAIL : null;
         }
 
         @Override
         public Outcome step(Machine m) {
-            if (Folios.users(m, page) == 0) {
-                return Outcome.ok(Release.uncache(unlocked(m, page), page));
+            if (Folios.swapCount(m, page) == 0) {
+                return Outcome.ok(Release.deleteFromSwapCache(unlocked(m, page), page));
             }
             if (tagalloc == Alloc.FAILS) {
                 return Outcome.failed(Errno.ENOMEM, unlocked(m, page));
             }
-            boolean later = m.bounds().profile().device() == Device.ASYNC;
-            Folio written = m.folio(page).withDirty(false).withWriteback(later);
-            Machine out = m.withFolio(page, later ? written.withLock(FolioLock.NONE) : written);
+            boolean asynchronous = m.bounds().profile().device() == Device.ASYNC;
+            Folio written = m.folio(page).withDirty(false).withWriteback(asynchronous);
+            Machine out = m.withFolio(page, asynchronous ? written.withLock(FolioLock.NONE) : written);
             for (Pfn subpage : m.pagesOf(page)) {
-                out = Folios.saved(out, SaveAt.WRITEBACK, subpage, Folios.slot(m, subpage));
+                out = Folios.saveTags(out, SaveAt.WRITEBACK, subpage, Folios.slot(m, subpage));
             }
             return Outcome.ok(out);
         }
     }
 
-    /** The device has written the page. */
+    /** An asynchronous swap device completes the write, and the folio is no longer under writeback. */
     @Operation(kernel = "folio_end_writeback", ends = WORK, text = "{page} has been written")
     public record EndWriteback(Pfn page) implements Op {
         @Override
@@ -181,8 +177,8 @@ public final class Reclaim {
     }
 
     /**
-     * Frees an unmapped, clean folio, leaving its data in swap. With an extra reference it
-     * is put back (EBUSY). Locks: folio lock.
+     * Frees an unmapped, clean folio, leaving its data in swap. With an extra reference it is put back (EBUSY). Locks:
+     * folio lock.
      *
      * @param busy whether another task holds a transient reference
      */
@@ -202,10 +198,10 @@ public final class Reclaim {
 
         @Override
         public Outcome step(Machine m) {
-            if (busy || m.references(page) > Folios.own(m.folio(page))) {
+            if (busy || m.references(page) > Folios.expectedReferences(m.folio(page))) {
                 return Outcome.failed(Errno.EBUSY, unlocked(m, page));
             }
-            return Outcome.ok(Folios.removed(m, page));
+            return Outcome.ok(Folios.removeFromSwapCache(m, page));
         }
     }
 
@@ -225,5 +221,9 @@ public final class Reclaim {
 
     private static @Nullable Rejection isolated(Machine m, Pfn page) {
         return Guards.isolated(m, page, FolioLock.RECLAIM);
+    }
+
+    private static Machine unlocked(Machine m, Pfn page) {
+        return m.withFolio(page, m.folio(page).withLock(FolioLock.NONE));
     }
 }

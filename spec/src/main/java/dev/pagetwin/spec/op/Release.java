@@ -46,11 +46,11 @@ final class Release {
     static boolean canFreeSwap(Machine m, Pfn page) {
         Folio folio = m.folio(page);
         SlotId slot = folio.slot();
-        return slot != null && !folio.locked() && !folio.writeback() && Folios.users(m, page) == 0;
+        return slot != null && !folio.locked() && !folio.writeback() && Folios.swapCount(m, page) == 0;
     }
 
     /** {@code delete_from_swap_cache} of a folio whose content stays in memory only, which makes it dirty. */
-    static Machine uncache(Machine m, Pfn page) {
+    static Machine deleteFromSwapCache(Machine m, Pfn page) {
         Folio folio = m.folio(page);
         SlotId slot = folio.slot();
         if (slot == null) {
@@ -64,9 +64,9 @@ final class Release {
      * Releases a page after an unmap: {@code free_swap_cache}, then drops the reference. The model clears
      * {@code PageAnonExclusive} with the last mapping; the kernel leaves it until the page is freed.
      */
-    static Machine unmapped(Machine m, Pfn page) {
+    static Machine putAfterUnmap(Machine m, Pfn page) {
         Machine out = m.mappings(page) > 0 ? m : m.withExclusive(page, false);
         boolean unreachable = Folios.mappings(out, page) == 0 && canFreeSwap(out, page);
-        return put(unreachable ? uncache(out, page) : out, page);
+        return put(unreachable ? deleteFromSwapCache(out, page) : out, page);
     }
 }

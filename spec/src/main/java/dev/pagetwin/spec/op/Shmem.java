@@ -59,8 +59,8 @@ public final class Shmem {
     }
 
     /**
-     * A hole is filled with a zeroed page, for a fault or a write. The first tagged
-     * mapping clears its tags.
+     * Fills a hole of the shmem file with a zeroed page, for a fault or a write. The first tagged mapping clears the
+     * page's tags.
      *
      * @param page the frame to use, or null if none can be allocated
      */
@@ -68,7 +68,7 @@ public final class Shmem {
     public record Add(Offset off, @Nullable Pfn page) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            return m.file().entries().has(off) ? POPULATED : Guards.allocates(m, page, /* tagged= */ false);
+            return m.file().entries().has(off) ? POPULATED : Guards.canAllocate(m, page, /* tagged= */ false);
         }
 
         @Override
@@ -85,8 +85,8 @@ public final class Shmem {
     }
 
     /**
-     * A page of the page cache is mapped, writable if the VMA is ({@code shmem_fault}, {@code finish_fault}). Locks:
-     * {@code mmap_lock} (read); folio lock; page table lock.
+     * A fault maps a shmem page that is in the page cache ({@code finish_fault}). The PTE is writable if the VMA is.
+     * Locks: {@code mmap_lock} (read); folio lock; page table lock.
      *
      * @param write whether the access is a write
      */
@@ -119,13 +119,14 @@ public final class Shmem {
         @Override
         public Outcome step(Machine m) {
             Pfn page = Guards.guaranteed(m.file().resident(ShmemFaults.offset(m, mm, va)));
-            return Outcome.ok(Mapping.set(m, mm, va, entry(m, page)));
+            return Outcome.ok(Mapping.setPte(m, mm, va, entry(m, page)));
         }
     }
 
     /**
-     * A fault finds a swap entry in the shmem file and takes a reference on its swap cache page, if any. {@code swap-in.read} and {@code swap-in.retry} are as for private memory. Locks:
-     * {@code mmap_lock} (read), until the fault ends.
+     * A fault finds a swap entry in the shmem file and takes a reference on its swap cache page, if any.
+     * {@code swap-in.read} and {@code swap-in.retry} are as for private memory. Locks: {@code mmap_lock} (read), until
+     * the fault ends.
      */
     @Operation(kernel = "shmem_swapin_folio", text = "{mm} takes a swap fault at {va}")
     public record Lookup(MmId mm, Va va) implements Op {
@@ -146,9 +147,9 @@ public final class Shmem {
     }
 
     /**
-     * Restores tags and moves the page from the swap cache to the page cache. If page or
-     * file no longer matches the slot, releases the page with EAGAIN. Either way the fault is retried. Locks:
-     * {@code mmap_lock} (read); folio lock.
+     * Restores tags and moves the page from the swap cache to the page cache. If page or file no longer matches the
+     * slot, releases the page with EAGAIN. Either way the fault is retried. Locks: {@code mmap_lock} (read); folio
+     * lock.
      */
     @Operation(kernel = "shmem_swapin_folio", ends = CALL, text = "{mm} swaps the shmem page in")
     public record SwapIn(MmId mm) implements Op {
@@ -172,12 +173,15 @@ public final class Shmem {
             boolean held = Objects.equals(call.slot(), m.folio(page).slot());
             Machine out = m.withCall(mm, null);
             return held && Objects.equals(call.slot(), m.file().swapped(off))
-                    ? Outcome.ok(ShmemFaults.moveIn(out, off, page, call.slot()))
+                    ? Outcome.ok(ShmemFaults.moveToPageCache(out, off, page, call.slot()))
                     : Outcome.failed(Errno.EAGAIN, Release.put(out, page));
         }
     }
 
-    /** swapoff takes a page of the swap cache back to the shmem file. Locks: folio lock. */
+    /**
+     * swapoff restores a shmem page's tags, moves the page from the swap cache to the page cache, and frees its slot.
+     * Locks: folio lock.
+     */
     @Operation(kernel = "shmem_unuse", text = "swapoff swaps in {off}")
     public record Unuse(Offset off) implements Op {
         @Override
@@ -193,7 +197,7 @@ public final class Shmem {
         public Outcome step(Machine m) {
             SlotId slot = Guards.guaranteed(m.file().swapped(off));
             Pfn page = Guards.guaranteed(m.cachedAt(slot));
-            return Outcome.ok(ShmemFaults.moveIn(m, off, page, slot));
+            return Outcome.ok(ShmemFaults.moveToPageCache(m, off, page, slot));
         }
     }
 }

@@ -44,8 +44,8 @@ final class ShmemFaults {
      * {@code arch_swap_restore}, {@code shmem_add_to_page_cache}, {@code delete_from_swap_cache} and {@code swap_free}:
      * no PTE holds the swap entry, so tags are restored before the slot is freed.
      */
-    static Machine moveIn(Machine m, Offset off, Pfn page, SlotId slot) {
-        Machine out = Mapping.restore(m, page, slot);
-        return Release.uncache(out.withFile(out.file().with(off, new FileEntry.Resident(page))), page);
+    static Machine moveToPageCache(Machine m, Offset off, Pfn page, SlotId slot) {
+        Machine out = Mapping.restoreTags(m, page, slot);
+        return Release.deleteFromSwapCache(out.withFile(out.file().with(off, new FileEntry.Resident(page))), page);
     }
 }

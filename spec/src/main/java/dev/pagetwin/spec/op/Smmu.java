@@ -21,7 +21,7 @@ public final class Smmu {
     public record Touch(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            return Guards.accesses(m, mm, va, /* write= */ false);
+            return Guards.canAccess(m, mm, va, /* write= */ false);
         }
 
         @Override
@@ -40,7 +40,7 @@ public final class Smmu {
     public record Store(MmId mm, Va va, int data) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            return Guards.accesses(m, mm, va, /* write= */ true);
+            return Guards.canAccess(m, mm, va, /* write= */ true);
         }
 
         @Override

@@ -11,7 +11,8 @@ import dev.pagetwin.spec.state.Pfn;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Ends a successful migration for {@code MADV_SOFT_OFFLINE}: unlocks the destination and retires the source frame. A failed migration ends with {@code migrate.finish}.
+ * Ends a successful migration for {@code MADV_SOFT_OFFLINE}: unlocks the destination and retires the source frame. A
+ * failed migration ends with {@code migrate.finish}.
  */
 @Operation(kernel = "page_handle_poison", text = "{page} is soft-offlined")
 public record SoftOffline(Pfn page) implements Op {
@@ -24,7 +25,7 @@ public record SoftOffline(Pfn page) implements Op {
         if (!m.folio(page).moved()) {
             return NOT_MOVED;
         }
-        return Folios.migrations(m, page) > 0 ? STILL_MIGRATING : null;
+        return Folios.migrationEntries(m, page) > 0 ? STILL_MIGRATING : null;
     }
 
     @Override

@@ -13,10 +13,10 @@ import dev.pagetwin.spec.state.Pfn;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Splits a large folio: on request, for lack of contiguous swap slots, or after a
- * partial unmap. It is first isolated and unmapped as for migration ({@code unmap_folio}); {@code migrate.remap} and
- * {@code migrate.finish} follow ({@code remap_page}), also after EAGAIN. Each page keeps its data, tags,
- * {@code PG_mte_tagged} and slot. Locks: folio lock, references frozen.
+ * Splits a large folio: on request, for lack of contiguous swap slots, or after a partial unmap. It is first isolated
+ * and unmapped as for migration ({@code unmap_folio}); {@code migrate.remap} and {@code migrate.finish} follow
+ * ({@code remap_page}), also after EAGAIN. Each page keeps its data, tags, {@code PG_mte_tagged} and slot. Locks: folio
+ * lock, references frozen.
  *
  * @param page a page of the folio; in an uneven split, the one that ends up in the smallest folio
  * @param busy whether another task holds a transient reference
@@ -26,7 +26,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 @Operation(kernel = "__split_huge_page", text = "the folio of {page} is split")
 public record Split(Pfn page, boolean busy, int into, boolean uneven) implements Op {
-    /** Into single pages. */
+    /** A split into single pages. */
     public Split(Pfn page, boolean busy) {
         this(page, busy, 0, /* uneven= */ false);
     }
@@ -50,13 +50,13 @@ public record Split(Pfn page, boolean busy, int into, boolean uneven) implements
         if (Folios.mappings(m, page) > 0) {
             return STILL_MAPPED;
         }
-        return PmdMappings.names(m, page) ? PMD_MAPPED : null;
+        return PmdMappings.anyRefersTo(m, page) ? PMD_MAPPED : null;
     }
 
     @Override
     public Outcome step(Machine m) {
         Folio folio = m.folio(page);
-        if (busy || m.references(page) > Folios.own(folio)) {
+        if (busy || m.references(page) > Folios.expectedReferences(folio)) {
             return Outcome.failed(Errno.EAGAIN, m);
         }
         Machine out = m;

@@ -22,7 +22,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public record Stg(MmId mm, Va va, int granule, int tag) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {
-        Rejection rejection = Guards.accesses(m, mm, va, /* write= */ true);
+        Rejection rejection = Guards.canAccess(m, mm, va, /* write= */ true);
         return rejection == null ? Ldg.tagged(m, mm, va) : rejection;
     }
 
@@ -30,7 +30,7 @@ public record Stg(MmId mm, Va va, int granule, int tag) implements Op {
     public Outcome step(Machine m) {
         Pfn page = m.mm(mm).presentAt(va).page();
         Page content = m.page(page);
-        return Outcome.ok(Age.written(m, mm, va)
+        return Outcome.ok(Age.markYoungAndDirty(m, mm, va)
                 .withPage(page, content.withTags(content.tags().with(granule, tag)))
                 .withGhost(mm, va, ghost -> ghost.withTags(ghost.tags().with(granule, tag))));
     }

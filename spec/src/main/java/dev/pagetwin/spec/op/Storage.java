@@ -28,8 +28,8 @@ public final class Storage {
     private Storage() {}
 
     /**
-     * A fault finds that the page now has tag storage. Restores the VMA's permissions,
-     * subject to COW, and zeroes the tags of an untagged page. Locks: {@code mmap_lock} (read); page table lock.
+     * A fault finds that the page now has tag storage. Restores the VMA's permissions, subject to COW, and zeroes the
+     * tags of an untagged page. Locks: {@code mmap_lock} (read); page table lock.
      */
     @Operation(
             kernel = "arch_do_page_fault_on_access",
@@ -38,27 +38,29 @@ public final class Storage {
     public record Map(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection rejection = StorageFaults.waits(m, mm, va);
+            Rejection rejection = StorageFaults.waitsForStorage(m, mm, va);
             if (rejection != null) {
                 return rejection;
             }
-            Pte.Present target =
-                    Mprotect.changed(m, m.mm(mm).presentAt(va), m.mm(mm).vmas().at(va));
+            Pte.Present target = Mprotect.withVmaAttributes(
+                    m, m.mm(mm).presentAt(va), m.mm(mm).vmas().at(va));
             return m.hasStorage(target.page()) ? Mapping.waitsForTags(m, target) : NO_STORAGE;
         }
 
         @Override
         public Outcome step(Machine m) {
             Pte.Present entry = m.mm(mm).presentAt(va);
-            return Outcome.ok(Mapping.set(
-                    m, mm, va, Mprotect.changed(m, entry, m.mm(mm).vmas().at(va))));
+            return Outcome.ok(Mapping.setPte(
+                    m,
+                    mm,
+                    va,
+                    Mprotect.withVmaAttributes(m, entry, m.mm(mm).vmas().at(va))));
         }
     }
 
     /**
-     * A fault or ptrace starts to reserve tag storage for a folio. Its blocks that are
-     * already reserved stay so; the others accept no new data. Locks: {@code mmap_lock} (read), and the mutex of tag
-     * storage, until the last claim.
+     * A fault or ptrace starts to reserve tag storage for a folio. Its blocks that are already reserved stay so; the
+     * others accept no new data. Locks: {@code mmap_lock} (read), and the mutex of tag storage, until the last claim.
      */
     @Operation(kernel = "reserve_tag_storage", text = "{mm} reserves tag storage for {va}")
     public record Reserve(MmId mm, Va va) implements Op {
@@ -75,7 +77,7 @@ public final class Storage {
             if (!entry.tagged()) {
                 return NOT_TAGGED;
             }
-            if (m.mm(mm).leafOf(va) != null) {
+            if (m.mm(mm).pmdMapped(va)) {
                 return PMD_MAPPED;
             }
             if (m.hasStorage(entry.page())) {
@@ -101,14 +103,14 @@ public final class Storage {
     }
 
     /**
-     * Reserves the folio's next block, which must hold no data. With the last block, all pages get tag storage and
-     * their tags are restored in the same step. The folio of a {@link TaggedAlloc} is then mapped.
+     * Reserves the folio's next tag storage block, which must hold no data. With the last block, all pages get tag
+     * storage and their tags are restored in the same step. The folio of a {@link TaggedAlloc} is then mapped.
      */
     @Operation(kernel = "tag_storage_reserve_block", ends = WORK, text = "{mm} reserves a block")
     public record Claim(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection rejection = StorageFaults.claims(m, mm);
+            Rejection rejection = StorageFaults.inReservation(m, mm);
             if (rejection != null) {
                 return rejection;
             }
@@ -143,14 +145,14 @@ public final class Storage {
 
     /**
      * Reserving the next block fails. A busy block is retried (EAGAIN); after the last attempt the reservation is
-     * undone and the folio is isolated for migration (EBUSY). If it is pinned, the result is EFAULT.
-     * A {@link TaggedAlloc} instead frees its folio (ENOMEM).
+     * undone and the folio is isolated for migration (EBUSY). If it is pinned, the result is EFAULT. A
+     * {@link TaggedAlloc} instead frees its folio (ENOMEM).
      */
     @Operation(kernel = "reserve_tag_storage", ends = WORK, text = "{mm} cannot reserve a block: {why}")
     public record Fail(MmId mm, Why why) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection rejection = StorageFaults.claims(m, mm);
+            Rejection rejection = StorageFaults.inReservation(m, mm);
             if (rejection != null) {
                 return rejection;
             }
@@ -181,7 +183,7 @@ public final class Storage {
     public record Evacuate(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection rejection = StorageFaults.waits(m, mm, va);
+            Rejection rejection = StorageFaults.waitsForStorage(m, mm, va);
             if (rejection != null) {
                 return rejection;
             }
@@ -196,9 +198,9 @@ public final class Storage {
     }
 
     /**
-     * Takes a short-term pin on a private page ({@code pin_user_pages} without
-     * {@code FOLL_LONGTERM}, as direct I/O and vmsplice do). Unlike {@code pin}, it accepts a tag storage page, whose
-     * block cannot be claimed until the pin is gone.
+     * Takes a short-term pin on a private page ({@code pin_user_pages} without {@code FOLL_LONGTERM}, as direct I/O and
+     * vmsplice do). Unlike {@code pin}, it accepts a tag storage page, whose block cannot be claimed until the pin is
+     * gone.
      *
      * @param write whether the device may write, for which the PTE has to be writable
      */
@@ -206,7 +208,7 @@ public final class Storage {
     public record Pin(MmId mm, Va va, boolean write) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            return dev.pagetwin.spec.op.Pin.pins(m, mm, va, write);
+            return dev.pagetwin.spec.op.Pin.canPin(m, mm, va, write);
         }
 
         @Override

@@ -19,7 +19,7 @@ final class StorageFaults {
     private StorageFaults() {}
 
     /** Requires a fault on a fault-on-access PTE. */
-    static @Nullable Rejection waits(Machine m, MmId mm, Va va) {
+    static @Nullable Rejection waitsForStorage(Machine m, MmId mm, Va va) {
         Rejection rejection = Guards.canBeginFault(m, mm, va);
         if (rejection != null) {
             return rejection;
@@ -28,10 +28,10 @@ final class StorageFaults {
         if (entry == null || !entry.waits()) {
             return NOT_WAITING;
         }
-        return m.mm(mm).leafOf(va) == null ? null : PMD_MAPPED;
+        return m.mm(mm).pmdMapped(va) ? PMD_MAPPED : null;
     }
 
-    static @Nullable Rejection claims(Machine m, MmId mm) {
+    static @Nullable Rejection inReservation(Machine m, MmId mm) {
         if (!m.alive(mm)) {
             return NO_SUCH_MM;
         }

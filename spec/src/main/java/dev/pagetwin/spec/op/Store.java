@@ -20,13 +20,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public record Store(MmId mm, Va va, int data) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {
-        return Guards.accesses(m, mm, va, /* write= */ true);
+        return Guards.canAccess(m, mm, va, /* write= */ true);
     }
 
     @Override
     public Outcome step(Machine m) {
         Pfn page = m.mm(mm).presentAt(va).page();
-        return Outcome.ok(Age.written(m, mm, va)
+        return Outcome.ok(Age.markYoungAndDirty(m, mm, va)
                 .withPage(page, m.page(page).withData(data))
                 .withGhost(mm, va, ghost -> ghost.withData(data)));
     }

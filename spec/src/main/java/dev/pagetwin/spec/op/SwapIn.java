@@ -24,71 +24,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public final class SwapIn {
     private SwapIn() {}
 
-    static @Nullable Rejection guard(Machine m, MmId mm) {
-        if (!m.alive(mm)) {
-            return NO_SUCH_MM;
-        }
-        return m.mm(mm).call() instanceof SwappingIn ? null : NO_SUCH_CALL;
-    }
-
-    /** Preconditions for reading the slot, in a fault or in readahead. */
-    static @Nullable Rejection unreadable(Machine m, SlotId slot) {
-        if (m.users(slot) == 0) {
-            return SLOT_UNUSED;
-        }
-        if (m.cachedAt(slot) != null) {
-            return CACHED;
-        }
-        return m.claimed(slot) ? SLOT_CLAIMED : null;
-    }
-
-    /** Whether swap cache bypass is allowed: a synchronous device and a swap count of 1. */
-    static boolean bypassesSwapCache(Machine m, SlotId slot) {
-        return m.bounds().profile().device() == Device.SYNC && m.users(slot) == 1;
-    }
-
-    /** The fault has begun, and has no page yet. */
-    static @Nullable Rejection reads(Machine m, MmId mm) {
-        Rejection rejection = guard(m, mm);
-        return rejection == null && m.call(mm, SwappingIn.class).page() != null ? CACHED : rejection;
-    }
-
-    /** Preconditions for mapping the page that the fault holds. */
-    static @Nullable Rejection maps(Machine m, MmId mm) {
-        Rejection rejection = guard(m, mm);
-        if (rejection != null) {
-            return rejection;
-        }
-        SwappingIn call = m.call(mm, SwappingIn.class);
-        if (m.mm(mm).vmas().at(call.va()).shared()) {
-            return NO_SUCH_CALL;
-        }
-        Pfn page = call.page();
-        if (page == null) {
-            return NOT_CACHED;
-        }
-        return m.folio(page).locked() ? FOLIO_LOCKED : null;
-    }
-
-    /**
-     * Reads the slots into a new folio, with or without the swap cache. Tags are restored when it is mapped.
-     *
-     * @param tagged whether they are read for a tagged VMA
-     */
-    static Machine read(Machine m, SlotId first, Pfn page, int order, boolean tagged, boolean bypass) {
-        Folio folio = Folio.of(order).withSlot(bypass ? null : first);
-        Machine out = TagStorageUse.allocated(m, page, folio, tagged);
-        for (int i = 0; i < folio.pages(); i++) {
-            Slot slot = m.slot(first.plus(i));
-            out = out.withPage(page.plus(i), m.blank().withData(slot.expected().data()));
-            if (!bypass) {
-                out = out.withSlot(
-                        first.plus(i), slot.withExpected(slot.expected().withData(0)));
-            }
-        }
-        return out;
-    }
-
     /**
      * A swap fault looks up the swap cache and takes a reference on the page, if any. Locks: {@code mmap_lock} (read),
      * until the fault ends.
@@ -116,8 +51,8 @@ public final class SwapIn {
     }
 
     /**
-     * The page is read from the device, into the swap cache ({@code swap_readpage} after {@code swapcache_prepare}) or,
-     * on a synchronous device and for a slot with one user that is not the shmem file, bypassing it.
+     * A swap fault reads the page's data from the device into the swap cache; the tags are not restored yet. The fault
+     * may bypass the swap cache if the device is synchronous, the swap count is 1, and the memory is private.
      *
      * @param page the frame to read into, or null if none can be allocated
      * @param bypass whether the swap cache is skipped, which claims the slot
@@ -126,12 +61,12 @@ public final class SwapIn {
     public record Read(MmId mm, @Nullable Pfn page, boolean bypass) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection rejection = reads(m, mm);
+            Rejection rejection = needsPage(m, mm);
             if (rejection != null) {
                 return rejection;
             }
             SwappingIn call = m.call(mm, SwappingIn.class);
-            Rejection unreadable = unreadable(m, call.slot());
+            Rejection unreadable = canReadSlot(m, call.slot());
             if (unreadable != null) {
                 return unreadable;
             }
@@ -140,7 +75,7 @@ public final class SwapIn {
                             || m.mm(mm).vmas().at(call.va()).shared())) {
                 return NO_BYPASS;
             }
-            return Guards.allocates(m, page, m.mm(mm).vmas().at(call.va()).mte());
+            return Guards.canAllocate(m, page, m.mm(mm).vmas().at(call.va()).mte());
         }
 
         @Override
@@ -164,7 +99,7 @@ public final class SwapIn {
     public record Map(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection rejection = maps(m, mm);
+            Rejection rejection = canMap(m, mm);
             if (rejection != null) {
                 return rejection;
             }
@@ -173,7 +108,7 @@ public final class SwapIn {
             if (call.bypass() && m.folio(page).large()) {
                 return LARGE;
             }
-            return Mapping.waitsForTags(m, Mapping.swappedIn(m.mm(mm).vmas().at(call.va()), page));
+            return Mapping.waitsForTags(m, Mapping.swapInPte(m.mm(mm).vmas().at(call.va()), page));
         }
 
         @Override
@@ -197,17 +132,82 @@ public final class SwapIn {
     public record Retry(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection rejection = reads(m, mm);
+            Rejection rejection = needsPage(m, mm);
             if (rejection != null) {
                 return rejection;
             }
             SwappingIn call = m.call(mm, SwappingIn.class);
-            return unreadable(m, call.slot()) == null ? SLOT_READABLE : null;
+            return canReadSlot(m, call.slot()) == null ? SLOT_READABLE : null;
         }
 
         @Override
         public Outcome step(Machine m) {
             return Outcome.ok(m.withCall(mm, null));
         }
+    }
+
+    static @Nullable Rejection inSwapFault(Machine m, MmId mm) {
+        if (!m.alive(mm)) {
+            return NO_SUCH_MM;
+        }
+        return m.mm(mm).call() instanceof SwappingIn ? null : NO_SUCH_CALL;
+    }
+
+    /** Preconditions for reading the slot, in a fault or in readahead. */
+    static @Nullable Rejection canReadSlot(Machine m, SlotId slot) {
+        if (m.users(slot) == 0) {
+            return SLOT_UNUSED;
+        }
+        if (m.cachedAt(slot) != null) {
+            return CACHED;
+        }
+        return m.claimed(slot) ? SLOT_CLAIMED : null;
+    }
+
+    /** Whether swap cache bypass is allowed: a synchronous device and a swap count of 1. */
+    static boolean bypassesSwapCache(Machine m, SlotId slot) {
+        return m.bounds().profile().device() == Device.SYNC && m.users(slot) == 1;
+    }
+
+    /** The fault has begun, and has no page yet. */
+    static @Nullable Rejection needsPage(Machine m, MmId mm) {
+        Rejection rejection = inSwapFault(m, mm);
+        return rejection == null && m.call(mm, SwappingIn.class).page() != null ? CACHED : rejection;
+    }
+
+    /** Preconditions for mapping the page that the fault holds. */
+    static @Nullable Rejection canMap(Machine m, MmId mm) {
+        Rejection rejection = inSwapFault(m, mm);
+        if (rejection != null) {
+            return rejection;
+        }
+        SwappingIn call = m.call(mm, SwappingIn.class);
+        if (m.mm(mm).vmas().at(call.va()).shared()) {
+            return NO_SUCH_CALL;
+        }
+        Pfn page = call.page();
+        if (page == null) {
+            return NOT_CACHED;
+        }
+        return m.folio(page).locked() ? FOLIO_LOCKED : null;
+    }
+
+    /**
+     * Reads the slots into a new folio, with or without the swap cache. Tags are restored when it is mapped.
+     *
+     * @param tagged whether they are read for a tagged VMA
+     */
+    static Machine read(Machine m, SlotId first, Pfn page, int order, boolean tagged, boolean bypass) {
+        Folio folio = Folio.of(order).withSlot(bypass ? null : first);
+        Machine out = TagStorageUse.allocateFolio(m, page, folio, tagged);
+        for (int i = 0; i < folio.pages(); i++) {
+            Slot slot = m.slot(first.plus(i));
+            out = out.withPage(page.plus(i), m.blank().withData(slot.expected().data()));
+            if (!bypass) {
+                out = out.withSlot(
+                        first.plus(i), slot.withExpected(slot.expected().withData(0)));
+            }
+        }
+        return out;
     }
 }

@@ -24,14 +24,15 @@ public final class SwapInFree {
     private SwapInFree() {}
 
     /**
-     * Restores tags, drops the last swap count, removes the page from the swap cache and frees the slot. Locks:
-     * {@code mmap_lock} (read); folio lock; page table lock; the latter two until the PTE is set.
+     * A swap fault restores the tags, drops the last swap count, removes the page from the swap cache and frees the
+     * slot, all before it sets the PTE. Locks: {@code mmap_lock} (read); folio lock; page table lock; the latter two
+     * until the PTE is set.
      */
     @Operation(kernel = "do_swap_page", text = "{mm} restores tags and frees the slot")
     public record Slot(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection rejection = SwapIn.maps(m, mm);
+            Rejection rejection = SwapIn.canMap(m, mm);
             if (rejection != null) {
                 return rejection;
             }
@@ -51,9 +52,9 @@ public final class SwapInFree {
         public Outcome step(Machine m) {
             SwappingIn call = m.call(mm, SwappingIn.class);
             Pfn page = call.held();
-            Machine out = Mapping.restore(m, page, call.slot());
+            Machine out = Mapping.restoreTags(m, page, call.slot());
             Installing next = new Installing(call.va(), call.slot(), page);
-            return Outcome.ok(Release.uncache(
+            return Outcome.ok(Release.deleteFromSwapCache(
                     out.withMm(mm, out.mm(mm).withoutPte(call.va()).withCall(next)), page));
         }
     }
@@ -73,8 +74,8 @@ public final class SwapInFree {
         public Outcome step(Machine m) {
             Installing call = m.call(mm, Installing.class);
             Va va = call.va();
-            Pte.Present entry = Mapping.swappedIn(m.mm(mm).vmas().at(va), call.page());
-            return Outcome.ok(Mapping.setNew(m.withCall(mm, null), mm, va, entry));
+            Pte.Present entry = Mapping.swapInPte(m.mm(mm).vmas().at(va), call.page());
+            return Outcome.ok(Mapping.mapNewPage(m.withCall(mm, null), mm, va, entry));
         }
     }
 }

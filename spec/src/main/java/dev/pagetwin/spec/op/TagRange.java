@@ -30,7 +30,7 @@ public record TagRange(MmId mm, Va va, TagSpan granules, int tag) implements Op 
     public Outcome step(Machine m) {
         Pfn page = m.mm(mm).presentAt(va).page();
         Page content = m.page(page);
-        return Outcome.ok(Age.written(m, mm, va)
+        return Outcome.ok(Age.markYoungAndDirty(m, mm, va)
                 .withPage(page, content.withTags(tagged(content.tags())))
                 .withGhost(mm, va, ghost -> ghost.withTags(tagged(ghost.tags()))));
     }

@@ -15,17 +15,18 @@ final class TagStorageUse {
      * {@code alloc_pages}: allocates a folio. A tagged one also gets tag storage if that needs no waiting: none of its
      * blocks holds data or is being reserved.
      */
-    static Machine allocated(Machine m, Pfn page, Folio folio, boolean tagged) {
+    static Machine allocateFolio(Machine m, Pfn page, Folio folio, boolean tagged) {
         Machine out = m.withFolio(page, folio);
         return tagged && m.managed() && canReserveNow(out, page) ? out.withStorage(page) : out;
     }
 
     private static boolean canReserveNow(Machine m, Pfn page) {
         return m.bounds().profile().claim() != Claim.ALWAYS
-                && m.blocks(page).stream().allMatch(block -> held(m, block) || !m.claimed(block) && m.empty(block));
+                && m.blocks(page).stream()
+                        .allMatch(block -> holdsTags(m, block) || !m.claimed(block) && m.empty(block));
     }
 
-    private static boolean held(Machine m, Pfn block) {
+    private static boolean holdsTags(Machine m, Pfn block) {
         return !m.users(block).isEmpty();
     }
 
@@ -35,7 +36,7 @@ final class TagStorageUse {
     }
 
     /** Whether installing the PTE requires initialising the page's tags. */
-    static boolean initTags(Machine m, Pte.Present entry) {
+    static boolean needsTagInit(Machine m, Pte.Present entry) {
         return entry.exposesTags()
                 && m.hasStorage(entry.page())
                 && !m.page(entry.page()).tagged();
@@ -45,7 +46,7 @@ final class TagStorageUse {
      * Whether the migration destination must be taggable: the folio has tags or tag storage, or belongs to a
      * tagged VMA. Without the last case a page could migrate between untaggable frames forever.
      */
-    static boolean wanted(Machine m, Pfn page) {
+    static boolean needsTaggableDestination(Machine m, Pfn page) {
         return m.managed()
                 && m.pagesOf(page).stream()
                         .anyMatch(subpage ->

@@ -24,7 +24,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public final class TaggedAlloc {
     private TaggedAlloc() {}
 
-    /** Allocates one page, and starts to reserve its block. */
+    /**
+     * A write fault in a tagged VMA allocates one page whose tag storage is not ready, and starts to reserve its block.
+     */
     @Operation(kernel = "reserve_tag_storage", text = "{mm} allocates {page} for {va}, and waits for tag storage")
     public record Small(MmId mm, Va va, Pfn page) implements Op {
         @Override
@@ -38,7 +40,10 @@ public final class TaggedAlloc {
         }
     }
 
-    /** Allocates a large folio, and starts to reserve its blocks. */
+    /**
+     * A write fault in a tagged VMA allocates a large folio whose tag storage is not ready, and starts to reserve its
+     * blocks.
+     */
     @Operation(
             kernel = "reserve_tag_storage",
             text = "{mm} allocates large folio {page} for {va}, and waits for tag storage")
@@ -59,11 +64,11 @@ public final class TaggedAlloc {
         if (rejection != null) {
             return rejection;
         }
-        rejection = m.mm(mm).vmas().at(va).mte() ? Folios.allocates(m, page, order, /* tagged= */ true) : NOT_TAGGED;
+        rejection = m.mm(mm).vmas().at(va).mte() ? Folios.canAllocate(m, page, order, /* tagged= */ true) : NOT_TAGGED;
         if (rejection != null) {
             return rejection;
         }
-        if (TagStorageUse.allocated(m, page, Folio.of(order), /* tagged= */ true)
+        if (TagStorageUse.allocateFolio(m, page, Folio.of(order), /* tagged= */ true)
                 .hasStorage(page)) {
             return HAS_STORAGE;
         }

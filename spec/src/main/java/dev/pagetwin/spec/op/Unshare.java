@@ -19,27 +19,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public final class Unshare {
     private Unshare() {}
 
-    private static @Nullable Rejection guard(Machine m, MmId mm, Va va) {
-        Rejection rejection = Guards.canBeginPrivateFault(m, mm, va);
-        if (rejection != null) {
-            return rejection;
-        }
-        Pte.Present entry = m.mm(mm).present(va);
-        if (entry == null) {
-            return NOT_PRESENT;
-        }
-        if (m.mm(mm).leafOf(va) != null) {
-            return PMD_MAPPED;
-        }
-        if (entry.prot() != Prot.RO) {
-            return NOT_ACCESSIBLE;
-        }
-        return m.page(entry.page()).exclusive() ? EXCLUSIVE : null;
-    }
-
     /**
-     * The references prove that the page has one owner, and so it is exclusive.
-     * Locks: {@code mmap_lock} (read); page table lock; folio lock.
+     * Before a read-only pin, an unshare fault marks the page exclusive, because its reference count proves a single
+     * owner. Locks: {@code mmap_lock} (read); page table lock; folio lock.
      */
     @Operation(kernel = "wp_can_reuse_anon_folio", text = "the page of {mm} at {va} becomes exclusive")
     public record Reuse(MmId mm, Va va) implements Op {
@@ -49,18 +31,18 @@ public final class Unshare {
             if (rejection != null) {
                 return rejection;
             }
-            return Cow.sole(m, m.mm(mm).presentAt(va).page()) ? null : SHARED;
+            return Cow.hasSingleOwner(m, m.mm(mm).presentAt(va).page()) ? null : SHARED;
         }
 
         @Override
         public Outcome step(Machine m) {
-            return Outcome.ok(Cow.madeExclusive(m, m.mm(mm).presentAt(va).page()));
+            return Outcome.ok(Cow.makeExclusive(m, m.mm(mm).presentAt(va).page()));
         }
     }
 
     /**
-     * The page is shared or transiently referenced: it is copied, and {@code cow.map} maps the copy read-only. Locks:
-     * {@code mmap_lock} (read), until {@code cow.map}.
+     * Before a read-only pin, an unshare fault copies a shared or transiently referenced page. {@code cow.map} then
+     * maps the copy read-only. Locks: {@code mmap_lock} (read), until {@code cow.map}.
      *
      * @param page the frame to copy to, or null if none can be allocated
      * @param busy whether another task holds a transient reference, so that a sole owner copies too
@@ -83,7 +65,25 @@ public final class Unshare {
 
         @Override
         public Outcome step(Machine m) {
-            return Cow.copied(m, mm, va, page, /* unshare= */ true);
+            return Cow.copyPage(m, mm, va, page, /* unshare= */ true);
         }
+    }
+
+    private static @Nullable Rejection guard(Machine m, MmId mm, Va va) {
+        Rejection rejection = Guards.canBeginPrivateFault(m, mm, va);
+        if (rejection != null) {
+            return rejection;
+        }
+        Pte.Present entry = m.mm(mm).present(va);
+        if (entry == null) {
+            return NOT_PRESENT;
+        }
+        if (m.mm(mm).pmdMapped(va)) {
+            return PMD_MAPPED;
+        }
+        if (entry.prot() != Prot.RO) {
+            return NOT_ACCESSIBLE;
+        }
+        return m.page(entry.page()).exclusive() ? EXCLUSIVE : null;
     }
 }

@@ -14,8 +14,9 @@ import dev.pagetwin.spec.state.Va;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * swapoff maps one swapped page again; {@code readahead} has brought it into the swap cache. Locks:
- * {@code mmap_lock} (read); folio lock; page table lock.
+ * swapoff replaces one swap entry with a read-only PTE. The page's tags are restored before the swap count drops. The
+ * page must be in the swap cache, where {@code readahead} puts it. Locks: {@code mmap_lock} (read); folio lock; page
+ * table lock.
  */
 @Operation(kernel = "unuse_pte", text = "swapoff swaps in {va} of {mm}")
 public record Unuse(MmId mm, Va va) implements Op {
@@ -41,7 +42,7 @@ public record Unuse(MmId mm, Va va) implements Op {
         Rejection rejection = Guards.canLockCachedPage(m, page);
         return page == null || rejection != null
                 ? rejection
-                : Mapping.waitsForTags(m, Mapping.swappedIn(m.mm(mm).vmas().at(va), page));
+                : Mapping.waitsForTags(m, Mapping.swapInPte(m.mm(mm).vmas().at(va), page));
     }
 
     @Override

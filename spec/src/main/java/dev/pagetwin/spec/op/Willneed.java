@@ -30,8 +30,8 @@ public record Willneed(MmId mm, Va va, Pfn page) implements Op {
         if (slot == null) {
             return NOT_SWAPPED;
         }
-        rejection = SwapIn.unreadable(m, slot);
-        return rejection == null ? Guards.allocates(m, page, /* tagged= */ false) : rejection;
+        rejection = SwapIn.canReadSlot(m, slot);
+        return rejection == null ? Guards.canAllocate(m, page, /* tagged= */ false) : rejection;
     }
 
     private @Nullable SlotId slot(Machine m) {

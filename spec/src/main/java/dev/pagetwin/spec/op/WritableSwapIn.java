@@ -13,9 +13,9 @@ import dev.pagetwin.spec.state.Va;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Ends a swap fault as Linux 6.12 and 7.3 do: an exclusive page in a writable VMA gets a clean,
- * writable PTE, even on a read. It may stay in the swap cache, so a store can outdate its saved tags without a fault. In
- * all else this is {@code swap-in.map}, {@code large-swap-in.map} or {@code swap-in-free.set-pte}, with the same locks.
+ * Ends a swap fault as Linux 6.12 and 7.3 do: an exclusive page in a writable VMA gets a clean, writable PTE, even on a
+ * read. It may stay in the swap cache, so a store can outdate its saved tags without a fault. In all else this is
+ * {@code swap-in.map}, {@code large-swap-in.map} or {@code swap-in-free.set-pte}, with the same locks.
  *
  * @param large whether the fault tries to map a whole large folio
  */

@@ -19,8 +19,8 @@ import dev.pagetwin.spec.state.Vma;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Zaps the next PTE of the range; the last one ends the call. PMD mappings across the ends of
- * the range are already split. Locks: the page table lock.
+ * Clears the next PTE of the range, and drops its page reference or swap count. The last PTE ends the call. PMD
+ * mappings across the ends of the range are already split. Locks: the page table lock.
  */
 @Operation(kernel = "zap_pte_range", ends = CALL, text = "a PTE of {mm} is zapped")
 public record Zap(MmId mm) implements Op {
@@ -37,23 +37,24 @@ public record Zap(MmId mm) implements Op {
         Mm space = m.mm(mm);
         Zapping call = m.call(mm, Zapping.class);
         Va va = space.firstPopulated(call.first(), call.last());
-        return Outcome.ok(finishIfDone(va == null ? m : whole(m, mm, va, call.reason()), mm, call));
+        return Outcome.ok(finishIfDone(va == null ? m : zapPteOrPmd(m, mm, va, call.reason()), mm, call));
     }
 
     /** Zaps one PTE, or a whole PMD mapping ({@code zap_huge_pmd}). */
-    static Machine whole(Machine m, MmId mm, Va va, ZapReason reason) {
+    static Machine zapPteOrPmd(Machine m, MmId mm, Va va, ZapReason reason) {
         Machine out = PmdMappings.split(m, mm, va);
         for (Va address : m.mm(mm).pagesAt(va)) {
-            out = entry(out, mm, address, reason);
+            out = zapPte(out, mm, address, reason);
         }
         return out;
     }
 
     /** Clears one PTE and releases its page or slot. */
-    static Machine entry(Machine m, MmId mm, Va va, ZapReason reason) {
+    static Machine zapPte(Machine m, MmId mm, Va va, ZapReason reason) {
         Mm space = m.mm(mm);
         Pte pte = space.ptes().at(va);
-        Machine out = m.withMm(mm, forget(m, space, va, reason).withoutPte(va).withPinDisplaced(va));
+        Machine out = m.withMm(
+                mm, resetExpectedContent(m, space, va, reason).withoutPte(va).withPinDisplaced(va));
         if (pte instanceof Pte.Present p) {
             return zapPresent(out, p);
         }
@@ -64,14 +65,14 @@ public record Zap(MmId mm) implements Op {
     private static Machine zapPresent(Machine m, Pte.Present entry) {
         Pfn page = entry.page();
         Folio folio = m.folio(page);
-        return Release.unmapped(m.withFolio(page, folio.withDirty(folio.dirty() || entry.dirty())), page);
+        return Release.putAfterUnmap(m.withFolio(page, folio.withDirty(folio.dirty() || entry.dirty())), page);
     }
 
-    /** {@code free_swap_and_cache}: the last user also takes an unused cached page with it. */
+    /** {@code free_swap_and_cache}: after the slot's last swap entry, also frees its unmapped swap cache page. */
     static Machine freeSwapAndCache(Machine m, SlotId slot) {
         Machine out = Release.swapFree(m, slot);
         Pfn cached = out.cachedAt(slot);
-        return cached == null ? out : Release.unmapped(out, cached);
+        return cached == null ? out : Release.putAfterUnmap(out, cached);
     }
 
     /** Starts a zap: removes the VMAs (except for {@code MADV_DONTNEED}) and resets unpopulated pages. */
@@ -83,7 +84,7 @@ public record Zap(MmId mm) implements Op {
                 space = space.withVmas(space.vmas().without(va));
             }
             if (!space.ptes().has(va)) {
-                space = forget(m, space, va, reason);
+                space = resetExpectedContent(m, space, va, reason);
             }
         }
         Zapping call = new Zapping(first, last, reason);
@@ -91,7 +92,7 @@ public record Zap(MmId mm) implements Op {
     }
 
     /** Zeroes or removes the expected content of a zapped private page. shmem keeps its content. */
-    static Mm forget(Machine m, Mm space, Va va, ZapReason reason) {
+    static Mm resetExpectedContent(Machine m, Mm space, Va va, ZapReason reason) {
         Vma vma = space.vmas().get(va);
         if (vma != null && vma.shared()) {
             return space;
@@ -105,11 +106,11 @@ public record Zap(MmId mm) implements Op {
         if (m.mm(mm).firstPopulated(call.first(), call.last()) != null) {
             return m;
         }
-        return call.reason() == ZapReason.EXIT ? gone(m, mm) : m.withCall(mm, null);
+        return call.reason() == ZapReason.EXIT ? removeMm(m, mm) : m.withCall(mm, null);
     }
 
     /** Removes the address space and drops its pins. */
-    private static Machine gone(Machine m, MmId mm) {
+    private static Machine removeMm(Machine m, MmId mm) {
         Machine out = m.withoutMm(mm);
         for (Va va : m.mm(mm).pins().keys()) {
             out = Release.put(out, m.mm(mm).pins().at(va).page());

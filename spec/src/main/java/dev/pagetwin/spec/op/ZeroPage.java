@@ -24,8 +24,8 @@ public final class ZeroPage {
     private ZeroPage() {}
 
     /**
-     * A first read: a special PTE maps the zero page. Locks: {@code mmap_lock} (read), and
-     * the page table lock.
+     * A read fault on an empty private PTE maps the shared zero page, with a special PTE. Locks: {@code mmap_lock}
+     * (read), and the page table lock.
      */
     @Operation(kernel = "do_anonymous_page", text = "{mm} reads the zero page at {va}")
     public record Fault(MmId mm, Va va) implements Op {
@@ -49,9 +49,9 @@ public final class ZeroPage {
     }
 
     /**
-     * A write fault on the zero page: a zeroed page takes its place, its tags zeroed with it in
-     * a tagged VMA. There is nothing to copy, and nothing but this fault can change the PTE meanwhile, so it is one
-     * step. Locks: {@code mmap_lock} (read), and the page table lock.
+     * A write fault replaces the zero page with a new, zeroed page, which has zero tags in a tagged VMA. This is one
+     * step: there is nothing to copy, and only this fault can change the PTE. Locks: {@code mmap_lock} (read), and the
+     * page table lock.
      *
      * @param page the frame to use, or null if none can be allocated
      */
@@ -67,7 +67,7 @@ public final class ZeroPage {
                 return NOT_PERMITTED;
             }
             boolean mte = m.mm(mm).vmas().at(va).mte();
-            return m.mm(mm).zero(va) == null ? NOT_ZERO_PAGE : Guards.allocates(m, page, mte);
+            return m.mm(mm).zero(va) == null ? NOT_ZERO_PAGE : Guards.canAllocate(m, page, mte);
         }
 
         @Override
@@ -103,7 +103,7 @@ public final class ZeroPage {
                 return FILE_BACKED;
             }
             Page page = m.page(entry.page());
-            rejection = Guards.notLocked(m, mm, va, 1);
+            rejection = Guards.notMlocked(m, mm, va, 1);
             return rejection == null && (page.data() != 0 || page.tagged()) ? DIFFERENT : rejection;
         }
 

@@ -87,6 +87,11 @@ public record Mm(
         return null;
     }
 
+    /** Whether a PMD mapping or a PMD migration entry covers the address. */
+    public boolean pmdMapped(Va va) {
+        return leafOf(va) != null;
+    }
+
     /** All pages of the PMD mapping at the address, or only this page if there is none. */
     public List<Va> pagesAt(Va va) {
         Va first = leafOf(va);

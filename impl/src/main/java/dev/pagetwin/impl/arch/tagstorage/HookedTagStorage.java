@@ -60,8 +60,8 @@ public final class HookedTagStorage extends TagStorage {
 
     @Override
     public void beforeAllocation(@PfnNo int frame) {
-        if (isStorage(frame) && taken[around(frame)] != 0) {
-            design.reclaim(around(frame));
+        if (isStorage(frame) && taken[blockAround(frame)] != 0) {
+            design.reclaim(blockAround(frame));
         }
     }
 
@@ -182,7 +182,7 @@ public final class HookedTagStorage extends TagStorage {
         }
 
         private void checkBlock(@PfnNo int block) {
-            if (block < 0 || block >= taken.length || around(block) != block) {
+            if (block < 0 || block >= taken.length || blockAround(block) != block) {
                 throw new IllegalArgumentException("p" + block + " is not the first frame of a tag storage block");
             }
         }

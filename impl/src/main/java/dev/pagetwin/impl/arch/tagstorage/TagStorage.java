@@ -136,7 +136,7 @@ public class TagStorage {
     }
 
     /** Whether the folio's migration destination must support tags. */
-    public boolean wanted(@PfnNo int pfn) {
+    public boolean needsTaggableDestination(@PfnNo int pfn) {
         boolean wanted = false;
         for (int i = 0; managed() && i < frames.pages(pfn); i++) {
             @PfnNo int subpage = Ids.pfn(frames.head(pfn) + i);
@@ -151,7 +151,7 @@ public class TagStorage {
     }
 
     /** The block that a frame of tag storage lies in, or {@link Ids#NO_PFN}. */
-    public @PfnNo int around(@PfnNo int frame) {
+    public @PfnNo int blockAround(@PfnNo int frame) {
         return managed() ? around[frame] : Ids.NO_PFN;
     }
 
@@ -190,7 +190,7 @@ public class TagStorage {
     }
 
     /** Applies a change to each tag storage block of a page range. */
-    private void each(@PfnNo int pfn, int pages, BlockChange change) {
+    private void forEachBlock(@PfnNo int pfn, int pages, BlockChange change) {
         visit(pfn, pages, (block, more) -> {
             change.of(block, more);
             return true;
@@ -220,7 +220,7 @@ public class TagStorage {
     public void tryReserve(@PfnNo int head) {
         int pages = frames.pages(head);
         if (managed() && policy != Claim.ALWAYS && canReserveNow(head, pages)) {
-            each(head, pages, this::take);
+            forEachBlock(head, pages, this::take);
             setReserved(head, pages);
         }
     }
@@ -237,7 +237,7 @@ public class TagStorage {
     /** Starts reserving a folio's tag storage blocks, which prevents their use for data and their release. */
     public void claim(@PfnNo int pfn) {
         mightSleep();
-        each(frames.head(pfn), frames.pages(pfn), (block, more) -> setClaimed(block, true));
+        forEachBlock(frames.head(pfn), frames.pages(pfn), (block, more) -> setClaimed(block, true));
     }
 
     private void setClaimed(@PfnNo int block, boolean value) {
@@ -263,19 +263,19 @@ public class TagStorage {
     public void finish(@PfnNo int pfn) {
         @PfnNo int head = frames.head(pfn);
         int pages = frames.pages(pfn);
-        each(head, pages, (block, more) -> {
+        forEachBlock(head, pages, (block, more) -> {
             setClaimed(block, false);
             take(block, more);
         });
         setReserved(head, pages);
         for (int i = 0; i < pages; i++) {
-            unpark(Ids.pfn(head + i));
+            restoreSavedTags(Ids.pfn(head + i));
         }
     }
 
     /** Aborts a reservation. Blocks without users become available for data. */
     public void abort(@PfnNo int pfn) {
-        each(frames.head(pfn), frames.pages(pfn), (block, more) -> setClaimed(block, false));
+        forEachBlock(frames.head(pfn), frames.pages(pfn), (block, more) -> setClaimed(block, false));
     }
 
     /** Adds references to a tag storage block, invalidating its data cache lines before the first. */
@@ -325,11 +325,11 @@ public class TagStorage {
                 invalidateTags(Ids.pfn(head + i));
                 storageFreed(Ids.pfn(head + i));
             }
-            each(head, pages, this::release);
+            forEachBlock(head, pages, this::release);
         }
         for (int i = 0; i < pages; i++) {
             frames.setReserved(Ids.pfn(head + i), false);
-            forget(Ids.pfn(head + i));
+            freeSavedTags(Ids.pfn(head + i));
         }
     }
 
@@ -367,22 +367,22 @@ public class TagStorage {
     }
 
     /** The packed tags saved for a page without tag storage, or null. */
-    public byte @Nullable [] parked(@PfnNo int pfn) {
+    public byte @Nullable [] savedTags(@PfnNo int pfn) {
         return managed() ? parked.get(pfn) : null;
     }
 
     /** {@code mte_save_tags_by_pfn}: saves tags until the page gets tag storage or is freed. Must not sleep or fail. */
-    public void park(@PfnNo int pfn, byte[] packed) {
+    public void saveTags(@PfnNo int pfn, byte[] packed) {
         parked.put(pfn, packed.clone());
     }
 
     /** Frees the tags saved for a page that is being freed. */
-    protected void forget(@PfnNo int pfn) {
+    protected void freeSavedTags(@PfnNo int pfn) {
         parked.remove(pfn);
     }
 
     /** Restores the saved tags of a page that now has tag storage. */
-    protected void unpark(@PfnNo int pfn) {
+    protected void restoreSavedTags(@PfnNo int pfn) {
         byte[] packed = parked.remove(pfn);
         if (packed != null) {
             frames.tryTagLock(pfn);

@@ -206,7 +206,7 @@ class TagStorageTest {
                         .isEqualTo(reserved.contains(i));
                 assertThat(storage.hasStorage(Ids.pfn(i))).isEqualTo(reserved.contains(i));
                 assertThat(storage.taggable(Ids.pfn(i))).isEqualTo(block(i) >= 0);
-                assertThat(storage.around(Ids.pfn(i))).isEqualTo(blockStart(i) < 0 ? Ids.NO_PFN : blockStart(i));
+                assertThat(storage.blockAround(Ids.pfn(i))).isEqualTo(blockStart(i) < 0 ? Ids.NO_PFN : blockStart(i));
                 assertThat(storage.unavailableForData(Ids.pfn(i), /* anyTaggedVma= */ false))
                         .as("frame %d withheld", i)
                         .isEqualTo(unavailableForData(i));
@@ -242,18 +242,18 @@ class TagStorageTest {
         allocate(frames, 4);
         original.tryReserve(Ids.pfn(0));
         original.claim(Ids.pfn(4));
-        original.park(Ids.pfn(1), new byte[] {0x35, 4});
+        original.saveTags(Ids.pfn(1), new byte[] {0x35, 4});
         Snapshot before = save(original, frames);
         TagStorage other = storage(PLAIN, Claim.ON_DEMAND, new Frames(PLAIN));
-        other.park(Ids.pfn(5), new byte[] {1, 1});
+        other.saveTags(Ids.pfn(5), new byte[] {1, 1});
         Frames otherFrames = new Frames(PLAIN);
         load(other, otherFrames, before);
         assertThat(other.users(Ids.pfn(8))).isEqualTo(1);
         assertThat(other.anyClaimed()).isTrue();
-        assertThat(other.parked(Ids.pfn(1))).containsExactly(0x35, 4);
+        assertThat(other.savedTags(Ids.pfn(1))).containsExactly(0x35, 4);
         assertThat(other.isParked(Ids.pfn(5))).isFalse();
         assertThat(save(other, otherFrames)).isEqualTo(before);
-        original.park(Ids.pfn(1), new byte[] {0x35, 5});
+        original.saveTags(Ids.pfn(1), new byte[] {0x35, 5});
         assertThat(save(original, frames)).as("parked tags are in it").isNotEqualTo(before);
     }
 
@@ -282,10 +282,10 @@ class TagStorageTest {
         Frames frames = new Frames(PLAIN);
         TagStorage storage = storage(PLAIN, Claim.ON_DEMAND, frames);
         allocate(frames, 2);
-        storage.park(Ids.pfn(2), new byte[] {0x21, 3});
+        storage.saveTags(Ids.pfn(2), new byte[] {0x21, 3});
         assertThat(storage.tagged(Ids.pfn(2))).isTrue();
         assertThat(frames.tagged(Ids.pfn(2))).isFalse();
-        assertThat(storage.parked(Ids.pfn(2))).containsExactly(0x21, 3);
+        assertThat(storage.savedTags(Ids.pfn(2))).containsExactly(0x21, 3);
         assertThat(frames.tag(Ids.pfn(2), 0)).isZero();
         storage.claim(Ids.pfn(2));
         storage.finish(Ids.pfn(2));
@@ -300,7 +300,7 @@ class TagStorageTest {
         Frames frames = new Frames(PLAIN);
         TagStorage storage = storage(PLAIN, Claim.ON_DEMAND, frames);
         allocate(frames, 2);
-        storage.park(Ids.pfn(2), new byte[] {1, 1});
+        storage.saveTags(Ids.pfn(2), new byte[] {1, 1});
         storage.leakedTags(hasLeakedTags -> assertThat(hasLeakedTags).isNull());
         storage.free(Ids.pfn(2), 1);
         assertThat(storage.isParked(Ids.pfn(2))).isFalse();
@@ -309,7 +309,7 @@ class TagStorageTest {
     @Test
     void parkedTagsOfAFreePageAreLeaked() {
         TagStorage storage = storage(PLAIN, Claim.ON_DEMAND, new Frames(PLAIN));
-        storage.park(Ids.pfn(3), new byte[] {1, 1});
+        storage.saveTags(Ids.pfn(3), new byte[] {1, 1});
         List<String> leakedTags = new ArrayList<>();
         storage.leakedTags(leakedTags::add);
         assertThat(leakedTags).containsExactly("the saved tags of page p3, which is free");
@@ -349,7 +349,7 @@ class TagStorageTest {
         assertThat(storage.hasStorage(Ids.pfn(3))).isTrue();
         assertThat(storage.unavailableForData(Ids.pfn(3), /* anyTaggedVma= */ true))
                 .isFalse();
-        assertThat(storage.wanted(Ids.pfn(3))).isFalse();
+        assertThat(storage.needsTaggableDestination(Ids.pfn(3))).isFalse();
     }
 
     // ---- caches

@@ -65,7 +65,7 @@ final class CoreBugs {
             visible("mprotect-makes-shared-writable", "fork+mprotect", "WritablePageHasOneOwner")
                     .in(Mprotect.class, k -> new Mprotect(k) {
                         @Override
-                        protected boolean isAlone(int pfn) {
+                        protected boolean isExclusive(int pfn) {
                             return true;
                         }
                     }),
@@ -127,7 +127,7 @@ final class CoreBugs {
             }),
             bug("drop-ignores-references", "tiny-sync", AGREEMENT).in(Reclaim.class, k -> new Reclaim(k) {
                 @Override
-                protected boolean held(int pfn, boolean busy) {
+                protected boolean hasExtraReference(int pfn, boolean busy) {
                     return false;
                 }
             }),

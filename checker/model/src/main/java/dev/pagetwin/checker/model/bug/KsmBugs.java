@@ -36,7 +36,7 @@ final class KsmBugs {
                     }),
             bug("ksm-protect-ignores-references", "swap+ksm", AGREEMENT).in(Ksm.class, k -> new Ksm(k) {
                 @Override
-                protected boolean held(int pfn, boolean busy) {
+                protected boolean hasExtraReference(int pfn, boolean busy) {
                     return false;
                 }
             }),

@@ -102,7 +102,7 @@ final class LargeBugs {
                     }),
             bug("split-ignores-references", "swap+split", AGREEMENT).in(Split.class, k -> new Split(k) {
                 @Override
-                protected boolean held(int pfn, boolean busy) {
+                protected boolean hasExtraReference(int pfn, boolean busy) {
                     return false;
                 }
             }),

@@ -26,14 +26,14 @@ final class MadviseBugs {
             bug("discard-ignores-dirty", "swap+fork+madv-free", "EmptyEntryReadsZero")
                     .in(LazyFree.class, k -> new LazyFree(k) {
                         @Override
-                        protected boolean written(int pfn) {
+                        protected boolean isRedirtied(int pfn) {
                             return false;
                         }
                     }),
             bug("discard-ignores-references", "swap+fork+madv-free", AGREEMENT)
                     .in(LazyFree.class, k -> new LazyFree(k) {
                         @Override
-                        protected boolean held(int pfn, boolean busy) {
+                        protected boolean hasExtraReference(int pfn, boolean busy) {
                             return false;
                         }
                     }),
@@ -71,7 +71,7 @@ final class MadviseBugs {
                     }),
             bug("unmap-ignores-mlock", "swap+fork+mlock", AGREEMENT).in(Reclaim.class, k -> new Reclaim(k) {
                 @Override
-                protected @Nullable Rejection notLocked(int mm, int va) {
+                protected @Nullable Rejection notMlocked(int mm, int va) {
                     return null;
                 }
             }));

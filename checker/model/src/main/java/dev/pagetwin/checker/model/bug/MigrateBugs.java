@@ -37,7 +37,7 @@ final class MigrateBugs {
                     }),
             bug("remap-ignores-prot-mte", "swap+mprotect+migration", AGREEMENT).in(Migrate.class, k -> new Migrate(k) {
                 @Override
-                protected boolean tagged(int pfn, byte vma) {
+                protected boolean needsTaggableDestination(int pfn, byte vma) {
                     return k.frames.tagged(pfn);
                 }
             }),
@@ -83,7 +83,7 @@ final class MigrateBugs {
                     }),
             bug("move-ignores-references", "swap+mprotect+migration", AGREEMENT).in(Migrate.class, k -> new Migrate(k) {
                 @Override
-                protected boolean held(int pfn, boolean busy) {
+                protected boolean hasExtraReference(int pfn, boolean busy) {
                     return busy;
                 }
             }),

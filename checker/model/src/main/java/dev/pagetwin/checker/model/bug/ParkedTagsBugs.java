@@ -48,7 +48,7 @@ final class ParkedTagsBugs {
                     .from("review of RFC v2 of " + Subjects.TAG_STORAGE)
                     .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
-                        protected void unpark(@PfnNo int pfn) {}
+                        protected void restoreSavedTags(@PfnNo int pfn) {}
                     }),
             storage("tagstorage-tags-before-flag", "tiny-storage-swap", "TagsAreWrittenInStorage")
                     .from("review of RFC v3 of " + Subjects.TAG_STORAGE)
@@ -56,7 +56,7 @@ final class ParkedTagsBugs {
                         @Override
                         protected void setReserved(@PfnNo int head, int pages) {
                             for (int i = head; i < head + pages; i++) {
-                                unpark(Ids.pfn(i));
+                                restoreSavedTags(Ids.pfn(i));
                             }
                             super.setReserved(head, pages);
                         }
@@ -65,21 +65,21 @@ final class ParkedTagsBugs {
                     .from("derived from RFC v2 and v3 of " + Subjects.TAG_STORAGE)
                     .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
-                        public void park(@PfnNo int pfn, byte[] packed) {}
+                        public void saveTags(@PfnNo int pfn, byte[] packed) {}
                     }),
             storage("tagstorage-park-sleeps", "tiny-storage-swap", "NoSleepUnderSpinlock")
                     .from("review of RFC v3 of " + Subjects.TAG_STORAGE)
                     .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
-                        public void park(@PfnNo int pfn, byte[] packed) {
+                        public void saveTags(@PfnNo int pfn, byte[] packed) {
                             mightSleep();
-                            super.park(pfn, packed);
+                            super.saveTags(pfn, packed);
                         }
                     }),
             storage("tagstorage-free-keeps-parked", "tiny-storage-swap", "NoLeakedTagStorage")
                     .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
-                        protected void forget(@PfnNo int pfn) {}
+                        protected void freeSavedTags(@PfnNo int pfn) {}
                     }));
 
     /** Writes the tags of a page even if its tag storage is not reserved. */
@@ -89,7 +89,7 @@ final class ParkedTagsBugs {
         }
 
         @Override
-        public void park(@PfnNo int pfn, byte[] packed) {
+        public void saveTags(@PfnNo int pfn, byte[] packed) {
             frames.tryTagLock(pfn);
             frames.writeTags(pfn, packed);
             frames.setTagged(pfn);

@@ -30,7 +30,7 @@ final class ShmemBugs {
                     .from("synthetic, based on " + Subjects.RESTORE_FIX)
                     .in(Shmem.class, k -> new Shmem(k) {
                         @Override
-                        protected void moveIn(int off, int slot, int pfn) {
+                        protected void moveToPageCache(int off, int slot, int pfn) {
                             addToPageCache(off, pfn);
                             k.release.swapFree(slot);
                             k.release.freeSwap(pfn);

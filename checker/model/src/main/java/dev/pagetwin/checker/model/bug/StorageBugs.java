@@ -85,7 +85,7 @@ final class StorageBugs {
                     .from("discussion of " + Subjects.TAG_STORAGE)
                     .in(Storage.class, k -> new Storage(k) {
                         @Override
-                        protected boolean holds(@PfnNo int pfn) {
+                        protected boolean isPinned(@PfnNo int pfn) {
                             return false;
                         }
                     }),
@@ -93,14 +93,14 @@ final class StorageBugs {
                     .from("RFC v2 of " + Subjects.TAG_STORAGE)
                     .in(Storage.class, k -> new Storage(k) {
                         @Override
-                        protected boolean hasRoom(@PfnNo int pfn) {
-                            return super.hasRoom(pfn) || k.storage.isStorage(pfn);
+                        protected boolean hasTagStorage(@PfnNo int pfn) {
+                            return super.hasTagStorage(pfn) || k.storage.isStorage(pfn);
                         }
                     }),
             storage("tagstorage-maps-unreserved", "tag-storage+mprotect+migration", AGREEMENT)
                     .in(Storage.class, k -> new Storage(k) {
                         @Override
-                        protected boolean hasRoom(@PfnNo int pfn) {
+                        protected boolean hasTagStorage(@PfnNo int pfn) {
                             return true;
                         }
                     }),
@@ -159,7 +159,7 @@ final class StorageBugs {
                     .from("RFC v2 of " + Subjects.TAG_STORAGE)
                     .in(Ptrace.class, k -> new Ptrace(k) {
                         @Override
-                        protected @Nullable Rejection hasRoom(long pte) {
+                        protected @Nullable Rejection hasTagStorage(long pte) {
                             return null;
                         }
                     }),
@@ -175,7 +175,7 @@ final class StorageBugs {
                     .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         public boolean unavailableForData(@PfnNo int frame, boolean anyTaggedVma) {
-                            return isStorage(frame) && users(around(frame)) > 0;
+                            return isStorage(frame) && users(blockAround(frame)) > 0;
                         }
                     }),
             storage("tagstorage-claims-data", "tag-storage+migration", AGREEMENT)

@@ -44,7 +44,7 @@ final class SwapDeviceBugs {
                     boolean inSwapoff = slot != Ids.NO_SLOT
                             && k.swap.any(SwapDeviceState.ON)
                             && k.swap.deviceStateOf(slot) == SwapDeviceState.IN_SWAPOFF;
-                    return inSwapoff ? k.guards.allocatesSlots(slot, order) : super.canAllocSlots(slot, order);
+                    return inSwapoff ? k.guards.slotsAreFree(slot, order) : super.canAllocSlots(slot, order);
                 }
             }),
             bug("allocation-ignores-priority", "tiny-devices", AGREEMENT).in(Reclaim.class, k -> new Reclaim(k) {

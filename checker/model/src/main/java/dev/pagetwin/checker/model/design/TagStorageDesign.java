@@ -29,7 +29,7 @@ public final class TagStorageDesign {
                     .with(Storage.class, StorageV2::new)
                     .with(Ptrace.class, k -> new Ptrace(k) {
                         @Override
-                        protected @Nullable Rejection hasRoom(long pte) {
+                        protected @Nullable Rejection hasTagStorage(long pte) {
                             return null;
                         }
                     }));
@@ -53,8 +53,8 @@ public final class TagStorageDesign {
         }
 
         @Override
-        protected boolean hasRoom(@PfnNo int pfn) {
-            return super.hasRoom(pfn) || k.storage.isStorage(pfn);
+        protected boolean hasTagStorage(@PfnNo int pfn) {
+            return super.hasTagStorage(pfn) || k.storage.isStorage(pfn);
         }
 
         @Override

@@ -59,7 +59,7 @@ public final class CompressedTagStore implements SavedTagStore {
             at++;
         }
         Slab slab = slab(at);
-        int object = slab.take();
+        int object = slab.allocate();
         byte[] chunk = slab.chunk(object);
         int begin = slab.at(object);
         if (slab == raw) {
@@ -77,7 +77,7 @@ public final class CompressedTagStore implements SavedTagStore {
 
     private void release(long value) {
         if ((value & 3) == OBJECT) {
-            slab((int) value >>> 2 & 0x3f).give((int) (value >>> 8));
+            slab((int) value >>> 2 & 0x3f).free((int) (value >>> 8));
         } else if (value != 0) {
             inlined--;
         }

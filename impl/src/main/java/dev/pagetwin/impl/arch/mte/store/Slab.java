@@ -31,7 +31,7 @@ final class Slab {
     }
 
     /** Allocates an object and returns its number. */
-    int take() {
+    int allocate() {
         used++;
         if (free != NONE) {
             int object = free;
@@ -52,7 +52,7 @@ final class Slab {
     }
 
     /** Frees an object. */
-    void give(int object) {
+    void free(int object) {
         INT.set(chunk(object), at(object), free);
         free = object;
         used--;

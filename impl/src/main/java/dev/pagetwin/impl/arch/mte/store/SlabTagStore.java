@@ -19,7 +19,7 @@ public class SlabTagStore implements SavedTagStore {
     public boolean put(long key, byte[] packed) {
         int object = object(key);
         if (object < 0) {
-            object = slab.take();
+            object = slab.allocate();
             index.put(key, object + 1);
         }
         System.arraycopy(packed, 0, slab.chunk(object), slab.at(object), tagBytes);
@@ -50,7 +50,7 @@ public class SlabTagStore implements SavedTagStore {
         int object = object(key);
         if (object >= 0) {
             forget(key);
-            slab.give(object);
+            slab.free(object);
         }
     }
 

@@ -77,7 +77,7 @@ public final class SpillingTagStore implements SavedTagStore, Closeable {
         if (!inner.put(key, packed)) {
             return false;
         }
-        leave(index.put(key, order.add(key, index) << 2 | MEMORY));
+        freePosition(index.put(key, order.add(key, index) << 2 | MEMORY));
         return true;
     }
 
@@ -88,7 +88,7 @@ public final class SpillingTagStore implements SavedTagStore, Closeable {
         }
         dropStaged(key);
         inner.remove(key);
-        leave(index.put(key, place << 2 | FILE));
+        freePosition(index.put(key, place << 2 | FILE));
         return true;
     }
 
@@ -100,14 +100,14 @@ public final class SpillingTagStore implements SavedTagStore, Closeable {
             return false;
         }
         if (staged.contains(key)) {
-            leave(index.put(key, place << 2 | STAGED));
+            freePosition(index.put(key, place << 2 | STAGED));
             long before = inner.payloadBytes();
             inner.remove(key);
             stagedPayload += before - inner.payloadBytes();
             inner.put(key, moving);
         } else {
             inner.remove(key);
-            leave(index.put(key, place << 2 | FILE));
+            freePosition(index.put(key, place << 2 | FILE));
         }
         return true;
     }
@@ -130,7 +130,7 @@ public final class SpillingTagStore implements SavedTagStore, Closeable {
     }
 
     /** Frees the queue or file position in an index value. */
-    private void leave(long value) {
+    private void freePosition(long value) {
         if ((value & KIND) == MEMORY) {
             order.remove(value >>> 2);
         } else if (value != 0) {
@@ -214,7 +214,7 @@ public final class SpillingTagStore implements SavedTagStore, Closeable {
     public void remove(long key) {
         dropStaged(key);
         inner.remove(key);
-        leave(index.remove(key));
+        freePosition(index.remove(key));
     }
 
     /** @throws UncheckedIOException if the spill file cannot be truncated */

@@ -249,7 +249,7 @@ abstract class Policy {
 
     /** The tag block that covers a data frame, or that contains a tag storage frame. */
     protected final @PfnNo int block(@PfnNo int frame) {
-        return isStorage(frame) ? k().storage.around(frame) : k().storage.nextBlock(frame, Ids.NO_PFN);
+        return isStorage(frame) ? k().storage.blockAround(frame) : k().storage.nextBlock(frame, Ids.NO_PFN);
     }
 
     /** Whether the block is in use for tags. */
