@@ -66,8 +66,8 @@ public final class Fingerprints {
         }
     }
 
-    private void addToScope(String name, String how) {
-        scope.put(name, (lookUp(name) + how.hashCode()) * HASH_MULTIPLIER);
+    private void addToScope(String name, String definition) {
+        scope.put(name, (lookUp(name) + definition.hashCode()) * HASH_MULTIPLIER);
     }
 
     private long lookUp(String name) {
