@@ -48,7 +48,7 @@ class KernelReviewTest {
                         review.series(),
                         Presets.get(concern.preset()),
                         1,
-                        concern.question().equals(second),
+                        concern.question().equals(second) ? null : "the search ended early",
                         null))
                 .toList();
         List<Litmus> tests = List.of(

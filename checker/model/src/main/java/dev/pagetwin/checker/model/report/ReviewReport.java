@@ -63,6 +63,7 @@ public record ReviewReport(
             table.row(cells.toArray());
         }
         List<String> lines = new ArrayList<>(table.lines(colours));
+        lines.addAll(inconclusiveReasons());
         lines.add("");
         Table explored = new Table("design", "preset", ">states explored", "");
         List<Answer> whole =
@@ -76,6 +77,20 @@ public record ReviewReport(
         lines.addAll(explored.lines(colours));
         lines.addAll(rest(review, "PASS"));
         return lines;
+    }
+
+    /** A line for each design and preset with an INCONCLUSIVE in the table. */
+    private List<String> inconclusiveReasons() {
+        List<Answer> answers = new ArrayList<>(series);
+        proposals.forEach(answers::addAll);
+        others.forEach(answers::addAll);
+        return answers.stream()
+                .filter(answer -> answer.counterexample() == null && !answer.complete())
+                .map(answer ->
+                        answer.design().name() + " in " + answer.preset().name() + ": " + answer.incompleteBecause())
+                .distinct()
+                .flatMap(reason -> Wrap.words("", "INCONCLUSIVE for " + reason + ".").stream())
+                .toList();
     }
 
     /** Notes which questions were checked on a fixed variant instead of the series as posted; {@code pass} names their result. */

@@ -44,15 +44,21 @@ public final class Answers {
      *
      * @param preset the model configuration searched
      * @param looked states visited, or random steps taken
-     * @param complete whether the state space was exhausted; false after a failure or at a limit
+     * @param incompleteBecause why the search is no proof, or null if it covered every state
      * @param counterexample the failing trace, or null
      */
     public record Answer(
             Design design,
             Preset preset,
             long looked,
-            boolean complete,
-            @Nullable Counterexample counterexample) {}
+            @Nullable String incompleteBecause,
+            @Nullable Counterexample counterexample) {
+
+        /** Whether the search covered every state. */
+        public boolean complete() {
+            return incompleteBecause == null;
+        }
+    }
 
     /**
      * Answers each question for a design, counting only failures relevant to that question.
@@ -108,7 +114,7 @@ public final class Answers {
                 hole.design(),
                 Presets.get(hole.preset()),
                 caught.steps(),
-                /* complete= */ false,
+                "random steps did not find this bug, and are no proof",
                 caught.counterexample());
     }
 
@@ -123,12 +129,24 @@ public final class Answers {
             throw new IllegalArgumentException("a question without a design");
         }
         if (stop.requested()) {
-            return new Answer(design, preset, 0, /* complete= */ false, null);
+            return new Answer(design, preset, 0, "the review was interrupted", null);
         }
         ExplorationResult explored = explorer.apply(question);
         List<Op> failing = explored.failing();
         Counterexample cex = failing == null ? null : Hunt.shortest(design, explored.compare(), hole, preset, failing);
-        boolean complete = explored.provesProgress() && !explored.featuresNeverMet();
-        return new Answer(design, preset, explored.outcome().distinct(), complete, cex);
+        return new Answer(design, preset, explored.outcome().distinct(), whyIncomplete(explored), cex);
+    }
+
+    private static @Nullable String whyIncomplete(ExplorationResult explored) {
+        if (!explored.isExhausted()) {
+            return "the search ended early";
+        }
+        if (explored.unwanted() > 0) {
+            return "another bug hides some states; explore shows it";
+        }
+        if (!explored.provesProgress()) {
+            return "the search for deadlocks reached its limit";
+        }
+        return explored.featuresNeverMet() ? "the features never met on one page" : null;
     }
 }
