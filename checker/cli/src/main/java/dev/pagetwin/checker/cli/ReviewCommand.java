@@ -31,7 +31,6 @@ import dev.pagetwin.checker.model.search.pair.Exploration;
 import dev.pagetwin.checker.model.search.pair.ExplorationResult;
 import dev.pagetwin.checker.model.search.pair.Question;
 import dev.pagetwin.checker.model.twin.Design;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -203,14 +202,9 @@ final class ReviewCommand extends Command {
 
     private ExplorationResult explored(Question question, Progress reporter) {
         String name = question.preset().name();
-        try {
-            Options options = Options.defaults()
-                    .withStop(stop())
-                    .withObserver(progress -> Explorer.show(name, progress, reporter));
-            return Exploration.of(question, options);
-        } catch (IOException e) {
-            throw new BadInput("review: cannot continue, " + Output.reason(e));
-        }
+        Options options =
+                Options.defaults().withStop(stop()).withObserver(progress -> Explorer.show(name, progress, reporter));
+        return Exploration.of(question, options);
     }
 
     private void write(Answer answer) {

@@ -100,10 +100,9 @@ public abstract class LockstepContract {
      *
      * @throws AssertionError if the design diverges, or the search of a preset is incomplete
      * @throws TestAbortedException if the design's states cannot be copied or are endless
-     * @throws IOException if the search cannot use its spill files
      */
     @Example
-    public void everyStateAgrees() throws IOException {
+    public void everyStateAgrees() {
         Design design = LockstepChains.load(design());
         List<Preset> asked = PresetSelection.of("preset", presets().isEmpty() ? DEFAULT_EXHAUSTED : presets());
         DesignPresets.notes(asked, design).forEach(note -> System.out.println("pagetwin: " + note));
@@ -123,7 +122,7 @@ public abstract class LockstepContract {
         }
     }
 
-    private void explore(Design design, Preset preset, Compare compare) throws IOException {
+    private void explore(Design design, Preset preset, Compare compare) {
 
         Heartbeat progress = Heartbeat.start("exploring " + preset.name());
         ExplorationResult result = Exploration.of(

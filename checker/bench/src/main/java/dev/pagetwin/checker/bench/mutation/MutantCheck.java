@@ -76,8 +76,7 @@ interface MutantCheck {
 
     int LARGE_PAGES = 4096;
 
-    /** @throws IOException if an exhaustive search cannot use its spill files */
-    Killer run() throws IOException;
+    Killer run();
 
     /**
      * All checks, cheapest first: replay, random tests (large models last), then exhaustive search.
@@ -216,7 +215,7 @@ interface MutantCheck {
         return agrees ? Killer.NONE : Killer.LOCKSTEP;
     }
 
-    private static Killer search(Preset preset) throws IOException {
+    private static Killer search(Preset preset) {
         Options options = Options.defaults().withWorkers(1);
         ExplorationResult explored = Exploration.of(Question.all(preset, Reference.MTE, /* symmetry= */ true), options);
         boolean holds = explored.isExhausted()

@@ -67,7 +67,7 @@ public record Explorer(Options options) {
             Options options,
             Progress reporter,
             Throughput throughput,
-            Exploration.Searcher searcher) {
+            Exploration.Searcher<IOException> searcher) {
         String name = question.preset().name();
         throughput.at(name, 0);
         Options watched = options.withObserver(progress -> {

@@ -63,7 +63,7 @@ public final class Answers {
     /**
      * Answers each question for a design, counting only failures relevant to that question.
      *
-     * @throws IllegalArgumentException if a question has no design to run on
+     * @throws IllegalArgumentException if the review names an unknown preset
      */
     public List<Answer> asked(Review review, Design design) {
         List<Answer> answers = new ArrayList<>();
@@ -92,7 +92,7 @@ public final class Answers {
     /**
      * Checks an alternative design once per preset, counting any failure.
      *
-     * @throws IllegalArgumentException if a question has no design to run on
+     * @throws IllegalArgumentException if the review names an unknown preset
      */
     public List<Answer> other(Review review, Design design) {
         List<Answer> answers = new ArrayList<>();

@@ -6,7 +6,6 @@ import dev.pagetwin.checker.model.engine.Search;
 import dev.pagetwin.checker.model.engine.SearchResult;
 import dev.pagetwin.checker.model.engine.ShortestTrace;
 import dev.pagetwin.spec.op.Op;
-import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -15,32 +14,33 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public final class Exploration {
     private Exploration() {}
 
-    /** A search back end, local or distributed. */
+    /**
+     * A search back end, local or distributed.
+     *
+     * @param <E> how the back end fails; a local search has no checked exception
+     */
     @FunctionalInterface
-    public interface Searcher {
+    public interface Searcher<E extends Exception> {
         /**
          * Searches as {@link Search} does.
          *
-         * @throws IOException if the search's spill files or its cluster fail
+         * @throws E if the cluster fails
          */
-        SearchResult search(Model model, Options options) throws IOException;
+        SearchResult search(Model model, Options options) throws E;
     }
 
-    /**
-     * Explores until all states are visited, a matching failure is found or a limit is reached.
-     *
-     * @throws IOException if the back end fails
-     */
-    public static ExplorationResult of(Question question, Options options) throws IOException {
+    /** Explores until all states are visited, a matching failure is found or a limit is reached. */
+    public static ExplorationResult of(Question question, Options options) {
         return of(question, options, (model, watched) -> new Search(model, watched).run());
     }
 
     /**
      * Explores using the given back end.
      *
-     * @throws IOException if the search's spill files or its cluster fail
+     * @throws E if the back end's cluster fails
      */
-    public static ExplorationResult of(Question question, Options options, Searcher searcher) throws IOException {
+    public static <E extends Exception> ExplorationResult of(Question question, Options options, Searcher<E> searcher)
+            throws E {
         long startNanos = System.nanoTime();
         AtomicLong max = new AtomicLong();
         PairModel model = new PairModel(question);
