@@ -48,6 +48,7 @@
     <jsoup.version>1.24.1</jsoup.version>
     <junit.version>5.14.5</junit.version>
     <kryo.version>5.6.2</kryo.version>
+    <mermaid.version>11.14.0</mermaid.version>
     <mime4j.version>0.8.15</mime4j.version>
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
     <picocli.version>4.7.7</picocli.version>
@@ -500,6 +501,7 @@
                 <!-- Used by profiles, as a script and as a program. -->
                 <dependency>com.deque.html.axe-core:selenium</dependency>
                 <dependency>com.code-intelligence:jazzer</dependency>
+                <dependency>org.webjars.npm:mermaid</dependency>
               </ignoredUnusedDeclaredDependencies>
               <ignoredUsedUndeclaredDependencies>
                 <!-- Of junit-jupiter and jqwik, which say which belong together. -->

@@ -62,6 +62,14 @@
                 </transformers>
                 <filters>
                   <filter>
+                    <artifact>org.webjars.npm:mermaid</artifact>
+                    <includes>
+                      <include>**/dist/mermaid.min.js</include>
+                      <include>**/LICENSE</include>
+                      <include>**/pom.properties</include>
+                    </includes>
+                  </filter>
+                  <filter>
                     <!-- Each has a list of its own, at the same place; ours has them all. -->
                     <artifact>run.endive:*</artifact>
                     <excludes>

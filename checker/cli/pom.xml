@@ -47,6 +47,24 @@
       <artifactId>gson</artifactId>
     </dependency>
     <dependency>
+      <!-- Draws the diagrams of the browsable specification. Its one script has all its dependencies. -->
+      <groupId>org.webjars.npm</groupId>
+      <artifactId>mermaid</artifactId>
+      <version>${mermaid.version}</version>
+      <scope>runtime</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>com.deque.html.axe-core</groupId>
+      <artifactId>selenium</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>info.picocli</groupId>
       <artifactId>picocli-codegen</artifactId>
       <version>${picocli.version}</version>
@@ -94,6 +112,23 @@
   </dependencies>
 
   <build>
+    <resources>
+      <resource>
+        <directory>${project.basedir}/src/main/resources</directory>
+      </resource>
+      <resource>
+        <!-- The browsable specification quotes these. -->
+        <directory>${project.basedir}/../../spec/src/main/java/dev/pagetwin/spec/op</directory>
+        <targetPath>spec-site/op</targetPath>
+      </resource>
+      <resource>
+        <directory>${project.basedir}/../docs</directory>
+        <includes>
+          <include>model-checked.tsv</include>
+        </includes>
+        <targetPath>spec-site</targetPath>
+      </resource>
+    </resources>
     <plugins>
       <plugin>
         <!-- What the jars hold, for machines: META-INF/sbom/bom.json. -->
@@ -198,6 +233,25 @@
                 <classpath/>
                 <argument>src/archive/java/GenerateHelp.java</argument>
                 <argument>${project.build.directory}/help</argument>
+              </arguments>
+            </configuration>
+          </execution>
+          <execution>
+            <id>browsable-specification</id>
+            <phase>package</phase>
+            <goals>
+              <goal>exec</goal>
+            </goals>
+            <configuration>
+              <skip>${archive.skip}</skip>
+              <executable>${java.home}/bin/java</executable>
+              <arguments>
+                <argument>-XX:TieredStopAtLevel=1</argument>
+                <argument>-jar</argument>
+                <argument>${project.build.directory}/pagetwin.jar</argument>
+                <argument>spec</argument>
+                <!-- The execution above has emptied help. -->
+                <argument>${project.build.directory}/help/spec</argument>
               </arguments>
             </configuration>
           </execution>

@@ -36,6 +36,12 @@
 
   <fileSets>
     <fileSet>
+      <directory>${project.build.directory}/help/spec</directory>
+      <outputDirectory>spec</outputDirectory>
+      <fileMode>0644</fileMode>
+      <directoryMode>0755</directoryMode>
+    </fileSet>
+    <fileSet>
       <directory>${project.build.directory}/help/share</directory>
       <outputDirectory>share</outputDirectory>
       <fileMode>0644</fileMode>

@@ -16,6 +16,7 @@ public final class Commands {
             ShowCommand.class,
             ReviewCommand.class,
             ListCommand.class,
+            SpecCommand.class,
             SetupCommand.class,
             CompletionCommand.class,
             HelpCommand.class,

@@ -5,7 +5,9 @@ import dev.pagetwin.checker.cli.options.KernelCacheOptions;
 import dev.pagetwin.checker.cli.options.KernelOptions;
 import dev.pagetwin.checker.cli.options.ProgressReporter;
 import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.result.Progress;
+import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.linux.conform.CallSpace;
 import dev.pagetwin.checker.linux.conform.Conformance;
@@ -16,6 +18,8 @@ import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.setup.Setup;
 import dev.pagetwin.checker.linux.vm.GuestException;
 import dev.pagetwin.spec.preset.LinuxRelease;
+import java.nio.file.Path;
+import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -38,6 +42,12 @@ final class ConformCommand extends Command {
     @Option(names = "--verbose", description = "List every page state, and the side that has shown it.")
     private boolean verbose;
 
+    @Option(
+            names = "--record",
+            paramLabel = "FILE",
+            description = "If the run passes, write the arrows of the state diagrams that Linux took.")
+    private @Nullable Path recording;
+
     /**
      * @throws BadInput if an option does not apply, or the model does not follow the kernel's release
      * @throws Unsupported if the guest does not start, crashes or cannot be observed
@@ -45,6 +55,7 @@ final class ConformCommand extends Command {
     @Override
     public Integer call() {
         reject("with conform", "--fail-fast", "--strategy");
+        Output.checkFile("--record", recording);
         Setup.Prepared prepared;
         ConformanceReport report;
         try (ProgressReporter progress = progressReporter("conform")) {
@@ -52,6 +63,11 @@ final class ConformCommand extends Command {
             report = compare(prepared, progress);
         } catch (GuestException | Runner.Crash e) {
             throw new Unsupported(String.valueOf(e.getMessage()));
+        }
+        Path file = recording;
+        if (file != null && report.verdict() == Verdict.PASS) {
+            Output.write(
+                    file, report.search().arrows(prepared.image().release()).text());
         }
         if (verbose) {
             print(report.states());

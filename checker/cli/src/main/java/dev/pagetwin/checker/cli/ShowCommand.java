@@ -72,9 +72,6 @@ final class ShowCommand extends Command {
             description = "Write the states around the failure as a Graphviz graph.")
     private @Nullable Path dot;
 
-    @Option(names = "--svg", paramLabel = "OUT", description = "Write that graph as SVG.")
-    private @Nullable Path svg;
-
     @Option(names = "--c", paramLabel = "OUT.c", description = "Write a C reproducer to run as init of a VM.")
     private @Nullable Path program;
 
@@ -91,7 +88,6 @@ final class ShowCommand extends Command {
         Output.checkFile("--html", html);
         Output.checkFile("--itf", itf);
         Output.checkFile("--dot", dot);
-        Output.checkFile("--svg", svg);
         Output.checkFile("--c", program);
         KernelCex kernel = KernelMail.find(input.name(), input.bytes());
         return kernel == null ? show(input.steps()) : show(kernel);
@@ -99,7 +95,7 @@ final class ShowCommand extends Command {
 
     private int show(KernelCex cex) {
         String mode = "on a counterexample of system calls";
-        reject(mode, "--itf", "--dot", "--svg");
+        reject(mode, "--itf", "--dot");
         reject(mode, DesignOptions.OPTIONS);
         write(html, () -> KernelCexPage.html(cex));
         write(program, () -> CReproducer.of(cex));
@@ -116,8 +112,8 @@ final class ShowCommand extends Command {
 
     private int show(CexFile read) {
         Counterexample cex = read.counterexample();
-        boolean files = Stream.of(html, itf, dot, svg, program).anyMatch(Objects::nonNull);
-        if (Stream.of(html, itf, dot, svg).allMatch(Objects::isNull) && (json || root().quiet() || program != null)) {
+        boolean files = Stream.of(html, itf, dot, program).anyMatch(Objects::nonNull);
+        if (Stream.of(html, itf, dot).allMatch(Objects::isNull) && (json || root().quiet() || program != null)) {
             reject("with --json, --quiet or --c, which do not run the steps", DesignOptions.OPTIONS);
         }
         if (json && !files) {
@@ -133,7 +129,6 @@ final class ShowCommand extends Command {
         write(html, () -> CexPage.of(CexReportData.of(cex, recording)));
         write(itf, () -> Json.text(Itf.of(cex, recording)) + "\n");
         write(dot, () -> StateGraph.of(cex, recording).dot());
-        write(svg, () -> StateGraph.of(cex, recording).drawing());
         write(program, () -> source);
         if (json) {
             printJson(CexJson.of(cex));

@@ -92,6 +92,16 @@ class ArchiveIT {
     }
 
     @Test
+    void hasTheBrowsableSpecification() {
+        assertThat(installed.resolve("spec/index.html")).content().contains("arrows/pte_swap-pte_present.html");
+        assertThat(installed.resolve("spec/arrows/pte_swap-pte_present.html"))
+                .content()
+                .contains("unuse_pte");
+        assertThat(installed.resolve("spec/assets/mermaid.min.js")).isNotEmptyFile();
+        assertThat(sh(ExitCode.BAD_INPUT, "pagetwin spec --update 2>&1")).contains("of a checkout");
+    }
+
+    @Test
     void refusesAnOldJava() {
         assertThat(sh(ExitCode.INTERNAL, """
                 install -D /bin/false old/bin/java; echo 'JAVA_VERSION="11.0.2"' >old/release

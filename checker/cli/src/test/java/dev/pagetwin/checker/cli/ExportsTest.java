@@ -278,12 +278,9 @@ class ExportsTest {
     @Test
     void graphForksWhereTheSidesDisagree() throws Exception {
         Path dot = temp.resolve("a.dot");
-        Path svg = temp.resolve("a.svg");
-        CliRun.of("show", file, "--dot", dot, "--svg", svg, "--quiet");
+        CliRun.of("show", file, "--dot", dot, "--quiet");
         // In the specification this bug's last step leads back to a state that has been.
         assertThat(dot).content().startsWith("digraph ").contains("s3 -> s1 [", "s3 -> impl [", "color=red");
-        assertThat(xml(svg).getAttribute("role")).isEqualTo("img");
-        assertThat(svg).content().contains("class=\"node bad\"");
     }
 
     @Test

@@ -70,7 +70,7 @@ class ShowKernelCexTest {
 
     @Test
     void rejectsStepLevelOptions() {
-        for (String option : List.of("--itf", "--dot", "--svg")) {
+        for (String option : List.of("--itf", "--dot")) {
             CliRun result = CliRun.of("show", mail, option, out);
             assertThat(result.code()).isEqualTo(2);
             assertThat(result.err()).contains(option + ": has no effect");

@@ -15,6 +15,7 @@ import dev.pagetwin.checker.linux.triage.Finding;
 import dev.pagetwin.checker.linux.vm.Setting;
 import dev.pagetwin.checker.linux.vm.Trace;
 import dev.pagetwin.checker.linux.vm.VmConfig;
+import dev.pagetwin.checker.model.diagram.SeenOnLinux;
 import dev.pagetwin.spec.syscall.Program;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -194,11 +195,18 @@ class StockKernelTest {
     }
 
     @Test
-    void theModelConforms() {
-        assertThat(run(ExitCode.PASS, "conform", "--kernel=6.12", "--verbose").out())
+    void theModelConforms(@TempDir Path out) throws IOException {
+        Path recording = out.resolve("arrows.tsv");
+        assertThat(run(ExitCode.PASS, "conform", "--kernel=6.12", "--verbose", "--record", recording)
+                        .out())
                 .contains(
                         "both   swap-entry no-folio exclusive saved-tags swap-count=1\n",
                         "PASS: the model follows Linux 6.12.");
+        // The first line names the kernel's exact version.
+        assertThat(Files.readString(recording).lines().skip(1))
+                .as("the recorded arrows; conformance.md says how to renew them")
+                .containsExactlyElementsOf(
+                        SeenOnLinux.recorded().get(0).text().lines().skip(1).toList());
     }
 
     /** The plugin and the kernel count faults independently. */

@@ -57,7 +57,7 @@ final class ShowTarget implements FuzzTarget {
         // One of them for each input, so that there is time for four times as many.
         switch (Arrays.hashCode(input) & 3) {
             case 0 -> text(cex, recording);
-            case 1 -> graph(StateGraph.of(cex, recording));
+            case 1 -> WellFormed.dot(StateGraph.of(cex, recording).dot());
             case 2 -> documents(cex, recording);
             default -> WellFormed.page(CexPage.of(CexReportData.of(cex, recording)), cex.title());
         }
@@ -70,11 +70,6 @@ final class ShowTarget implements FuzzTarget {
                 OneLine.check(line);
             }
         });
-    }
-
-    private static void graph(StateGraph graph) {
-        WellFormed.xml(graph.drawing());
-        WellFormed.dot(graph.dot());
     }
 
     private static void documents(Counterexample cex, RecordedRun recording) {

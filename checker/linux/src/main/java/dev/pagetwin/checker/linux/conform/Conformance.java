@@ -3,6 +3,8 @@ package dev.pagetwin.checker.linux.conform;
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.model.diagram.SeenOnLinux;
+import dev.pagetwin.checker.model.diagram.Sighting;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.FolioLock;
 import dev.pagetwin.spec.op.Op;
@@ -17,12 +19,15 @@ import dev.pagetwin.spec.syscall.Step;
 import dev.pagetwin.spec.syscall.Vma;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BinaryOperator;
 import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -79,6 +84,9 @@ public final class Conformance {
     /** The search visits one node of each identity. Pins and the file's holes matter, but no page's state has them. */
     private record Identity(List<AbstractPage> pages, List<Vma> vmas, List<Boolean> holes, int pins) {}
 
+    private static final BinaryOperator<Program> SHORTER = BinaryOperator.minBy(
+            Comparator.comparingInt(program -> program.calls().size()));
+
     final Seen inLinux = new Seen();
     final Seen inModel = new Seen();
     final List<Searched> searched = new ArrayList<>();
@@ -86,6 +94,7 @@ public final class Conformance {
     /** The mismatches by their title, each list in the order of the search. */
     final Map<String, List<Mismatch>> mismatches = new LinkedHashMap<>();
 
+    private final Map<Sighting, Program> sightings = new HashMap<>();
     private final PageSource linux;
     private final Predicate<Op> release;
     private final Progress progress;
@@ -147,10 +156,8 @@ public final class Conformance {
         inLinux.add(node.pages(), call, observed);
 
         Map<List<AbstractPage>, Set<Machine>> results = new LinkedHashMap<>();
-        for (Machine m : new CallSteps(call, space.pmd())
-                .after(node.model())
-                .where(Conformance::atRest)
-                .states()) {
+        Machines possible = new CallSteps(call, space.pmd()).after(node.model()).where(Conformance::atRest);
+        for (Machine m : possible.states()) {
             results.computeIfAbsent(pages(m), unused -> new LinkedHashSet<>()).add(m);
         }
         results.keySet().forEach(result -> inModel.add(node.pages(), call, result));
@@ -164,11 +171,22 @@ public final class Conformance {
                     .add(mismatch);
             return null;
         }
-        return new Node(
-                program.calls(),
-                memory,
-                observed,
-                new Machines(agreeing, node.model().choices()));
+        Machines explaining = possible.where(agreeing::contains);
+        // A call that has changed no page is no evidence of the steps within it.
+        if (!observed.equals(node.pages())) {
+            for (Sighting sighting : explaining.surelyTaken()) {
+                sightings.merge(sighting, program, SHORTER);
+            }
+        }
+        return new Node(program.calls(), memory, observed, explaining.beforeNextCall());
+    }
+
+    /** The arrows of the state diagrams that Linux has taken so far, for a kernel with this {@code uname -r}. */
+    public SeenOnLinux arrows(String kernel) {
+        Map<Sighting, String> programs = new HashMap<>();
+        sightings.forEach((sighting, program) ->
+                programs.put(sighting, program.toString().strip().replace("\n", "; ")));
+        return new SeenOnLinux(kernel, programs);
     }
 
     /** A call that is left half done must not pass for one that has changed nothing. */

@@ -9,6 +9,9 @@ import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.linux.observe.PageState;
 import dev.pagetwin.checker.linux.vm.GuestState;
+import dev.pagetwin.checker.model.diagram.Arrow;
+import dev.pagetwin.checker.model.diagram.DiagramState;
+import dev.pagetwin.checker.model.diagram.Sighting;
 import dev.pagetwin.spec.page.AbstractPage;
 import dev.pagetwin.spec.page.AbstractPage.Backing;
 import dev.pagetwin.spec.page.AbstractPage.Entry;
@@ -17,6 +20,7 @@ import dev.pagetwin.spec.preset.LinuxRelease;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** The comparison, on a kernel that shows the given states of page A0, one after each call. */
@@ -113,5 +117,36 @@ class ConformanceTest {
         GuestState nothing = new GuestState(List.of(), List.of(), List.of());
         assertThatThrownBy(() -> GuestPages.of(nothing, new PageState(0, 0, 1, 0, 0, 1, 1, 0), 3))
                 .isInstanceOf(Unsupported.class);
+    }
+
+    @Test
+    void anArrowIsSeenOnlyIfLinuxsResultNeedsIt() {
+        Sighting unmapped = new Sighting(new Arrow(DiagramState.PTE_PRESENT, DiagramState.PTE_SWAP), "reclaim.unmap");
+        assertThat(sightings("madvise.pageout", SWAPPED).get(unmapped)).endsWith("; madvise.pageout mm=A va=0");
+        assertThat(sightings("madvise.pageout", WRITABLE)).doesNotContainKey(unmapped);
+        assertThat(sightings("madvise.pageout", SWAPPED.with(Flag.SAVED_TAGS, false)))
+                .doesNotContainKey(unmapped);
+    }
+
+    /** A swap-in ends in the same state whether it frees the slot before or after it sets the PTE. */
+    @Test
+    void ofTwoExplanationsOnlyTheCommonArrowsAreSeen() {
+        assertThat(sightings("madvise.pageout; load", SWAPPED, WRITABLE).keySet())
+                .extracting(Sighting::arrow)
+                .contains(new Arrow(DiagramState.PTE_SWAP, DiagramState.PTE_PRESENT))
+                .doesNotContain(
+                        new Arrow(DiagramState.SLOT_BOTH, DiagramState.SLOT_FREE),
+                        new Arrow(DiagramState.SLOT_PAGE, DiagramState.SLOT_FREE));
+    }
+
+    @Test
+    void aCallThatChangesNoPageShowsNoArrow() {
+        assertThat(sightings("soft-offline", WRITABLE).values())
+                .isNotEmpty()
+                .noneMatch(calls -> calls.contains("soft-offline"));
+    }
+
+    private static Map<Sighting, String> sightings(String calls, AbstractPage... shown) {
+        return afterStore(calls, shown).arrows("6.12").programs();
     }
 }

@@ -29,35 +29,54 @@ public final class CexPage {
     static final int WINDOW = 80;
 
     private final CexReportData report;
-    private final Counterexample cex;
     private final int last;
     private final int first;
 
     private CexPage(CexReportData report) {
         this.report = report;
-        this.cex = report.cex();
         this.last = report.steps();
         this.first = Math.max(1, last - WINDOW + 1);
     }
 
-    /** Renders the HTML report. Deterministic. */
+    /**
+     * Renders the HTML report. Deterministic.
+     *
+     * @throws IllegalArgumentException if the data has no counterexample
+     */
     public static String of(CexReportData report) {
-        return Templates.page(CexPage.class, "cex", new CexPage(report).model(), "cex.js");
+        CexPage page = new CexPage(report);
+        Counterexample cex = report.cex();
+        if (cex == null) {
+            throw new IllegalArgumentException("the run has no failure");
+        }
+        return page.render(page.failure(cex));
     }
 
-    private Map<String, Object> model() {
+    /** Renders a run without a failure. */
+    static String ofTrace(CexReportData report, String title, Map<String, String> about) {
+        return new CexPage(report).render(Map.of("failure", false, "title", title, "about", about.entrySet()));
+    }
+
+    private Map<String, Object> failure(Counterexample cex) {
         Map<String, Object> model = new HashMap<>();
+        model.put("failure", true);
         model.put("title", cex.title());
         model.put("id", cex.id());
-        model.put("verdict", verdict());
+        model.put("verdict", verdict(cex));
         model.put("differences", cex.divergence().differences());
         model.put("why", cex.why());
-        model.put("description", paragraphs());
-        model.put("again", replayNote());
+        model.put("description", paragraphs(cex));
+        model.put("again", replayNote(cex));
         model.put("about", CexText.about(cex).entrySet());
         model.put("found", report.found().stream().map(OpText::of).toList());
-        model.put("removed", report.found().isEmpty() ? "" : removed());
+        model.put("removed", report.found().isEmpty() ? "" : removed(cex));
         model.put("minimal", cex.minimal().text());
+        model.put("involved", String.join(", ", History.involved(cex)));
+        return model;
+    }
+
+    private String render(Map<String, Object> heading) {
+        Map<String, Object> model = new HashMap<String, Object>(heading);
         model.put("last", last);
         model.put("first", first);
         model.put("cut", first > 1);
@@ -66,7 +85,6 @@ public final class CexPage {
                 report.history().stream()
                         .filter(sentence -> sentence.step() >= first)
                         .toList());
-        model.put("involved", String.join(", ", History.involved(cex)));
         model.put("steps", steps());
         model.put("lanes", lanes());
         model.put("changed", parts(true));
@@ -78,12 +96,11 @@ public final class CexPage {
         model.put("most", EnabledOps.MAX);
         model.put("properties", properties());
         model.put("unexercised", report.unexercised());
-        model.put("graph", StateGraph.of(cex, report.recording()).svg());
         model.put("data", Templates.data(CexReportJson.of(report)));
-        return model;
+        return Templates.page(CexPage.class, "cex", model, "cex.js");
     }
 
-    private String verdict() {
+    private static String verdict(Counterexample cex) {
         Divergence end = cex.divergence();
         String atStep = end.failure() == FailureClass.INVARIANT ? " an invariant at step " : " at step ";
         String breaks = end.broken().isEmpty() ? "" : " and breaks " + String.join(", ", end.broken());
@@ -91,7 +108,7 @@ public final class CexPage {
     }
 
     /** A warning if the replay differs from the recorded failure; otherwise empty. */
-    private String replayNote() {
+    private String replayNote(Counterexample cex) {
         Divergence now = report.recording().divergence();
         if (CexReportJson.matchesRecording(cex, report.recording())) {
             return "";
@@ -105,13 +122,14 @@ public final class CexPage {
     private List<Map<String, Object>> steps() {
         List<Map<String, Object>> rows = new ArrayList<>();
         for (int step = first; step <= last; step++) {
-            Counterexample.Step taken = cex.steps().get(step - 1);
+            Counterexample.Step taken = report.taken().get(step - 1);
             Map<String, Object> row = new HashMap<>();
             row.put("n", step);
             row.put("op", Ops.kindOf(taken.op()).name());
             row.put("args", OpText.args(taken.op()));
             row.put("result", taken.result().text());
-            row.put("impl", step == last ? cex.divergence().implResult("") : "");
+            Counterexample cex = report.cex();
+            row.put("impl", cex != null && step == last ? cex.divergence().implResult("") : "");
             rows.add(row);
         }
         return rows;
@@ -194,13 +212,13 @@ public final class CexPage {
     }
 
     /** Joins consecutive description lines into paragraphs. */
-    private List<String> paragraphs() {
+    private static List<String> paragraphs(Counterexample cex) {
         String text = cex.description().stream().map(String::strip).collect(Collectors.joining("\n"));
         return List.of(text.strip().replaceAll("(?<=.)\n(?=.)", " ").split("\n+"));
     }
 
     /** Lists how many operations of each kind shrinking removed. */
-    private String removed() {
+    private String removed(Counterexample cex) {
         Map<String, Integer> counts = new TreeMap<>();
         report.found().forEach(op -> counts.merge(Ops.kindOf(op).name(), 1, Integer::sum));
         cex.ops().forEach(op -> counts.merge(Ops.kindOf(op).name(), -1, Integer::sum));

@@ -8,11 +8,13 @@ import dev.pagetwin.spec.op.Op;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The data behind a counterexample's HTML report.
  *
- * @param cex the counterexample
+ * @param cex the counterexample; null for a {@link PassingRun}
+ * @param taken the steps, with the specification's results
  * @param recording its recorded replay
  * @param found the operations before shrinking; empty if unknown
  * @param lanes the timeline of each object that changed
@@ -23,7 +25,8 @@ import java.util.stream.Collectors;
  * @param possible the operations enabled before each step from there on
  */
 public record CexReportData(
-        Counterexample cex,
+        @Nullable Counterexample cex,
+        List<Counterexample.Step> taken,
         RecordedRun recording,
         List<Op> found,
         List<Lane> lanes,
@@ -43,7 +46,28 @@ public record CexReportData(
     /** Collects the report data of a replay, including the operations before shrinking. */
     public static CexReportData of(Counterexample cex, RecordedRun recording, List<Op> found) {
         List<Lane> lanes = Lanes.of(recording);
-        List<List<Op>> alphabet = EnabledOps.alphabet(cex);
+        return of(cex, cex.steps(), recording, found, lanes, History.of(cex, lanes), EnabledOps.alphabet(cex));
+    }
+
+    static CexReportData of(PassingRun run, List<History.Sentence> history) {
+        return of(
+                null,
+                run.steps(),
+                run.recording(),
+                List.of(),
+                Lanes.of(run.recording()),
+                history,
+                run.preset().alphabet());
+    }
+
+    private static CexReportData of(
+            @Nullable Counterexample cex,
+            List<Counterexample.Step> taken,
+            RecordedRun recording,
+            List<Op> found,
+            List<Lane> lanes,
+            List<History.Sentence> history,
+            List<List<Op>> alphabet) {
         int steps = recording.frames().size() - 1;
         int from = alphabet.isEmpty() ? steps + 1 : Math.max(1, steps - LAST + 1);
         List<List<EnabledOps>> possible = new ArrayList<>();
@@ -52,10 +76,11 @@ public record CexReportData(
         }
         return new CexReportData(
                 cex,
+                taken,
                 recording,
                 List.copyOf(found),
                 lanes,
-                History.of(cex, lanes),
+                history,
                 Marks.of(recording),
                 States.of(recording),
                 from,

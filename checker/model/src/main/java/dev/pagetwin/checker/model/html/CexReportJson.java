@@ -37,10 +37,11 @@ final class CexReportJson {
     }
 
     private Record json() {
+        Counterexample cex = report.cex();
         // The texts come last, because the other arguments add to them.
         return new Document(
                 VERSION,
-                CexJson.withoutSteps(report.cex()),
+                cex == null ? null : CexJson.withoutSteps(cex),
                 steps(),
                 report.history().stream()
                         .map(sentence -> List.of(sentence.step(), text(sentence.text())))
@@ -62,7 +63,7 @@ final class CexReportJson {
 
     private record Document(
             int version,
-            CexJson counterexample,
+            @Nullable CexJson counterexample,
             List<List<Integer>> steps,
             List<List<Integer>> history,
             List<List<Integer>> lanes,
@@ -82,7 +83,7 @@ final class CexReportJson {
     }
 
     private List<List<Integer>> steps() {
-        List<Counterexample.Step> taken = report.cex().steps().subList(0, report.steps());
+        List<Counterexample.Step> taken = report.taken().subList(0, report.steps());
         return taken.stream().map(this::step).toList();
     }
 

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.model.html;
 
-import dev.pagetwin.checker.common.host.Resource;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.checker.model.report.RecordedRun;
@@ -28,20 +27,14 @@ public record StateGraph(List<Node> nodes, List<Edge> edges) {
     /** The number of other successors shown per state; the rest are only counted. */
     private static final int OTHERS = 4;
 
-    private static final double WIDTH = 205;
-    private static final double HEIGHT = 44;
-    private static final double GAP = 42;
-
     /**
      * A state.
      *
      * @param name its DOT identifier
      * @param lines its title and changed fields
      * @param bad whether it is the implementation's incorrect state
-     * @param column its position along the run
-     * @param row its offset from the run's row
      */
-    public record Node(String name, List<String> lines, boolean bad, int column, int row) {}
+    public record Node(String name, List<String> lines, boolean bad) {}
 
     /** A transition; {@code bad} marks the implementation's failing step, {@code run} a step of the counterexample. */
     public record Edge(String from, String to, String label, boolean run, boolean bad) {}
@@ -71,16 +64,16 @@ public record StateGraph(List<Node> nodes, List<Edge> edges) {
                 Machine before = step == first ? null : machine(step - 1);
                 if (name(step).equals("s" + step)) {
                     List<String> lines = lines("step " + step, before, machine(step));
-                    nodes.add(new Node("s" + step, lines, false, step - first, 0));
+                    nodes.add(new Node("s" + step, lines, false));
                 }
                 if (before != null) {
                     edges.add(new Edge(name(step - 1), name(step), label(step), true, false));
                 }
                 if (step < last) {
-                    others(step, step - first);
+                    others(step);
                 }
             }
-            impl(last, last - first);
+            impl(last);
             return new StateGraph(nodes, edges);
         }
 
@@ -96,7 +89,7 @@ public record StateGraph(List<Node> nodes, List<Edge> edges) {
             return OpText.of(cex.ops().get(step - 1));
         }
 
-        private void impl(int last, int column) {
+        private void impl(int last) {
             RecordedRun.Side impl = recording.frames().get(last).impl();
             if (recording.divergence() == null || last == 0) {
                 return;
@@ -104,12 +97,12 @@ public record StateGraph(List<Node> nodes, List<Edge> edges) {
             List<String> lines = impl == null
                     ? List.of("implementation", "cannot be read")
                     : lines("implementation", machine(last), impl.machine());
-            nodes.add(new Node("impl", lines, true, column, 1));
+            nodes.add(new Node("impl", lines, true));
             edges.add(new Edge(name(last - 1), "impl", label(last), true, true));
         }
 
         /** Adds the other successors of a state, each labelled with the first operation that reaches it. */
-        private void others(int step, int column) {
+        private void others(int step) {
             Machine from = machine(step);
             Map<Machine, List<Op>> outcomes = new LinkedHashMap<>();
             for (List<Op> kind : alphabet) {
@@ -132,7 +125,7 @@ public record StateGraph(List<Node> nodes, List<Edge> edges) {
                 if (name == null) {
                     shown++;
                     name = "s" + step + "o" + shown;
-                    nodes.add(new Node(name, lines("", from, outcome.getKey()), false, column, shown + 1));
+                    nodes.add(new Node(name, lines("", from, outcome.getKey()), false));
                 }
                 List<Op> ops = outcome.getValue();
                 String more = ops.size() == 1 ? "" : " and " + (ops.size() - 1) + " more";
@@ -145,7 +138,7 @@ public record StateGraph(List<Node> nodes, List<Edge> edges) {
             if (hidden > 0) {
                 String name = "s" + step + "more";
                 String more = "and " + hidden + " more " + (hidden == 1 ? "state" : "states");
-                nodes.add(new Node(name, List.of(more), false, column, shown + 2));
+                nodes.add(new Node(name, List.of(more), false));
                 edges.add(new Edge(name(step), name, "", false, false));
             }
         }
@@ -175,8 +168,6 @@ public record StateGraph(List<Node> nodes, List<Edge> edges) {
         return new Builder(cex, recording).graph();
     }
 
-    // ---- DOT
-
     /** The graph for Graphviz. */
     public String dot() {
         StringBuilder dot = new StringBuilder("digraph pagetwin {\n  rankdir=LR;\n");
@@ -201,67 +192,5 @@ public record StateGraph(List<Node> nodes, List<Edge> edges) {
 
     private static String quoted(String text) {
         return "\"" + text.replace("\\", "\\\\").replace("\"", "\\\"").replace("\n", "\\n") + "\"";
-    }
-
-    // ---- SVG
-
-    /** The graph as inline SVG for an HTML report. */
-    public String svg() {
-        int columns = 1 + nodes.stream().mapToInt(Node::column).max().orElse(0);
-        int rows = 1 + nodes.stream().mapToInt(Node::row).max().orElse(0);
-        double down = HEIGHT + 34;
-        Svg svg = new Svg(columns * (WIDTH + GAP) + WIDTH + 20, rows * down + 20, "The states around the divergence");
-        Map<String, double[]> places = new LinkedHashMap<>();
-        for (Node node : nodes) {
-            // Other successors are offset by half a column.
-            double shift = node.row() > 1 ? (WIDTH + GAP) / 2 : 0;
-            places.put(node.name(), new double[] {10 + node.column() * (WIDTH + GAP) + shift, 20 + node.row() * down});
-        }
-        for (Edge edge : edges) {
-            double[] from = places.getOrDefault(edge.from(), new double[2]);
-            double[] to = places.getOrDefault(edge.to(), new double[2]);
-            boolean beside = to[0] < from[0] + WIDTH;
-            String style = edge.bad() ? "edge bad" : edge.run() ? "edge run" : "edge";
-            if (to[0] < from[0]) {
-                double below = from[1] + HEIGHT + 10;
-                svg.polyline(
-                        style,
-                        List.of(
-                                new double[] {from[0] + 60, from[1] + HEIGHT}, new double[] {from[0] + 60, below},
-                                new double[] {to[0] + WIDTH - 20, below},
-                                        new double[] {to[0] + WIDTH - 20, to[1] + HEIGHT}));
-                svg.text("dim", from[0] + 64, below + 4, "start", "back: " + cut(edge.label(), 28));
-                continue;
-            }
-            if (beside) {
-                svg.curve(style, from[0] + 20, from[1] + HEIGHT, to[0], to[1] + HEIGHT / 2);
-            } else {
-                svg.curve(style, from[0] + WIDTH, from[1] + HEIGHT / 2, to[0], to[1] + HEIGHT / 2);
-            }
-            svg.text(edge.bad() ? "" : "dim", to[0], to[1] - 5, "start", cut(edge.label(), 38));
-        }
-        for (Node node : nodes) {
-            double[] place = places.getOrDefault(node.name(), new double[2]);
-            String all = String.join("\n", node.lines());
-            svg.box(node.bad() ? "node bad" : "node", place[0], place[1], WIDTH, HEIGHT, all);
-            double y = place[1] + 14;
-            for (String line : node.lines()) {
-                svg.text("", place[0] + 6, y, "start", cut(line, 32));
-                y += 12;
-            }
-        }
-        return svg.done();
-    }
-
-    /** The graph as a standalone SVG with embedded styles. */
-    public String drawing() {
-        String style = Resource.text(StateGraph.class, "drawing.css");
-        String svg = svg();
-        int head = svg.indexOf('>') + 1;
-        return svg.substring(0, head) + "<style>" + style + "</style>" + svg.substring(head) + "\n";
-    }
-
-    private static String cut(String text, int most) {
-        return text.length() <= most ? text : text.substring(0, most - 1) + "…";
     }
 }

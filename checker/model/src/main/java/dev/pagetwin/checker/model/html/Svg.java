@@ -51,11 +51,6 @@ public final class Svg {
         return element("rect", style, title, rectangle(x, y, width, height));
     }
 
-    /** A rectangle with round corners. */
-    public Svg box(String style, double x, double y, double width, double height, String title) {
-        return element("rect", style, title, rectangle(x, y, width, height), new String[] {"rx", "5"});
-    }
-
     private static String[] rectangle(double x, double y, double width, double height) {
         return new String[] {"x", number(x), "y", number(y), "width", number(width), "height", number(height)};
     }
@@ -68,13 +63,6 @@ public final class Svg {
     public Svg polyline(String style, List<double[]> points) {
         String all = points.stream().map(p -> number(p[0]) + "," + number(p[1])).collect(Collectors.joining(" "));
         return element("polyline", style, "", new String[] {"points", all});
-    }
-
-    /** A curve that leaves and arrives horizontally. */
-    public Svg curve(String style, double x1, double y1, double x2, double y2) {
-        double middle = (x1 + x2) / 2;
-        return path(
-                style, "M" + point(x1, y1) + "C" + point(middle, y1) + " " + point(middle, y2) + " " + point(x2, y2));
     }
 
     private static String point(double x, double y) {

@@ -63,9 +63,25 @@ public final class CexText {
     /** The test configuration as ordered fields. */
     public static Map<String, String> about(Counterexample cex) {
         String bug = cex.bug();
-        Bounds b = cex.bounds();
         Map<String, String> fields = new LinkedHashMap<>();
         fields.put("design", cex.design() + (bug == null ? "" : ", with the bug " + bug));
+        fields.putAll(aboutMachine(cex.preset(), cex.bounds()));
+        fields.put(
+                "compared",
+                switch (cex.compare()) {
+                    case REFINEMENT -> "promises: results and properties";
+                    case PROGRESS -> "promises: results, properties and progress";
+                    case STATE -> "everything: results, states, properties, representation";
+                    case RESULTS -> "return values only";
+                });
+        fields.put("length", cex.minimal().text());
+        fields.put("source", cex.source());
+        return fields;
+    }
+
+    /** The fields of {@link #about} that describe the size and the profile. */
+    public static Map<String, String> aboutMachine(String preset, Bounds b) {
+        Map<String, String> fields = new LinkedHashMap<>();
         fields.put(
                 "machine",
                 String.join(
@@ -81,18 +97,8 @@ public final class CexText {
                                         Phrases.count(b.data(), "data value")))
                         + file(b)
                         + (b.cont() == 0 ? "" : ", contpte blocks of " + b.cont() + " PTEs") + " (preset "
-                        + cex.preset() + ")");
+                        + preset + ")");
         fields.put("profile", profile(b.profile()));
-        fields.put(
-                "compared",
-                switch (cex.compare()) {
-                    case REFINEMENT -> "promises: results and properties";
-                    case PROGRESS -> "promises: results, properties and progress";
-                    case STATE -> "everything: results, states, properties, representation";
-                    case RESULTS -> "return values only";
-                });
-        fields.put("length", cex.minimal().text());
-        fields.put("source", cex.source());
         return fields;
     }
 

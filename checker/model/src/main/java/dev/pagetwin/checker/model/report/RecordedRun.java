@@ -1,12 +1,14 @@
 package dev.pagetwin.checker.model.report;
 
 import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.HiddenState;
 import dev.pagetwin.checker.model.twin.Observer;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.spec.Accounting;
+import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.monitor.Monitor;
 import dev.pagetwin.spec.monitor.Monitors;
@@ -47,10 +49,15 @@ public record RecordedRun(List<Frame> frames, @Nullable Divergence divergence) {
 
     /** Replays the counterexample on the design. */
     public static RecordedRun of(Counterexample cex, Design design) {
-        Twin twin = new Twin(cex.bounds(), design, cex.compare(), Observer.NONE);
+        return of(cex.bounds(), design, cex.compare(), cex.ops());
+    }
+
+    /** Runs the operations on the design, up to the first divergence. */
+    public static RecordedRun of(Bounds bounds, Design design, Compare compare, List<Op> ops) {
+        Twin twin = new Twin(bounds, design, compare, Observer.NONE);
         List<Frame> frames = new ArrayList<>();
         frames.add(frame(twin, 0));
-        for (Op op : cex.ops()) {
+        for (Op op : ops) {
             Divergence divergence = twin.step(op);
             frames.add(frame(twin, frames.size()));
             if (divergence != null) {

@@ -34,7 +34,7 @@
     const part = (name, value) => make("span", {class: name}, value);
     const link = make("a", {href: "#step-" + step}, part("n", step), " ", part("op", op), " ", part("args", args), " ",
       part("result", "= " + result));
-    const answer = data.counterexample.divergence.differences.find(d => d.path === "result");
+    const answer = data.counterexample?.divergence.differences.find(d => d.path === "result");
     if (step === count && answer) link.append(" ", side("impl", answer.impl));
     return make("li", {id: "step-" + step}, link);
   }

@@ -5,6 +5,7 @@ import com.google.gson.JsonNull;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import com.google.gson.JsonPrimitive;
+import dev.pagetwin.checker.common.host.Resource;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -23,7 +24,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** Drives one headless Chromium tab through the DevTools protocol. */
-final class Browser implements AutoCloseable {
+public final class Browser implements AutoCloseable {
     private static final int SECONDS = 240;
 
     private final Process process;
@@ -51,7 +52,7 @@ final class Browser implements AutoCloseable {
     }
 
     /** Starts the browser with a private profile directory. */
-    static Browser start(String program, Path directory) throws IOException, InterruptedException {
+    public static Browser start(String program, Path directory) throws IOException, InterruptedException {
         Process process = new ProcessBuilder(
                         program,
                         "--headless",
@@ -115,7 +116,7 @@ final class Browser implements AutoCloseable {
     }
 
     /** Clears recorded events, opens a page and waits for it to load. */
-    void open(String address) throws InterruptedException {
+    public void open(String address) throws InterruptedException {
         call("Page.navigate", "{\"url\": \"about:blank\"}");
         events.clear();
         call("Page.navigate", "{\"url\": \"" + address + "\"}");
@@ -123,7 +124,7 @@ final class Browser implements AutoCloseable {
     }
 
     /** Waits until the condition is true. */
-    void await(String condition) throws InterruptedException {
+    public void await(String condition) throws InterruptedException {
         for (int i = 0; i < SECONDS * 20; i++) {
             if (eval(condition).getAsBoolean()) {
                 return;
@@ -134,7 +135,7 @@ final class Browser implements AutoCloseable {
     }
 
     /** Evaluates an expression, awaiting it if it is a promise. */
-    JsonElement eval(String expression) {
+    public JsonElement eval(String expression) {
         JsonObject params = new JsonObject();
         params.addProperty("expression", expression);
         params.addProperty("awaitPromise", true);
@@ -148,7 +149,7 @@ final class Browser implements AutoCloseable {
     }
 
     /** The text of the first element that a selector finds. */
-    String text(String selector) {
+    public String text(String selector) {
         return eval("document.querySelector(" + quoted(selector) + ").innerText")
                 .getAsString();
     }
@@ -158,7 +159,7 @@ final class Browser implements AutoCloseable {
     }
 
     /** Presses a key. */
-    void press(String key) {
+    public void press(String key) {
         String text = key.length() == 1 ? ", \"text\": " + quoted(key) : "";
         String code = key.equals("Enter") ? ", \"windowsVirtualKeyCode\": 13, \"text\": \"\\r\"" : "";
         String params = "\"key\": " + quoted(key) + code + text;
@@ -171,31 +172,31 @@ final class Browser implements AutoCloseable {
         call("Input.insertText", "{\"text\": " + quoted(text) + "}");
     }
 
-    void size(int width, int height) {
+    public void size(int width, int height) {
         call(
                 "Emulation.setDeviceMetricsOverride",
                 "{\"width\": " + width + ", \"height\": " + height + ", \"deviceScaleFactor\": 1, \"mobile\": false}");
     }
 
-    void scheme(String scheme) {
+    public void scheme(String scheme) {
         call(
                 "Emulation.setEmulatedMedia",
                 "{\"features\": [{\"name\": \"prefers-color-scheme\", \"value\": \"" + scheme + "\"}]}");
     }
 
-    void scripts(boolean on) {
+    public void scripts(boolean on) {
         call("Emulation.setScriptExecutionDisabled", "{\"value\": " + !on + "}");
     }
 
     /** The URLs requested, including the page's own. */
-    List<String> requests() {
+    public List<String> requests() {
         return events("Network.requestWillBeSent").stream()
                 .map(e -> e.getAsJsonObject("request").get("url").getAsString())
                 .toList();
     }
 
     /** The errors that the page reported. */
-    List<String> errors() {
+    public List<String> errors() {
         List<String> errors = new ArrayList<>();
         events("Runtime.exceptionThrown").forEach(e -> errors.add(e.toString()));
         events("Runtime.consoleAPICalled").forEach(e -> errors.add(e.toString()));
@@ -213,7 +214,7 @@ final class Browser implements AutoCloseable {
     }
 
     /** A full-page screenshot. */
-    void picture(Path file) throws IOException {
+    public void picture(Path file) throws IOException {
         String data = call("Page.captureScreenshot", "{\"captureBeyondViewport\": true}")
                 .get("data")
                 .getAsString();
@@ -226,5 +227,33 @@ final class Browser implements AutoCloseable {
         socket.abort();
         process.destroy();
         process.onExit().orTimeout(SECONDS, TimeUnit.SECONDS).join();
+    }
+
+    /** Clicks the middle of the first element that a selector finds, with the mouse. */
+    public void click(String selector) {
+        JsonObject box =
+                eval("(e => { e.scrollIntoView({block: 'center', inline: 'center'}); return e.getBoundingClientRect().toJSON(); })"
+                                + "(document.querySelector(" + quoted(selector) + "))")
+                        .getAsJsonObject();
+        JsonObject event = new JsonObject();
+        event.addProperty("x", box.get("x").getAsDouble() + box.get("width").getAsDouble() / 2);
+        event.addProperty("y", box.get("y").getAsDouble() + box.get("height").getAsDouble() / 2);
+        event.addProperty("button", "left");
+        event.addProperty("clickCount", 1);
+        for (String type : List.of("mousePressed", "mouseReleased")) {
+            event.addProperty("type", type);
+            call("Input.dispatchMouseEvent", event.toString());
+        }
+    }
+
+    /** All accessibility violations that axe reports, including best practices. */
+    public List<String> accessibilityViolations() {
+        eval(Resource.text(Browser.class, "/axe.min.js") + "; 0");
+        return eval("axe.run().then(r => r.violations.map(v => v.id + ': ' + v.nodes.map(n => n.html)))")
+                .getAsJsonArray()
+                .asList()
+                .stream()
+                .map(JsonElement::getAsString)
+                .toList();
     }
 }

@@ -52,7 +52,7 @@ class CexPageTest {
             String page = CexPage.of(report);
             cellsAreSplitWhereTheSidesDifferAndOnlyThere(cex, report);
             assertThat(bytes(page)).as(cex.id()).isLessThan(MAX_BYTES);
-            assertThat(page.replace("http://www.w3.org/2000/svg", ""))
+            assertThat(page)
                     .as(cex.id())
                     .contains(" at step " + cex.steps().size(), "id=\"step-1\"")
                     .doesNotContain("://", " src=", "@import", "url(", "Run again for this page");
@@ -168,7 +168,7 @@ class CexPageTest {
                 raw.add(triple.group(2));
             }
         });
-        assertThat(raw).containsExactly("data", "graph", "plot", "script", "style");
+        assertThat(raw).containsExactly("data", "plot", "script", "style");
     }
 
     // ---- large machines, long runs

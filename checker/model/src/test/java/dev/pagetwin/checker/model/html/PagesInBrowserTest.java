@@ -2,17 +2,13 @@ package dev.pagetwin.checker.model.html;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.gson.JsonArray;
 import dev.pagetwin.checker.common.report.RunPage;
 import dev.pagetwin.checker.model.cex.Counterexample;
-import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
-import java.util.Objects;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -34,14 +30,10 @@ class PagesInBrowserTest {
     private static Path pages;
 
     private static Browser browser;
-    private static String axe;
 
     @BeforeAll
     static void start() throws Exception {
         browser = Browser.start(System.getProperty("pagetwin.browser", "chromium"), profile);
-        try (InputStream script = PagesInBrowserTest.class.getResourceAsStream("/axe.min.js")) {
-            axe = new String(Objects.requireNonNull(script).readAllBytes(), StandardCharsets.UTF_8);
-        }
     }
 
     @AfterAll
@@ -55,15 +47,6 @@ class PagesInBrowserTest {
         Path file = Files.writeString(pages.resolve(name + ".html"), html);
         browser.open(file.toUri() + fragment);
         return file.toUri().toString();
-    }
-
-    /** All accessibility violations that axe reports, including best practices. */
-    private static List<String> accessibilityViolations() {
-        browser.eval(axe + "; 0");
-        JsonArray found = browser.eval(
-                        "axe.run().then(r => r.violations.map(v => v.id + ': ' + v.nodes.map(n => n.html)))")
-                .getAsJsonArray();
-        return found.asList().stream().map(e -> e.getAsString()).toList();
     }
 
     @ParameterizedTest
@@ -133,7 +116,9 @@ class PagesInBrowserTest {
             browser.scheme(scheme);
             open("accessible", Pages.page(Pages.of("mte", "unuse-forgets-restore")), "#step-6");
             browser.eval("document.querySelectorAll('details').forEach(d => { d.open = true; })");
-            assertThat(accessibilityViolations()).as("%s, %d", scheme, width).isEmpty();
+            assertThat(browser.accessibilityViolations())
+                    .as("%s, %d", scheme, width)
+                    .isEmpty();
             assertThat(browser.eval("document.documentElement.scrollWidth").getAsInt())
                     .isLessThanOrEqualTo(width);
             browser.eval("document.querySelectorAll('details').forEach(d => { d.open = false; }); scrollTo(0, 0)");
@@ -168,7 +153,7 @@ class PagesInBrowserTest {
                 browser.scheme(scheme);
                 String address = open("run-" + run.command(), run.html(), "");
                 browser.eval("document.querySelectorAll('details').forEach(d => { d.open = true; })");
-                assertThat(accessibilityViolations())
+                assertThat(browser.accessibilityViolations())
                         .as("%s, %s, %d", run.command(), scheme, width)
                         .isEmpty();
                 assertThat(browser.eval("document.documentElement.scrollWidth").getAsInt())

@@ -1,0 +1,98 @@
+package dev.pagetwin.checker.cli;
+
+import dev.pagetwin.checker.cli.options.Command;
+import dev.pagetwin.checker.cli.options.ProgressReporter;
+import dev.pagetwin.checker.cli.site.SpecMarkdown;
+import dev.pagetwin.checker.cli.site.SpecSite;
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.ExitCode;
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.model.diagram.ArrowTraces;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import org.checkerframework.checker.nullness.qual.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code pagetwin spec}. */
+@CommandLine.Command(
+        name = "spec",
+        header = "Write the specification as HTML, with state diagrams.",
+        description = "Each arrow opens its rules, kernel functions and shortest traces, and each invariant a "
+                + "counterexample. The pages need no server or network.",
+        footer = {"", "Example:", "  pagetwin spec site"})
+final class SpecCommand extends Command {
+    private static final String ARROWS =
+            "checker/model/src/main/resources/dev/pagetwin/checker/model/diagram/" + ArrowTraces.FILE;
+
+    @Parameters(paramLabel = "DIR", arity = "0..1", description = "The directory for the pages.")
+    private @Nullable Path directory;
+
+    @Option(names = "--update", description = "In a checkout, rewrite the generated parts of the READMEs.")
+    private boolean update;
+
+    @Option(
+            names = "--search",
+            description = "Like --update, but first search for the arrows again. Takes a minute or more.")
+    private boolean search;
+
+    /** @throws BadInput if the directory is missing or cannot be written, or an update has no checkout */
+    @Override
+    public Integer call() {
+        Path site = directory;
+        if (site != null) {
+            reject("with a directory", "--update", "--search");
+            writeSite(site);
+        } else if (update || search) {
+            updateCheckout(Path.of(System.getProperty("pagetwin.root", "")));
+        } else {
+            throw new BadInput(
+                    "spec: found no argument, expected a directory for the pages, as in: pagetwin spec site");
+        }
+        return ExitCode.PASS;
+    }
+
+    private void writeSite(Path site) {
+        Output.checkWritable(site);
+        try (ProgressReporter progress = progressReporter("spec")) {
+            Map<String, String> files = SpecSite.files(progress);
+            files.keySet().forEach(name -> Output.checkFile("spec", site.resolve(name)));
+            files.forEach((name, text) -> Output.write(site.resolve(name), text));
+        }
+        reportWritten(site.resolve(SpecSite.INDEX));
+    }
+
+    private void updateCheckout(Path checkout) {
+        Path arrows = checkout.resolve(ARROWS);
+        if (!Files.exists(arrows) || !Files.exists(checkout.resolve("pom.xml"))) {
+            throw new BadInput("spec: found no sources to update, expected checker/pagetwin of a checkout");
+        }
+        ArrowTraces traces = search ? searchArrows(arrows) : ArrowTraces.recorded();
+        SpecMarkdown markdown = new SpecMarkdown(traces);
+        for (String name : SpecMarkdown.PAGES) {
+            Path page = checkout.resolve(name);
+            Output.write(page, markdown.updated(new String(Directories.bytes(page), StandardCharsets.UTF_8)));
+            reportWritten(page);
+        }
+    }
+
+    private ArrowTraces searchArrows(Path file) {
+        ArrowTraces traces;
+        try (ProgressReporter progress = progressReporter("spec")) {
+            traces = ArrowTraces.search(ArrowTraces.STATES, progress);
+        }
+        Output.write(file, traces.text());
+        reportWritten(file);
+        return traces;
+    }
+
+    private void reportWritten(Path file) {
+        if (!root().quiet()) {
+            out().println("written to " + file);
+        }
+    }
+}

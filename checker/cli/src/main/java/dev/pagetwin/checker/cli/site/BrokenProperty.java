@@ -1,0 +1,82 @@
+package dev.pagetwin.checker.cli.site;
+
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.model.bug.SeededBugs;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.checker.model.input.CexFiles;
+import dev.pagetwin.spec.invariant.Invariants;
+import dev.pagetwin.spec.invariant.Liveness;
+import dev.pagetwin.spec.monitor.Monitors;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/**
+ * An invariant, monitor or progress property, with a committed counterexample that breaks it.
+ *
+ * @param file the counterexample's path below {@code counterexamples}
+ */
+record BrokenProperty(String name, String sentence, String file, Counterexample cex) {
+    /** The clearest counterexample breaks the fewest other properties, and then has the fewest steps. */
+    private static final Comparator<Counterexample> CLEAREST = Comparator.<Counterexample>comparingInt(
+                    cex -> cex.divergence().broken().size())
+            .thenComparingInt(cex -> cex.steps().size());
+
+    /** All properties of the model, under a heading for each kind. */
+    static Map<String, List<BrokenProperty>> byKind() {
+        Map<String, Counterexample> files = ofSeededBugs();
+        Map<String, List<BrokenProperty>> kinds = new LinkedHashMap<>();
+        kinds.put(
+                "invariants of every state",
+                Invariants.ALL.stream()
+                        .map(invariant -> of(invariant.name(), invariant.sentence(), files))
+                        .toList());
+        kinds.put(
+                "monitors of the stores and flushes within a step",
+                Monitors.ALL.stream()
+                        .map(monitor -> of(monitor.name(), monitor.sentence(), files))
+                        .toList());
+        kinds.put(
+                "progress properties",
+                Stream.of(Liveness.values())
+                        .map(liveness -> of(liveness.property(), liveness.sentence(), files))
+                        .toList());
+        return kinds;
+    }
+
+    private static BrokenProperty of(String name, String sentence, Map<String, Counterexample> files) {
+        List<BrokenProperty> candidates = new ArrayList<>();
+        files.forEach((file, cex) -> {
+            if (cex.divergence().broken().contains(name)) {
+                candidates.add(new BrokenProperty(name, sentence, file, cex));
+            }
+        });
+        if (candidates.isEmpty()) {
+            throw new IllegalStateException("no counterexample breaks " + name);
+        }
+        return Collections.min(candidates, Comparator.comparing(BrokenProperty::cex, CLEAREST));
+    }
+
+    /** The counterexample of each seeded bug, by its path below {@code counterexamples}. */
+    static Map<String, Counterexample> ofSeededBugs() {
+        // Without a root, a directory of that name in the working directory is the user's own.
+        Path directory =
+                System.getProperty("pagetwin.root") == null ? Counterexamples.bundled() : Counterexamples.directory();
+        Map<String, Counterexample> files = new TreeMap<>();
+        for (Path file : CexFiles.below(directory)) {
+            String name = directory.relativize(file).toString();
+            if (!name.startsWith("syscalls/")
+                    && SeededBugs.named(Directories.name(file).replace(Counterexamples.ENDING, "")) != null) {
+                files.put(name, CexFiles.read(file).counterexample());
+            }
+        }
+        return files;
+    }
+}

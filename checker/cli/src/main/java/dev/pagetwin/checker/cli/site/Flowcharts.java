@@ -1,0 +1,94 @@
+package dev.pagetwin.checker.cli.site;
+
+import dev.pagetwin.checker.model.diagram.Arrow;
+import dev.pagetwin.checker.model.diagram.ArrowTrace;
+import dev.pagetwin.checker.model.diagram.ArrowTraces;
+import dev.pagetwin.checker.model.diagram.Diagram;
+import dev.pagetwin.checker.model.diagram.DiagramState;
+import dev.pagetwin.checker.model.diagram.SeenOnLinux;
+import dev.pagetwin.checker.model.diagram.Sighting;
+import dev.pagetwin.spec.op.OpKind;
+import dev.pagetwin.spec.preset.Preset;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The diagrams in Mermaid's language, which both forges and the site draw. */
+record Flowcharts(ArrowTraces traces, List<SeenOnLinux> kernels) {
+    /** More names than this on an arrow make a diagram hard to read. */
+    private static final int NAMES_ON_ARROW = 2;
+
+    /** The kernels that took an arrow by an operation, which may be {@link Sighting#ANY}. */
+    List<SeenOnLinux> seenOn(Arrow arrow, String operation) {
+        Sighting sighting = new Sighting(arrow, operation);
+        return kernels.stream()
+                .filter(kernel -> kernel.programs().containsKey(sighting))
+                .toList();
+    }
+
+    /** The releases of {@link #seenOn}, such as "6.12, 7.3"; empty if there are none. */
+    String releases(Arrow arrow, String operation) {
+        return seenOn(arrow, operation).stream().map(SeenOnLinux::release).collect(Collectors.joining(", "));
+    }
+
+    /** The traces of an arrow: first the core paths, then what Linux was seen to use, and last what only ADI uses. */
+    List<ArrowTrace> ranked(Arrow arrow) {
+        return traces.of(arrow).stream()
+                .sorted(Comparator.comparing(ArrowTrace::adi)
+                        .thenComparing(
+                                trace -> !Preset.CORE.contains(trace.operation().path()))
+                        .thenComparing(
+                                trace -> seenOn(arrow, trace.operation().name()).isEmpty())
+                        .thenComparingInt(trace -> trace.steps().size()))
+                .toList();
+    }
+
+    /** An arrow is dotted if the diagram is compared with Linux, and Linux was not seen to take it. */
+    String mermaid(Diagram diagram) {
+        StringBuilder text = new StringBuilder("flowchart LR\n");
+        for (DiagramState state : diagram.states()) {
+            text.append("    " + state.id() + "(\"" + state.label().replace(", ", ",<br>") + "\")\n");
+        }
+        for (Arrow arrow : inDrawingOrder(traces.arrows(diagram))) {
+            boolean dotted = diagram.whyNotCompared().isEmpty()
+                    && seenOn(arrow, Sighting.ANY).isEmpty();
+            text.append("    " + arrow.from().id() + (dotted ? " -.->" : " -->"));
+            text.append("|\"" + label(arrow) + "\"| " + arrow.to().id() + "\n");
+        }
+        return text.toString();
+    }
+
+    /** Mermaid's layout depends on the order of the arrows. In this one, none of them cross. */
+    private static List<Arrow> inDrawingOrder(List<Arrow> arrows) {
+        Predicate<Arrow> forward = arrow -> arrow.from().compareTo(arrow.to()) < 0;
+        Comparator<Arrow> longestFirst =
+                Comparator.comparing(Arrow::from).thenComparing(Arrow::to, Comparator.reverseOrder());
+        return Stream.concat(
+                        arrows.stream().filter(forward).sorted(longestFirst),
+                        arrows.stream().filter(forward.negate()).sorted(Comparator.reverseOrder()))
+                .toList();
+    }
+
+    private String label(Arrow arrow) {
+        List<ArrowTrace> ranked = ranked(arrow);
+        if (arrow.diagram() == Diagram.OVERVIEW) {
+            // This diagram comes before the reader knows any operation, so it names Linux's functions.
+            return ranked.stream()
+                    .map(ArrowTrace::operation)
+                    .filter(operation -> !seenOn(arrow, operation.name()).isEmpty())
+                    .map(OpKind::kernelFunction)
+                    .distinct()
+                    .limit(NAMES_ON_ARROW)
+                    .collect(Collectors.joining("<br>"));
+        }
+        List<String> names = ranked.stream()
+                .filter(trace -> !trace.adi())
+                .limit(NAMES_ON_ARROW)
+                .map(trace -> trace.operation().name())
+                .toList();
+        int more = ranked.size() - names.size();
+        return String.join("<br>", names) + (more == 0 ? "" : " +" + more);
+    }
+}

@@ -1,0 +1,230 @@
+package dev.pagetwin.checker.cli.site;
+
+import dev.pagetwin.checker.common.host.Resource;
+import dev.pagetwin.checker.common.report.Templates;
+import dev.pagetwin.checker.common.result.Progress;
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.linux.oracle.RuleRow;
+import dev.pagetwin.checker.model.bug.SeededBug;
+import dev.pagetwin.checker.model.bug.SeededBugs;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.diagram.Arrow;
+import dev.pagetwin.checker.model.diagram.ArrowTrace;
+import dev.pagetwin.checker.model.diagram.ArrowTraces;
+import dev.pagetwin.checker.model.diagram.Diagram;
+import dev.pagetwin.checker.model.diagram.Projection;
+import dev.pagetwin.checker.model.diagram.SeenOnLinux;
+import dev.pagetwin.checker.model.diagram.Sighting;
+import dev.pagetwin.checker.model.html.CexPage;
+import dev.pagetwin.checker.model.html.CexReportData;
+import dev.pagetwin.checker.model.html.PassingRun;
+import dev.pagetwin.checker.model.report.RecordedRun;
+import dev.pagetwin.spec.op.OpKind;
+import dev.pagetwin.spec.op.Ops;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The browsable specification: an index with the diagrams, and a page for each arrow, rule, trace and counterexample. */
+public final class SpecSite {
+    /** The first page. All others lie one directory below it. */
+    public static final String INDEX = "index.html";
+
+    private final Flowcharts charts = new Flowcharts(ArrowTraces.recorded(), SeenOnLinux.recorded());
+    private final Map<String, String> files = new TreeMap<>();
+    private final Map<OpKind, RuleView> rules = new HashMap<>();
+    private final Set<String> sourceFiles = new HashSet<>();
+    private final Progress progress;
+
+    private record DiagramView(
+            Diagram diagram, List<String> introduction, List<String> mermaid, List<ArrowView> arrows) {}
+
+    /** @param seen the releases that took the arrow; empty if none did */
+    private record ArrowView(Arrow arrow, String seen, List<LinuxCalls> evidence, List<OperationView> operations) {}
+
+    private record LinuxCalls(String kernel, String calls) {}
+
+    /** An operation that takes an arrow. */
+    private record OperationView(RuleView rule, ArrowTrace trace, String tracePage, List<String> steps, String seen) {}
+
+    private record RuleView(String name, String function, String comment, String file, List<RuleSource.Span> spans) {}
+
+    private SpecSite(Progress progress) {
+        this.progress = progress;
+    }
+
+    /** The content of each file, by its relative path. Deterministic. */
+    public static Map<String, String> files(Progress progress) {
+        SpecSite site = new SpecSite(progress);
+        site.addIndex();
+        site.files.put("assets/mermaid.min.js", mermaidScript());
+        for (String asset : List.of("site.js", "site.css")) {
+            site.files.put("assets/" + asset, Resource.text(SpecSite.class, asset));
+        }
+        return site.files;
+    }
+
+    private static String mermaidScript() {
+        String properties = Resource.text(SpecSite.class, "/META-INF/maven/org.webjars.npm/mermaid/pom.properties");
+        String version = properties.replaceFirst("(?s).*version=(\\S+).*", "$1");
+        String webjar = "/META-INF/resources/webjars/mermaid/" + version;
+        return "/*\n" + Resource.text(SpecSite.class, webjar + "/LICENSE") + "*/\n"
+                + Resource.text(SpecSite.class, webjar + "/dist/mermaid.min.js");
+    }
+
+    private void addIndex() {
+        Map<String, Object> model = new HashMap<>();
+        model.put("diagrams", Stream.of(Diagram.values()).map(this::addDiagram).toList());
+        model.put(
+                "rules",
+                Ops.KINDS.stream()
+                        .sorted(Comparator.comparing(OpKind::name))
+                        .map(this::rule)
+                        .toList());
+        model.put("kernels", charts.kernels());
+        model.put("searched", Phrases.count(ArrowTraces.STATES, "state"));
+        model.put("example", SwapExample.table());
+        addTrace("traces/example.html", "One page through swap", SwapExample.run(), Diagram.SAVED_TAGS);
+        CheckedSizes sizes = new CheckedSizes();
+        model.put("sizes", sizes.bySubject());
+        model.put("presets", sizes.byPreset());
+        addProperties(model);
+        addPage(INDEX, "index", "The pagetwin specification", model);
+    }
+
+    private void addProperties(Map<String, Object> index) {
+        Map<String, List<BrokenProperty>> kinds = BrokenProperty.byKind();
+        List<RuleRow> kernelRules = new ArrayList<>(RuleRow.ALL);
+        Set<String> linked = new HashSet<>();
+        for (List<BrokenProperty> properties : kinds.values()) {
+            for (BrokenProperty property : properties) {
+                linked.add(property.cex().id());
+                kernelRules.removeIf(rule -> rule.name().equals(property.name()));
+            }
+        }
+        kernelRules.forEach(rule -> linked.add(rule.modelBug()));
+        for (Counterexample cex : BrokenProperty.ofSeededBugs().values()) {
+            SeededBug bug = SeededBugs.named(cex.id());
+            if (bug != null && linked.contains(cex.id())) {
+                add(
+                        "counterexamples/" + cex.id() + ".html",
+                        CexPage.of(CexReportData.of(cex, RecordedRun.of(cex, bug.design()))));
+            }
+        }
+        index.put("properties", kinds.entrySet());
+        index.put("kernelRules", kernelRules);
+    }
+
+    private DiagramView addDiagram(Diagram diagram) {
+        DiagramView view = new DiagramView(
+                diagram,
+                diagram.introduction().lines().toList(),
+                charts.mermaid(diagram).lines().toList(),
+                charts.traces().arrows(diagram).stream().map(this::arrow).toList());
+        for (ArrowView shown : view.arrows()) {
+            addPage(
+                    "arrows/" + shown.arrow().id() + ".html",
+                    "arrow",
+                    diagram.title() + ": " + shown.arrow().label(),
+                    Map.of("view", view, "shown", shown));
+        }
+        return view;
+    }
+
+    private ArrowView arrow(Arrow arrow) {
+        List<LinuxCalls> evidence = new ArrayList<>();
+        for (SeenOnLinux linux : charts.kernels()) {
+            String calls = linux.programs().get(new Sighting(arrow, Sighting.ANY));
+            if (calls != null) {
+                evidence.add(new LinuxCalls(linux.kernel(), calls));
+            }
+        }
+        return new ArrowView(
+                arrow,
+                charts.releases(arrow, Sighting.ANY),
+                evidence,
+                charts.ranked(arrow).stream().map(this::addOperation).toList());
+    }
+
+    private OperationView addOperation(ArrowTrace trace) {
+        Arrow arrow = trace.arrow();
+        String name = trace.operation().name();
+        String page = "traces/" + arrow.id() + "-" + name + ".html";
+        addTrace(
+                page,
+                arrow.diagram().title() + ": " + arrow.label() + ", by " + name,
+                PassingRun.of(trace.preset(), trace.steps()),
+                arrow.diagram());
+        List<String> steps =
+                trace.steps().stream().map(op -> Ops.kindOf(op).name()).toList();
+        return new OperationView(rule(trace.operation()), trace, page, steps, charts.releases(arrow, name));
+    }
+
+    /** The history of the page is the run's way through one diagram. */
+    private void addTrace(String page, String title, PassingRun run, Diagram diagram) {
+        SortedMap<Integer, String> history = new TreeMap<>();
+        for (int step = 1; step <= run.steps().size(); step++) {
+            String arrows =
+                    Projection.of(run.recording(), step - 1).arrowsTo(Projection.of(run.recording(), step)).stream()
+                            .filter(arrow -> arrow.diagram() == diagram)
+                            .map(Arrow::label)
+                            .collect(Collectors.joining("; "));
+            if (!arrows.isEmpty()) {
+                history.put(step, Ops.kindOf(run.steps().get(step - 1).op()) + ": " + arrows);
+            }
+        }
+        add(page, run.html(title, history));
+    }
+
+    private RuleView rule(OpKind operation) {
+        return rules.computeIfAbsent(operation, this::addRule);
+    }
+
+    private RuleView addRule(OpKind operation) {
+        RuleSource source = RuleSource.of(operation);
+        addSource(source.file());
+        RuleView rule = new RuleView(
+                operation.name(),
+                operation.kernelFunction(),
+                source.comment(),
+                source.file(),
+                RuleSource.highlight(source.file(), source.code()));
+        List<Arrow> arrows = charts.traces().all().stream()
+                .filter(trace -> trace.operation() == operation)
+                .map(ArrowTrace::arrow)
+                .toList();
+        addPage("rules/" + operation + ".html", "rule", operation.name(), Map.of("rule", rule, "arrows", arrows));
+        return rule;
+    }
+
+    /** Adds a source file, and every file whose methods it calls. */
+    private void addSource(String file) {
+        if (file.isEmpty() || !sourceFiles.add(file)) {
+            return;
+        }
+        List<RuleSource.Span> spans = RuleSource.highlight(file, RuleSource.text(file));
+        addPage("source/" + file + ".html", "source", file + ".java", Map.of("spans", spans));
+        spans.forEach(span -> addSource(span.file()));
+    }
+
+    private void addPage(String page, String template, String title, Map<String, Object> content) {
+        Map<String, Object> model = new HashMap<String, Object>(content);
+        model.put("title", title);
+        model.put("root", page.equals(INDEX) ? "" : "../");
+        model.put("menu", List.of(Diagram.values()));
+        add(page, Templates.page(SpecSite.class, template, model, ""));
+    }
+
+    private void add(String page, String html) {
+        files.put(page, html);
+        progress.at(Phrases.count(files.size(), "page"), 0, 0);
+    }
+}

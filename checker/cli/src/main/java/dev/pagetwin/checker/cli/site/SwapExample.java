@@ -1,0 +1,93 @@
+package dev.pagetwin.checker.cli.site;
+
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.diagram.Diagram;
+import dev.pagetwin.checker.model.diagram.DiagramState;
+import dev.pagetwin.checker.model.diagram.Projection;
+import dev.pagetwin.checker.model.html.PassingRun;
+import dev.pagetwin.spec.Result;
+import dev.pagetwin.spec.id.Prot;
+import dev.pagetwin.spec.op.Exit;
+import dev.pagetwin.spec.op.Fault;
+import dev.pagetwin.spec.op.Fork;
+import dev.pagetwin.spec.op.FreeSwap;
+import dev.pagetwin.spec.op.Ldg;
+import dev.pagetwin.spec.op.Mmap;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.Op.Alloc;
+import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.op.Reclaim;
+import dev.pagetwin.spec.op.Stg;
+import dev.pagetwin.spec.op.SwapIn;
+import dev.pagetwin.spec.op.Zap;
+import dev.pagetwin.spec.preset.Presets;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.SlotId;
+import dev.pagetwin.spec.state.Va;
+import java.util.ArrayList;
+import java.util.List;
+
+/** One page, followed through swap-out, fork, swap-in and the release of its slot. */
+final class SwapExample {
+    private static final MmId A = MmId.of(0);
+    private static final MmId B = MmId.of(1);
+    private static final Va VA = Va.of(0);
+    private static final Pfn PAGE = Pfn.of(0);
+
+    private static final List<Op> STEPS = List.of(
+            new Mmap(A, VA, 1, Prot.RW, /* mte= */ true),
+            new Fault(A, VA, /* write= */ true, PAGE),
+            new Stg(A, VA, /* granule= */ 0, /* tag= */ 1),
+            new Reclaim.AddToSwap(PAGE, SlotId.of(0)),
+            new Reclaim.Unmap(A, VA, Alloc.OK, Alloc.OK),
+            new Reclaim.Writeback(PAGE, Alloc.OK),
+            new Reclaim.Drop(PAGE, /* busy= */ false),
+            new Fork(A, B),
+            new Fork.CopyPte(A, Alloc.OK),
+            new SwapIn.Lookup(A, VA),
+            new SwapIn.Read(A, PAGE, /* bypass= */ false),
+            new SwapIn.Map(A),
+            new Ldg(A, VA, /* granule= */ 0),
+            new Exit(B),
+            new Zap(B),
+            new FreeSwap(PAGE));
+
+    private SwapExample() {}
+
+    static PassingRun run() {
+        return PassingRun.of(Presets.get("swap+fork"), STEPS);
+    }
+
+    /** A row for each step, with the states that it changes. */
+    static SpecTable table() {
+        PassingRun run = run();
+        SpecTable table = new SpecTable("step", "operation", "A's PTE", "B's PTE", "page", "swap slot", "tag store");
+        for (int step = 1; step <= STEPS.size(); step++) {
+            Counterexample.Step taken = run.steps().get(step - 1);
+            String result = taken.result().equals(Result.OK)
+                    ? ""
+                    : " = " + taken.result().text();
+            List<String> row = new ArrayList<>(
+                    List.of(String.valueOf(step), Ops.kindOf(taken.op()).name() + result));
+            List<DiagramState> before = columns(Projection.of(run.recording(), step - 1));
+            List<DiagramState> after = columns(Projection.of(run.recording(), step));
+            for (int i = 0; i < after.size(); i++) {
+                row.add(
+                        step == 1 || before.get(i) != after.get(i)
+                                ? after.get(i).label()
+                                : "");
+            }
+            table.rows().add(row);
+        }
+        return table;
+    }
+
+    private static List<DiagramState> columns(Projection projection) {
+        List<DiagramState> states = new ArrayList<>(projection.in(Diagram.PTE));
+        for (Diagram diagram : List.of(Diagram.PAGE, Diagram.SLOT, Diagram.SAVED_TAGS)) {
+            states.add(projection.in(diagram).get(0));
+        }
+        return states;
+    }
+}

@@ -1,0 +1,129 @@
+package dev.pagetwin.checker.cli.site;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.common.result.Progress;
+import dev.pagetwin.checker.model.diagram.ArrowTrace;
+import dev.pagetwin.checker.model.diagram.ArrowTraces;
+import dev.pagetwin.checker.model.html.Browser;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Reads the site from files in a real browser. Runs only in the {@code browser} Maven profile. */
+@Tag("browser")
+class SpecSiteInBrowserTest {
+    private static final String SWAP_IN = "arrows/pte_swap-pte_present.html";
+    private static final String DRAWN = "document.querySelector('body.drawn') !== null";
+
+    @TempDir(cleanup = CleanupMode.NEVER)
+    private static Path profile;
+
+    @TempDir
+    private static Path site;
+
+    private static Browser browser;
+
+    @BeforeAll
+    static void start() throws Exception {
+        SpecSite.files(Progress.NONE).forEach((name, text) -> Output.write(site.resolve(name), text));
+        browser = Browser.start(System.getProperty("pagetwin.browser", "chromium"), profile);
+    }
+
+    @AfterAll
+    static void stop() {
+        if (browser != null) {
+            browser.close();
+        }
+    }
+
+    @BeforeEach
+    void useADesktopScreen() {
+        browser.size(1280, 900);
+    }
+
+    private static void open(String page) throws InterruptedException {
+        browser.open(site.toUri() + page);
+        browser.await(DRAWN);
+    }
+
+    private static void follow(String selector, String directory) throws InterruptedException {
+        browser.click(selector);
+        browser.await("location.pathname.includes('/" + directory + "/') && document.readyState === 'complete'");
+    }
+
+    @Test
+    void anArrowOpensItsRuleFunctionAndTrace() throws Exception {
+        open(SpecSite.INDEX);
+        follow("svg a[href='" + SWAP_IN + "'] p", "arrows");
+        browser.await(DRAWN);
+        assertThat(browser.text("h1")).isEqualTo("PTE: swap entry → present");
+        assertThat(browser.text(".linux")).contains("Seen on Linux 6.12, 7.3", "madvise.pageout");
+
+        String unuse = ".operation:has(#unuse)";
+        assertThat(browser.text(unuse)).contains("unuse_pte()", "seen on 6.12", "public record Unuse(");
+
+        follow(unuse + " .trace", "traces");
+        assertThat(browser.text("#steps [aria-current=step] .op")).isEqualTo("unuse");
+        assertThat(browser.text("#history .now")).contains("swap entry → present");
+        browser.press("ArrowLeft");
+        assertThat(browser.text("#at")).isEqualTo("step 6 of 7");
+        assertThat(browser.errors()).isEmpty();
+        assertThat(browser.requests()).allMatch(address -> address.startsWith("file:"));
+    }
+
+    @Test
+    void anArrowThatNeedsARaceIsNotSeen() throws Exception {
+        open("arrows/pte_none-pte_migration.html");
+        assertThat(browser.text(".linux")).startsWith("Not seen on Linux");
+        assertThat(browser.text("[aria-current]:has(.edge-pattern-dotted) p")).contains("fork.copy-pte");
+    }
+
+    @Test
+    void everyArrowHasALabelThatNothingCovers() throws Exception {
+        open(SpecSite.INDEX);
+        int clickable = browser.eval("""
+                [...document.querySelectorAll('svg a p')].filter(label => {
+                  label.scrollIntoView({block: 'center'});
+                  const box = label.getBoundingClientRect();
+                  return document.elementFromPoint(box.x + box.width / 2, box.y + box.height / 2) === label;
+                }).length
+                """).getAsInt();
+        assertThat(clickable)
+                .isEqualTo(ArrowTraces.recorded().all().stream()
+                        .map(ArrowTrace::arrow)
+                        .distinct()
+                        .count());
+    }
+
+    @Test
+    void anInvariantOpensACounterexample() throws Exception {
+        open(SpecSite.INDEX);
+        String invariant = browser.text(".properties a");
+        follow(".properties a", "counterexamples");
+        assertThat(browser.text(".verdict")).contains("breaks", invariant);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1280, light", "400, dark"})
+    void pagesAreAccessibleAndFitTheirWidth(int width, String scheme) throws Exception {
+        browser.size(width, 900);
+        browser.scheme(scheme);
+        for (String page : List.of(SpecSite.INDEX, SWAP_IN)) {
+            open(page);
+            assertThat(browser.accessibilityViolations()).as(page).isEmpty();
+            assertThat(browser.eval("document.documentElement.scrollWidth").getAsInt())
+                    .as(page)
+                    .isLessThanOrEqualTo(width);
+        }
+    }
+}
