@@ -26,7 +26,7 @@ enum {
 #define WATCHDOG_PERIOD (4L * MILLISECOND)
 #define STALL_TIME (30L * SECOND)
 
-static void become(struct thread *self)
+static void set_current_thread(struct thread *self)
 {
 	asm volatile("msr tpidr_el0, %0" : : "r"(self));
 	self->tid = sys(gettid, 0);
@@ -155,7 +155,7 @@ static void run_call(struct thread *self, long prepared)
 	const struct call *call = &self->call;
 	int injector = call->fail_nth ? open_injector(self) : 0;
 	struct result result = { .value = prepared ?: status(injector) };
-	char left = 0;
+	char countdown = 0;
 
 	if (call->race || call->kill)
 		schedule(self);
@@ -170,10 +170,10 @@ static void run_call(struct thread *self, long prepared)
 	result.value = result.value ?: dispatch_call(self);
 	result.end = now();
 	if (injector > 0) {
-		sys(pread, injector, &left, 1);
+		sys(pread, injector, &countdown, 1);
 		print(injector, "0");
 		sys(close, injector);
-		result.injected = left == '0';
+		result.injected = countdown == '0';
 	}
 	if (result.injected && result.value < 0 && call->type < FIRST_INVISIBLE_CALL &&
 	    (!shared->setup.unchecked || call->type == CALL_FORK)) {
@@ -200,7 +200,7 @@ static void run_racer(void *argument)
 {
 	struct thread *self = argument;
 
-	become(self);
+	set_current_thread(self);
 	move_to_cpu(RACER_CPU);
 	for (;;) {
 		long prepared;
@@ -237,7 +237,7 @@ static void run_process(void *argument)
 	struct thread *self = &process->main;
 	struct thread *next = NULL;
 
-	become(self);
+	set_current_thread(self);
 	sys(close_range, shared->file + 1, ~0U);
 	if (!shared->next) {
 		echo(CGROUP "cgroup.procs", "0");
@@ -320,7 +320,7 @@ static void supervise(struct thread *self)
 	struct timespec period = timespec(realtime ? WATCHDOG_PERIOD : SECOND);
 	u64 signals = INIT_SIGNALS;
 	long progress_time = now();
-	int pid, wait_status, left = 0;
+	int pid, wait_status, exited = 0;
 
 	set_priority(self, INIT_PRIORITY);
 	for (;;) {
@@ -334,10 +334,10 @@ static void supervise(struct thread *self)
 		while (signal > 0 && (pid = sys(wait4, -1, &wait_status, WNOHANG)) > 0) {
 			if (!reap(self, pid, wait_status))
 				return;
-			left = 1;
+			exited = 1;
 		}
-		if (left && (!shared->race_length || shared->race_done)) {
-			left = 0;
+		if (exited && (!shared->race_length || shared->race_done)) {
+			exited = 0;
 			if (!take_over(self))
 				return;
 		}
@@ -425,7 +425,7 @@ static struct thread *initialize(u64 *stack)
 	sys(mmap, shared, sizeof(*shared), PROT_READ | PROT_WRITE,
 	    MAP_SHARED | MAP_ANONYMOUS | MAP_FIXED | MAP_LOCKED, -1);
 	sys(mlockall, MCL_CURRENT | MCL_ONFAULT);
-	become(&shared->init);
+	set_current_thread(&shared->init);
 	sys(prctl, PR_SET_TAGGED_ADDR_CTRL, PR_TAGGED_ADDR_ENABLE);
 	sys(rt_sigprocmask, SIG_BLOCK, &blocked, NULL, sizeof(blocked));
 	for (int i = 0; i < ARRAY_SIZE(handled); i++)

@@ -102,17 +102,17 @@ public class Mremap extends KernelPath {
     }
 
     /**
-     * Maps an empty range with the VMA flags of page {@code template}. File offsets start {@code further} pages after that
+     * Maps an empty range with the VMA flags of page {@code template}. File offsets start {@code distance} pages after that
      * page's.
      */
-    private void addVmas(int mm, int first, int count, @VpnNo int template, int further) {
+    private void addVmas(int mm, int first, int count, @VpnNo int template, int distance) {
         int off = k.mms.offset(mm, template);
         byte flags = k.mms.vma(mm, template);
         if (count > 0) {
             k.mms.setVmas(mm, Ids.vpn(first), count, flags);
         }
         for (int i = first; i < first + count && off >= 0; i++) {
-            k.mms.setOffset(mm, Ids.vpn(i), off + further + i - first);
+            k.mms.setOffset(mm, Ids.vpn(i), off + distance + i - first);
         }
     }
 

@@ -134,7 +134,7 @@ final class ReviewCommand extends Command {
                 kernel = open.run(tests, context);
             }
             List<Answer> model = new Answers(question -> explored(question, context.progress()), stop())
-                    .asked(review, review.series());
+                    .answerAll(review, review.series());
             model.forEach(this::write);
             return new KernelReview(review, model, tests.litmus()).combinedWith(kernel);
         });
@@ -189,13 +189,13 @@ final class ReviewCommand extends Command {
             Answers answers = new Answers(question -> explored(question, reporter), stop());
             List<List<Answer>> others = new ArrayList<>();
             for (Design design : review.others()) {
-                others.add(answers.other(review, design));
+                others.add(answers.checkAlternative(review, design));
             }
             List<List<Answer>> proposals = new ArrayList<>();
             for (Design design : review.proposals()) {
-                proposals.add(answers.asked(review, design));
+                proposals.add(answers.answerAll(review, design));
             }
-            List<Answer> series = answers.asked(review, review.series());
+            List<Answer> series = answers.answerAll(review, review.series());
             return new ReviewReport(review, series, proposals, others, stop().requested());
         }
     }

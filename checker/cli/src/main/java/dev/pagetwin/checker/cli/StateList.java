@@ -101,7 +101,8 @@ final class StateList {
         if (space == null) {
             return List.of();
         }
-        Program program = space.program(space.observation(false)).then(space.readBack());
+        Program program =
+                space.program(space.observation(/* withCounters= */ false)).then(space.readBack());
         Outcome outcome = runner.pauseAfter(null, program);
         return outcome.paused()
                 ? Behaviour.of(program, outcome.trace(), 1, Map.of()).pages()

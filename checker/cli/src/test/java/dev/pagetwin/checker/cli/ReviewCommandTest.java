@@ -94,12 +94,12 @@ class ReviewCommandTest {
     }
 
     private static void check(Concern concern, String answer, Path temp) throws Exception {
-        SeededBug hole = concern.hole();
-        assertThat(answer).as(concern.question()).isEqualTo(hole == null ? "PASS" : "FAIL");
-        if (hole != null) {
-            Counterexample cex = Counterexamples.load(temp.resolve(hole.id() + Counterexamples.ENDING));
-            int shortest = WITHHELD_STEPS.getOrDefault(hole.id(), hole.shortest());
-            boolean proven = hole.compare() == Compare.STATE;
+        SeededBug bug = concern.bug();
+        assertThat(answer).as(concern.question()).isEqualTo(bug == null ? "PASS" : "FAIL");
+        if (bug != null) {
+            Counterexample cex = Counterexamples.load(temp.resolve(bug.id() + Counterexamples.ENDING));
+            int shortest = WITHHELD_STEPS.getOrDefault(bug.id(), bug.shortest());
+            boolean proven = bug.compare() == Compare.STATE;
             assertThat(cex.steps()).as(concern.question()).hasSizeBetween(shortest, proven ? shortest : 2 * shortest);
         }
     }

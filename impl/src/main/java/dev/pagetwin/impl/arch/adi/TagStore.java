@@ -75,7 +75,9 @@ final class TagStore {
                 end[i] = Ids.vpn(Math.min(lastVa, va + span - 1));
                 for (int other = 0; other < users.length; other++) {
                     boolean inside = users[other] > 0 && start[other] > va && start[other] <= end[i];
-                    end[i] = inside ? Ids.vpn(start[other] - 1) : end[i];
+                    if (inside) {
+                        end[i] = Ids.vpn(start[other] - 1);
+                    }
                 }
                 return i;
             }

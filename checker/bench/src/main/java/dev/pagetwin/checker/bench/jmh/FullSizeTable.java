@@ -87,7 +87,7 @@ public final class FullSizeTable {
     static int compare() {
         int matching = 0;
         for (String path : Region1G.PATHS) {
-            matching += compare(path, false) + compare(path, true);
+            matching += compare(path, /* aged= */ false) + compare(path, /* aged= */ true);
         }
         return matching;
     }
@@ -120,11 +120,12 @@ public final class FullSizeTable {
         ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
         double bytes = 0;
         for (int i = 0; i <= BEFORE; i++) {
-            Region1G region = new Region1G(FullSize.side("kernel", FullSize.PAGES), FullSize.PAGES, false);
+            Region1G region = new Region1G(FullSize.side("kernel", FullSize.PAGES), FullSize.PAGES, /* aged= */ false);
             region.prepare(path);
-            long begun = threads.getThreadAllocatedBytes(Thread.currentThread().getId());
+            long allocatedBefore =
+                    threads.getThreadAllocatedBytes(Thread.currentThread().getId());
             region.run(path);
-            bytes = threads.getThreadAllocatedBytes(Thread.currentThread().getId()) - begun;
+            bytes = threads.getThreadAllocatedBytes(Thread.currentThread().getId()) - allocatedBefore;
         }
         return bytes / FullSize.PAGES;
     }

@@ -22,7 +22,7 @@ final class PackedSide implements Side {
      */
     PackedSide(int frames, int vas, int slots) {
         Geometry geometry = new Geometry(2, vas, frames, slots, Region1G.GRANULES);
-        kernel = new Kernel(geometry, new Tuning(false, true), new MteSlab());
+        kernel = new Kernel(geometry, new Tuning(/* slotCache= */ false, /* syncDevice= */ true), new MteSlab());
     }
 
     private static void check(long outcome) {

@@ -35,9 +35,9 @@ final class Region1G {
         int[] order = IntStream.range(0, pages).toArray();
         for (int i = pages - 1; i > 0; i--) {
             int j = random.nextInt(i + 1);
-            int one = order[i];
+            int swapped = order[i];
             order[i] = order[j];
-            order[j] = one;
+            order[j] = swapped;
         }
         return order;
     }

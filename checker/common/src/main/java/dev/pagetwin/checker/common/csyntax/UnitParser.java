@@ -79,7 +79,11 @@ final class UnitParser {
             units.add(Unit.of(Kind.OPEN, "", depth, List.of(token)));
         } else {
             pending.add(token);
-            brackets = Math.max(0, brackets + ("([{".contains(text) ? 1 : ")]}".contains(text) ? -1 : 0));
+            if ("([{".contains(text)) {
+                brackets++;
+            } else if (")]}".contains(text) && brackets > 0) {
+                brackets--;
+            }
             if (brackets == 0 && depth > 0) {
                 statement(text, next);
             } else if (brackets == 0 && (text.equals(";") || text.equals(")") && next.equals("static"))) {

@@ -94,8 +94,8 @@ public final class Output {
         StringBuilder line = new StringBuilder();
         text.strip().replaceAll("\\R\\s*", " ").codePoints().forEach(c -> {
             int type = Character.getType(c);
-            boolean acts = Character.isISOControl(c) || type == Character.FORMAT || type == Character.SURROGATE;
-            line.appendCodePoint(acts ? '?' : c);
+            boolean unprintable = Character.isISOControl(c) || type == Character.FORMAT || type == Character.SURROGATE;
+            line.appendCodePoint(unprintable ? '?' : c);
         });
         return line.toString();
     }

@@ -218,6 +218,8 @@ record KernelRun(
             return Stream.empty();
         }
         Judge reversed = new Judge(unpatched, features, runner, new BitSet(), baseline, context.stop());
-        return reversed.judge(ofBase, true) instanceof Judgement.New gone ? Stream.of(gone.finding()) : Stream.empty();
+        return reversed.judge(ofBase, true) instanceof Judgement.New fixed
+                ? Stream.of(fixed.finding())
+                : Stream.empty();
     }
 }

@@ -26,7 +26,7 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Asks whether the base has a bug, after it has not failed alike on exactly the failing programs. The patch is blamed only if no
+ * Asks whether the base has a bug, although the failing programs themselves do not show it there. The patch is blamed only if no
  * variation of them shows the bug on the base.
  */
 final class BaseInquiry {

@@ -248,7 +248,9 @@ public final class MmuTrace {
 
     /** Decodes a DSB. The plugin reports no barrier that orders only loads. */
     static Barrier dsb(int instruction, int cpu) {
-        return new Barrier(bit(instruction, 8), field(instruction, 10, 2) == 1, cpu);
+        boolean ordersLoads = bit(instruction, 8);
+        boolean nonShareable = field(instruction, 10, 2) == 1;
+        return new Barrier(ordersLoads, nonShareable, cpu);
     }
 
     private static long pagesRoundedUp(long bytes, int pageBits) {

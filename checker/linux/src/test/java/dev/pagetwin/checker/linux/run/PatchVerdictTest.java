@@ -182,8 +182,8 @@ class PatchVerdictTest {
                                 null,
                                 List.of()),
                         List.of(),
-                        false,
-                        false),
+                        /* verbose= */ false,
+                        /* failFast= */ false),
                 KERNEL,
                 new RunContext(
                         Budget.DEFAULT,

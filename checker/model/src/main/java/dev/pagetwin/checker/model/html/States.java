@@ -22,7 +22,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 record States(List<String> paths, boolean whole, List<StepState> stepStates) {
     /** Above this many fields, constant ones are omitted. */
-    private static final int MANY = 600;
+    private static final int MAX_FIELDS = 600;
 
     /**
      * The states after one step, keyed by field path.
@@ -45,14 +45,14 @@ record States(List<String> paths, boolean whole, List<StepState> stepStates) {
                 paths.addAll(stepState.impl().keySet());
             }
         }
-        boolean whole = paths.size() <= MANY;
+        boolean whole = paths.size() <= MAX_FIELDS;
         List<String> shown = paths.stream()
-                .filter(path -> whole || changesOften(path, stepStates))
+                .filter(path -> whole || everChanges(path, stepStates))
                 .toList();
         return new States(shown, whole, stepStates);
     }
 
-    private static boolean changesOften(String path, List<StepState> stepStates) {
+    private static boolean everChanges(String path, List<StepState> stepStates) {
         String boot = stepStates.get(0).spec().get(path);
         return stepStates.stream().anyMatch(stepState -> {
             Map<String, String> impl = stepState.impl();

@@ -70,8 +70,8 @@ public record ReviewReport(
                 new ArrayList<>(series.stream().filter(Answer::complete).toList());
         others.forEach(whole::addAll);
         whole.stream()
-                .map(answer ->
-                        List.<Object>of(answer.design().name(), answer.preset().name(), answer.looked(), word(answer)))
+                .map(answer -> List.<Object>of(
+                        answer.design().name(), answer.preset().name(), answer.explored(), word(answer)))
                 .distinct()
                 .forEach(row -> explored.row(row.toArray()));
         lines.addAll(explored.lines(colours));
@@ -96,7 +96,7 @@ public record ReviewReport(
     /** Notes which questions were checked on a fixed variant instead of the series as posted; {@code pass} names their result. */
     public static List<String> rest(Review review, String pass) {
         List<Concern> whole = review.concerns().stream()
-                .filter(concern -> concern.hole() == null)
+                .filter(concern -> concern.bug() == null)
                 .toList();
         List<String> rest = whole.stream()
                 .filter(concern -> !concern.asPosted())
@@ -199,7 +199,7 @@ public record ReviewReport(
             return new AnswerJson(
                     answer.design().name(),
                     answer.preset().name(),
-                    answer.looked(),
+                    answer.explored(),
                     word(answer),
                     cex == null ? null : CexJson.of(cex));
         }

@@ -58,7 +58,7 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
         for (CopyRace row : race) {
             Counterexample cex = row.answer().counterexample();
             String detail = cex == null
-                    ? Phrases.count(row.answer().looked(), "state") + " of "
+                    ? Phrases.count(row.answer().explored(), "state") + " of "
                             + row.answer().preset().name()
                     : Phrases.count(cex.steps().size(), "step") + " break "
                             + String.join(", ", cex.divergence().broken());

@@ -43,14 +43,14 @@ public final class Answers {
      * The result of one question for one design.
      *
      * @param preset the model configuration searched
-     * @param looked states visited, or random steps taken
+     * @param explored states visited, or random steps taken
      * @param incompleteBecause why the search is no proof, or null if it covered every state
      * @param counterexample the failing trace, or null
      */
     public record Answer(
             Design design,
             Preset preset,
-            long looked,
+            long explored,
             @Nullable String incompleteBecause,
             @Nullable Counterexample counterexample) {
 
@@ -65,25 +65,25 @@ public final class Answers {
      *
      * @throws IllegalArgumentException if the review names an unknown preset
      */
-    public List<Answer> asked(Review review, Design design) {
+    public List<Answer> answerAll(Review review, Design design) {
         List<Answer> answers = new ArrayList<>();
         for (Concern concern : review.concerns()) {
-            SeededBug hole = concern.hole();
-            if (hole == null) {
+            SeededBug bug = concern.bug();
+            if (bug == null) {
                 Design subject = concern.asPosted() ? design : review.rest();
-                answers.add(whole(subject, concern.preset()));
+                answers.add(searchForAnyFailure(subject, concern.preset()));
                 continue;
             }
-            SeededBug asked = design.equals(review.series()) ? hole : hole.of(design);
-            answers.add(shown(asked));
+            SeededBug asked = design.equals(review.series()) ? bug : bug.of(design);
+            answers.add(searchForBug(asked));
         }
         return answers;
     }
 
     /** Searches the bug's preset for that bug alone. */
-    Answer shown(SeededBug bug) {
+    Answer searchForBug(SeededBug bug) {
         if (bug.compare() == Compare.RESULTS) {
-            return hunted(bug);
+            return searchAtRandom(bug);
         }
         return answer(
                 question(bug.design(), bug.preset()).comparing(bug.compare()).onlyMatching(bug::shownBy), bug);
@@ -94,25 +94,25 @@ public final class Answers {
      *
      * @throws IllegalArgumentException if the review names an unknown preset
      */
-    public List<Answer> other(Review review, Design design) {
+    public List<Answer> checkAlternative(Review review, Design design) {
         List<Answer> answers = new ArrayList<>();
         for (String preset : review.presets()) {
-            answers.add(whole(design, preset));
+            answers.add(searchForAnyFailure(design, preset));
         }
         return answers;
     }
 
     /** Searches a preset for any failure. Cached, because questions share presets. */
-    Answer whole(Design design, String preset) {
+    Answer searchForAnyFailure(Design design, String preset) {
         return known.computeIfAbsent(List.of(design, preset), key -> answer(question(design, preset), null));
     }
 
     /** Finds user-visible failures by random testing. Exhaustive search stops earlier, at the first state mismatch. */
-    private Answer hunted(SeededBug hole) {
-        Hunt.Detected caught = new Hunt(SEED, stop).bug(hole, hole.compare(), Limit.ofSteps(STEPS), Progress.NONE);
+    private Answer searchAtRandom(SeededBug bug) {
+        Hunt.Detected caught = new Hunt(SEED, stop).bug(bug, bug.compare(), Limit.ofSteps(STEPS), Progress.NONE);
         return new Answer(
-                hole.design(),
-                Presets.get(hole.preset()),
+                bug.design(),
+                Presets.get(bug.preset()),
                 caught.steps(),
                 "random steps did not find this bug, and are no proof",
                 caught.counterexample());
@@ -122,7 +122,7 @@ public final class Answers {
         return Question.all(DesignPresets.fitting(Presets.get(name), design), design, design.savesTagsBySlot());
     }
 
-    private Answer answer(Question question, @Nullable SeededBug hole) {
+    private Answer answer(Question question, @Nullable SeededBug bug) {
         Preset preset = question.preset();
         Design design = question.design();
         if (design == null) {
@@ -133,7 +133,7 @@ public final class Answers {
         }
         ExplorationResult explored = explorer.apply(question);
         List<Op> failing = explored.failing();
-        Counterexample cex = failing == null ? null : Hunt.shortest(design, explored.compare(), hole, preset, failing);
+        Counterexample cex = failing == null ? null : Hunt.shortest(design, explored.compare(), bug, preset, failing);
         return new Answer(design, preset, explored.outcome().distinct(), whyIncomplete(explored), cex);
     }
 

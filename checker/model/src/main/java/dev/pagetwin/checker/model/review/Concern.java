@@ -9,18 +9,18 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param question a short paraphrase
  * @param property the invariant at risk
  * @param preset the name of the model configuration to search
- * @param hole the bug that the question uncovers, or null
+ * @param bug the bug that the question uncovers, or null
  * @param asPosted whether to search the unfixed series; possible if the preset reaches none of its bugs
  */
 public record Concern(
         String question,
         String property,
         String preset,
-        @Nullable SeededBug hole,
+        @Nullable SeededBug bug,
         boolean asPosted) {
     /** A question that uncovers a bug. */
-    Concern(String question, SeededBug hole) {
-        this(question, hole.property(), hole.preset(), hole, /* asPosted= */ false);
+    Concern(String question, SeededBug bug) {
+        this(question, bug.property(), bug.preset(), bug, /* asPosted= */ false);
     }
 
     /** A question expected to pass on the series as posted. */

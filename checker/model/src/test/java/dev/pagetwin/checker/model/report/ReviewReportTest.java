@@ -15,7 +15,7 @@ class ReviewReportTest {
         Review review = Review.named("contpte");
         Answers interrupted = new Answers(question -> fail("nothing may be searched"), () -> true);
         ReviewReport report = new ReviewReport(
-                review, interrupted.asked(review, review.series()), List.of(), List.of(), /* interrupted= */ true);
+                review, interrupted.answerAll(review, review.series()), List.of(), List.of(), /* interrupted= */ true);
 
         assertThat(String.join(" ", report.lines(Colours.PLAIN)))
                 .contains("INCONCLUSIVE for contpte-v2 in swap+contpte: the review was interrupted.");

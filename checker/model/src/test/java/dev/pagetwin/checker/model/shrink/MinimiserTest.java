@@ -54,7 +54,7 @@ class MinimiserTest {
             return new Case(preset, new Toy(preset.bounds(), List.of(bugs)));
         }
 
-        List<Op> walk(FailureIdentity keep, long seed) {
+        List<Op> failingRun(FailureIdentity keep, long seed) {
             return Walk.failing(preset, toy, keep, seed);
         }
 
@@ -120,7 +120,7 @@ class MinimiserTest {
 
     private static void assertShortest(Case testCase, String... expected) {
         for (int seed = 1; seed <= SEEDS; seed++) {
-            List<Op> ops = testCase.walk(DIVERGENCE, seed);
+            List<Op> ops = testCase.failingRun(DIVERGENCE, seed);
             MinimisedRun minimised = testCase.minimise(ops, DIVERGENCE);
             assertThat(minimised.ops())
                     .as("seed " + seed)
@@ -137,10 +137,10 @@ class MinimiserTest {
         Case testCase = Case.of("swap+fork", SHARED, CRASH);
         FailureIdentity crash = new FailureIdentity(FailureClass.CRASH, List.of());
         for (int seed = 1; seed <= SEEDS; seed++) {
-            assertThat(testCase.minimise(testCase.walk(DIVERGENCE, seed), DIVERGENCE)
+            assertThat(testCase.minimise(testCase.failingRun(DIVERGENCE, seed), DIVERGENCE)
                             .ops())
                     .hasSize(12);
-            MinimisedRun crashing = testCase.minimise(testCase.walk(crash, seed), crash);
+            MinimisedRun crashing = testCase.minimise(testCase.failingRun(crash, seed), crash);
             assertThat(crash.keeps(crashing.run().divergence())).isTrue();
             assertThat(crashing.ops())
                     .extracting(OpText::of)
@@ -156,7 +156,7 @@ class MinimiserTest {
     @Test
     void keepsTheFirstViolatedPropertyUnlessOnlyTheClassMatters() {
         Case testCase = Case.of("swap+fork", SHARED, ALONE);
-        List<Op> ops = testCase.walk(new FailureIdentity(FailureClass.DIVERGENCE, SHARED.breaks()), 1);
+        List<Op> ops = testCase.failingRun(new FailureIdentity(FailureClass.DIVERGENCE, SHARED.breaks()), 1);
         var target = Objects.requireNonNull(testCase.toy.run(ops).divergence());
         assertThat(FailureIdentity.of(target))
                 .isEqualTo(new FailureIdentity(FailureClass.DIVERGENCE, List.of("NoLostTags")));
@@ -171,7 +171,7 @@ class MinimiserTest {
     void isDeterministicAndIdempotent() {
         for (Case testCase : List.of(Case.of("tiny-swap", ALONE), Case.of("fork+swapoff", SHARED))) {
             for (int seed = 1; seed <= 3; seed++) {
-                List<Op> ops = testCase.walk(DIVERGENCE, 100 + seed);
+                List<Op> ops = testCase.failingRun(DIVERGENCE, 100 + seed);
                 MinimisedRun once = testCase.minimise(ops, DIVERGENCE);
                 assertThat(testCase.minimise(ops, DIVERGENCE)).isEqualTo(once);
                 MinimisedRun twice = testCase.minimise(once.ops(), DIVERGENCE);
@@ -184,7 +184,7 @@ class MinimiserTest {
     @Test
     void stopsWhenTheBudgetIsUsedUpAndStillFails() {
         Case testCase = Case.of("tiny-swap", ALONE);
-        List<Op> ops = testCase.walk(DIVERGENCE, 1);
+        List<Op> ops = testCase.failingRun(DIVERGENCE, 1);
         for (int trials : new int[] {1, 2, 10, 50}) {
             int[] runs = {0};
             Trial counted = candidate -> {
@@ -208,7 +208,7 @@ class MinimiserTest {
     }
 
     /** The specification rejects a tag load through an untagged PTE; this fake does not. */
-    private record AnswersTheRejected() implements Toy.Bug {
+    private record AcceptsUntaggedLoad() implements Toy.Bug {
         @Override
         public boolean shows(Machine before, Op op, Outcome outcome) {
             return op instanceof Ldg && outcome.result().equals(new Result.Rejected(Rejection.NOT_TAGGED));
@@ -217,9 +217,9 @@ class MinimiserTest {
 
     @Test
     void aRejectedStepStaysIfTheFailureIsThere() {
-        Case testCase = Case.of("small-mix", new AnswersTheRejected());
+        Case testCase = Case.of("small-mix", new AcceptsUntaggedLoad());
         for (int seed = 1; seed <= 2; seed++) {
-            MinimisedRun minimised = testCase.minimise(testCase.walk(DIVERGENCE, seed), DIVERGENCE);
+            MinimisedRun minimised = testCase.minimise(testCase.failingRun(DIVERGENCE, seed), DIVERGENCE);
             assertThat(minimised.ops())
                     .extracting(OpText::of)
                     .containsExactly(

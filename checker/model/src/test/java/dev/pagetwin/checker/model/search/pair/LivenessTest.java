@@ -189,7 +189,7 @@ class LivenessTest {
         ExploreReport report = new ExploreReport(
                 "", List.of(), /* strict= */ false, List.of(result), null, null, List.of(), List.of());
         assertThat(report.sentence()).startsWith("INCONCLUSIVE").contains("the progress check gave up");
-        assertThat(new Answers(question -> result, Stop.NEVER).other(Review.ALL.get(0), Designs.reference()))
+        assertThat(new Answers(question -> result, Stop.NEVER).checkAlternative(Review.ALL.get(0), Designs.reference()))
                 .isNotEmpty()
                 .noneMatch(Answers.Answer::complete);
     }
