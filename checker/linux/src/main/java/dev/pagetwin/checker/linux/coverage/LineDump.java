@@ -110,10 +110,11 @@ final class LineDump {
     }
 
     private void row(String line) {
-        int address = line.indexOf(KERNEL_ADDRESS);
-        if (line.contains(END_OF_SEQUENCE)) {
+        // A kernel has two million rows, and a search that starts at a space would stop at each column's padding.
+        int address = line.endsWith(STATEMENT_MARK) ? line.lastIndexOf(KERNEL_ADDRESS) : -1;
+        if (address < 0 && line.contains(END_OF_SEQUENCE)) {
             rows = firstRows;
-        } else if (address > 0 && line.endsWith(STATEMENT_MARK)) {
+        } else if (address > 0) {
             // Only statements count, and discarded sections have no kernel address.
             String place = line.substring(0, address).stripTrailing();
             int number = Integer.parseInt(place.substring(place.lastIndexOf(' ') + 1));
