@@ -80,6 +80,11 @@ public record AbstractPage(Entry pte, Backing folio, Set<Flag> flags, int mapcou
         Flag(String text) {
             this.text = text;
         }
+
+        /** The flag's word among {@link AbstractPage#words}. */
+        public String text() {
+            return text;
+        }
     }
 
     public AbstractPage {

@@ -110,7 +110,7 @@ final class RunCommand extends Command {
         pollsStop();
         try (ProgressReporter progress = progressReporter("run")) {
             kernel.forRun(new RunContext(
-                    Budget.DEFAULT, 0, threads, out, progress, stop(), Baseline.NONE, root().unwritten()::add));
+                    Budget.DEFAULT, 0, threads, out, false, progress, stop(), Baseline.NONE, root().unwritten()::add));
         }
         // The options may be meant for another test than the saved one, or for its next version.
         ToIntFunction<List<Path>> runSaved =

@@ -90,6 +90,7 @@ public final class Reports {
                     seed,
                     threads,
                     out == null ? Path.of("") : out,
+                    html != null,
                     progress,
                     command.stop(),
                     known,

@@ -10,6 +10,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param threads the number of threads, or null for the target's default
  * @param out the directory for counterexamples; it may not exist yet
+ * @param html whether an HTML report will be written, so that work for it alone is worth doing
  * @param progress receives the activity, the work done and the total, which is 0 if unknown
  * @param stop set by Ctrl-C: return the results so far
  * @param baseline known failures, which need no shrinking and should not end the search
@@ -20,20 +21,21 @@ public record RunContext(
         long seed,
         @Nullable Integer threads,
         Path out,
+        boolean html,
         Progress progress,
         Stop stop,
         Baseline baseline,
         Consumer<String> errors) {
     public RunContext withProgress(Progress other) {
-        return new RunContext(budget, seed, threads, out, other, stop, baseline, errors);
+        return new RunContext(budget, seed, threads, out, html, other, stop, baseline, errors);
     }
 
     public RunContext withBudget(Budget other) {
-        return new RunContext(other, seed, threads, out, progress, stop, baseline, errors);
+        return new RunContext(other, seed, threads, out, html, progress, stop, baseline, errors);
     }
 
     public RunContext withBaseline(Baseline other) {
-        return new RunContext(budget, seed, threads, out, progress, stop, other, errors);
+        return new RunContext(budget, seed, threads, out, html, progress, stop, other, errors);
     }
 
     /** Whether a result fails the run: it is a new failure that the baseline does not accept. */

@@ -88,8 +88,12 @@ public final class KernelCexText {
     }
 
     public static String title(KernelCex cex) {
-        return "Linux " + cex.kernel() + ", " + cex.pageSize() / 1024 + "K pages: "
-                + cex.finding().failure().title();
+        return kernel(cex) + ": " + cex.finding().failure().title();
+    }
+
+    /** Such as {@code Linux 6.12.1, 4K pages}. */
+    public static String kernel(KernelCex cex) {
+        return "Linux " + cex.kernel() + ", " + cex.pageSize() / 1024 + "K pages";
     }
 
     /** A found or allowed value of a mismatch, such as {@code tag 3} or {@code fault SIGBUS}. */

@@ -4,59 +4,82 @@ import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.linux.observe.PageState;
 import dev.pagetwin.checker.linux.vm.GuestState;
 import dev.pagetwin.checker.linux.vm.MmuTrace;
-import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.monitor.Descriptor;
 import dev.pagetwin.spec.page.AbstractPage;
 import dev.pagetwin.spec.page.AbstractPage.Backing;
 import dev.pagetwin.spec.page.AbstractPage.Entry;
 import dev.pagetwin.spec.page.AbstractPage.Flag;
-import java.util.List;
-import java.util.function.Predicate;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Turns what the plugin and the executor have read in an {@code observe} call into an {@link AbstractPage}. */
-final class GuestPages {
+public final class GuestPages {
+    /** The page size of a conformance run. The bits of a descriptor that matter here are the same for every size. */
     static final int PAGE_SIZE = 4096;
-
-    private static final int PMD_PAGES = 1 << Bounds.MAX_ORDER;
 
     private GuestPages() {}
 
     /**
-     * @param state the plugin's reading, which must include the page
-     * @param descriptor the page's last-level descriptor
+     * As {@link #find}, for a stock kernel with 4K pages.
+     *
      * @throws Unsupported if the plugin and procfs disagree, which means that the kernel's layout is wrong
      */
     static AbstractPage of(GuestState state, PageState procfs, long descriptor) {
-        if (descriptor == 0) {
-            return AbstractPage.absent(Entry.NO_PTE, procfs.has("resident"));
+        AbstractPage page = find(state, procfs, descriptor, PAGE_SIZE);
+        if (page == null) {
+            throw new Unsupported(
+                    "found no page like " + procfs + " in the kernel's memory, expected the layout of a stock kernel");
+        }
+        return page;
+    }
+
+    /**
+     * The part of a page's state that needs no plugin: all but the exclusive bit, the swap cache and the slot. Every
+     * entry that is not present counts as a swap entry.
+     *
+     * @param descriptor the page's last-level descriptor
+     */
+    public static AbstractPage fromProcfs(PageState procfs, long descriptor) {
+        if (descriptor == 0 || !procfs.has("present")) {
+            return AbstractPage.absent(descriptor == 0 ? Entry.NO_PTE : Entry.SWAP_ENTRY, procfs.has("resident"));
         }
         if (procfs.has("zero")) {
             return present(descriptor, Backing.ZERO_PAGE).with(Flag.PMD, procfs.has("thp"));
         }
-        GuestState.Mapping mapping = find(
-                state.mappings(),
-                procfs,
-                entry -> entry.descriptor() == descriptor
-                        && entry.address() / PAGE_SIZE % PMD_PAGES == procfs.page() % PMD_PAGES);
-        if (mapping.slot() != GuestState.NO_SLOT) {
-            AbstractPage swapped = AbstractPage.absent(Entry.SWAP_ENTRY, procfs.has("resident"));
-            return withSlot(swapped.with(Flag.EXCLUSIVE, mapping.exclusive()), mapping.slot(), state, procfs);
-        }
-        GuestState.Frame frame = find(
-                state.frames(),
-                procfs,
-                candidate -> candidate.pfn() == mapping.pfn() && candidate.mapcount() == procfs.mapcount());
         Backing anonymous = procfs.has("swapbacked") ? Backing.ANON : Backing.LAZYFREE;
-        AbstractPage page = present(descriptor, frame.is(GuestState.Flag.ANONYMOUS) ? anonymous : Backing.SHMEM)
-                .with(Flag.PMD, mapping.pmd())
+        return present(descriptor, procfs.has("anon") ? anonymous : Backing.SHMEM)
+                .with(Flag.PMD, procfs.has("block"))
                 .with(Flag.LARGE, procfs.has("head") || procfs.has("tail"))
-                .with(Flag.EXCLUSIVE, frame.is(GuestState.Flag.EXCLUSIVE))
-                .with(Flag.MTE_TAGGED, frame.is(GuestState.Flag.TAGGED))
-                .withMapcount((int) frame.mapcount());
-        if (frame.slot() == GuestState.NO_SLOT) {
+                .with(Flag.MTE_TAGGED, procfs.has("mte-tagged"))
+                .withMapcount((int) procfs.mapcount());
+    }
+
+    /**
+     * The whole state of a page, or null if the plugin's reading has no page that agrees with procfs.
+     *
+     * @param descriptor the page's last-level descriptor
+     * @param pageSize in bytes
+     */
+    public static @Nullable AbstractPage find(GuestState state, PageState procfs, long descriptor, int pageSize) {
+        AbstractPage page = fromProcfs(procfs, descriptor);
+        if (descriptor == 0 || procfs.has("zero")) {
             return page;
         }
-        return withSlot(page.with(Flag.SWAP_CACHE, true), frame.slot(), state, procfs);
+        for (GuestState.Mapping mapping : state.mappings()) {
+            if (mapping.descriptor() == descriptor && isAt(mapping, procfs, pageSize)) {
+                return mapping.slot() == GuestState.NO_SLOT
+                        ? withFrame(page.with(Flag.PMD, mapping.pmd()), mapping.pfn(), state)
+                        : withSlot(page.with(Flag.EXCLUSIVE, mapping.exclusive()), mapping.slot(), state);
+            }
+        }
+        return null;
+    }
+
+    /** The pages of a THP under a PMD share their descriptor, and so are told apart by their addresses. */
+    private static boolean isAt(GuestState.Mapping mapping, PageState procfs, int pageSize) {
+        int pmdPages = pageSize / Long.BYTES;
+        return !mapping.pmd()
+                || procfs.has("huge")
+                || mapping.address() / pageSize % pmdPages == procfs.page() % pmdPages;
     }
 
     private static AbstractPage present(long descriptor, Backing folio) {
@@ -68,18 +91,25 @@ final class GuestPages {
                 .with(Flag.TAGGED_PTE, bits.tagged());
     }
 
-    private static AbstractPage withSlot(AbstractPage page, long entry, GuestState state, PageState procfs) {
-        GuestState.Slot slot = find(state.slots(), procfs, candidate -> candidate.entry() == entry);
-        return page.withSlot((int) slot.count(), slot.savedTags());
-    }
-
-    private static <T> T find(List<T> read, PageState procfs, Predicate<T> matches) {
-        for (T item : read) {
-            if (matches.test(item)) {
-                return item;
+    private static @Nullable AbstractPage withFrame(AbstractPage page, long pfn, GuestState state) {
+        for (GuestState.Frame frame : state.frames()) {
+            if (frame.pfn() == pfn && frame.mapcount() == page.mapcount()) {
+                AbstractPage flagged = page.with(Flag.EXCLUSIVE, frame.is(GuestState.Flag.EXCLUSIVE))
+                        .with(Flag.MTE_TAGGED, frame.is(GuestState.Flag.TAGGED));
+                return frame.slot() == GuestState.NO_SLOT
+                        ? flagged
+                        : withSlot(flagged.with(Flag.SWAP_CACHE, true), frame.slot(), state);
             }
         }
-        throw new Unsupported(
-                "found no page like " + procfs + " in the kernel's memory, expected the layout of a stock kernel");
+        return null;
+    }
+
+    private static @Nullable AbstractPage withSlot(AbstractPage page, long entry, GuestState state) {
+        for (GuestState.Slot slot : state.slots()) {
+            if (slot.entry() == entry) {
+                return page.withSlot((int) slot.count(), slot.savedTags());
+            }
+        }
+        return null;
     }
 }

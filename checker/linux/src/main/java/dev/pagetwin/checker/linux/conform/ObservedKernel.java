@@ -39,9 +39,6 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
      */
     public static ObservedKernel boot(VmConfig vm) {
         try (Runner plain = new Runner(vm)) {
-            if (plain.vm().pageSize() != GuestPages.PAGE_SIZE) {
-                throw new Unsupported("found pages of " + plain.vm().pageSize() + " bytes, expected 4K pages");
-            }
             return new ObservedKernel(new Runner(vm.withLayout(StockLayout.read(plain))));
         }
     }

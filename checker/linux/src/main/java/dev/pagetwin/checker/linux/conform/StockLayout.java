@@ -2,6 +2,7 @@ package dev.pagetwin.checker.linux.conform;
 
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.vm.GuestException;
 import dev.pagetwin.checker.linux.vm.Layout;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -10,15 +11,20 @@ import java.util.TreeMap;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Finds the {@link Layout} of a kernel that pagetwin has not built, as {@code stock-layout.txt} describes. */
-final class StockLayout {
+public final class StockLayout {
     private StockLayout() {}
 
     /**
      * Reads the types and symbols of a running kernel.
      *
      * @throws Unsupported if they do not suffice to read pages, swap slots and saved tags
+     * @throws Runner.Crash if the kernel crashes before any call
+     * @throws GuestException if QEMU fails
      */
-    static Layout read(Runner runner) {
+    public static Layout read(Runner runner) {
+        if (runner.vm().pageSize() != GuestPages.PAGE_SIZE) {
+            throw new Unsupported("found pages of " + runner.vm().pageSize() + " bytes, expected 4K pages");
+        }
         Btf btf = Btf.parse(runner.read("/sys/kernel/btf/vmlinux").text().getBytes(StandardCharsets.ISO_8859_1));
         String symbols = runner.read("/proc/kallsyms").text();
         Map<String, Long> values = new TreeMap<>();

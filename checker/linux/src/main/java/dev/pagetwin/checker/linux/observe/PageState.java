@@ -56,6 +56,7 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
             Bits.parse("present=63 swapped=62 file=61 guard=58 uffd-wp=57 exclusive=56 soft-dirty=55");
 
     private static final long EXCLUSIVE = 1L << 56;
+    private static final long FRAME_OR_SWAP_ENTRY = (1L << 55) - 1;
 
     /** With any page size, a smaller hugetlb page is a contpte block. */
     private static final int MIN_PMD_ORDER = 9;
@@ -155,7 +156,7 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
     }
 
     /** The folio order of each page that a call with {@code view=each} has reported, as the values of a fact. */
-    static List<String> folioOrders(Call call, Trace trace, int index) {
+    public static List<String> folioOrders(Call call, Trace trace, int index) {
         long[] words = trace.pageStates(index);
         List<String> orders = new ArrayList<>();
         for (int page = 0; words != null && page < Math.min(call.len(), words.length / WORDS); page++) {
@@ -169,6 +170,12 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
             }
         }
         return orders;
+    }
+
+    /** The frame number or the swap entry, as pagemap encodes it, of the first page that a call has reported; else 0. */
+    public static long frameOrSwapEntry(Trace trace, int index) {
+        long[] words = trace.pageStates(index);
+        return words == null ? 0 : words[PAGEMAP_WORD] & FRAME_OR_SWAP_ENTRY;
     }
 
     /** Reduces a descriptor to the bits that {@link #PTE} names. */

@@ -77,6 +77,14 @@ public record Series(
         return text.lines().filter(line::equals).count();
     }
 
+    /** A name for headings: the subject of the only patch, or else where the series comes from. Empty without patches. */
+    public String title() {
+        if (patches.isEmpty()) {
+            return "";
+        }
+        return patches.size() == 1 ? patches.get(0).subject() : description;
+    }
+
     /** One patch that takes the whole series back. */
     public Series reversed() {
         List<FileChange> reversed = changes.stream().map(FileChange::reversed).toList();

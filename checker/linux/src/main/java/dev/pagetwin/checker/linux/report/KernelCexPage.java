@@ -6,6 +6,8 @@ import dev.pagetwin.checker.linux.cex.KernelCex;
 import dev.pagetwin.checker.linux.cex.KernelCexText;
 import dev.pagetwin.checker.linux.oracle.BreachReport;
 import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.timeline.PageField;
+import dev.pagetwin.checker.linux.timeline.StateTable;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.Memory;
@@ -19,15 +21,19 @@ import java.util.List;
 import java.util.Map;
 import java.util.StringJoiner;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** The HTML report of a kernel counterexample. It is self-contained and has no script. */
 public final class KernelCexPage {
     // The parts of kernel-cex.mustache.
-    private record StepRow(List<CallLine> calls, List<ProcessCell> cells, boolean fails) {}
+    private record StepRow(
+            List<CallLine> calls,
+            List<String> remarks,
+            List<PageLines.Line> lines,
+            boolean fails,
+            boolean firstDifference) {}
 
     private record CallLine(int n, String call, boolean racing, boolean here) {}
-
-    private record ProcessCell(List<String> vmas, boolean same) {}
 
     private record EventRow(String what, String table, List<TlbLine> held) {}
 
@@ -38,21 +44,31 @@ public final class KernelCexPage {
     private KernelCexPage() {}
 
     /**
-     * Renders the page.
+     * Renders the page of a counterexample file, which has no state of pages.
      *
      * @throws IllegalArgumentException if the specification does not define a call of the program
      */
     public static String html(KernelCex cex) {
+        return html(
+                cex,
+                "",
+                StateTable.unread("No page was read, since no kernel ran. To see PTEs, folios, swap slots"
+                        + " and saved tags, replay the file with --html DIR."));
+    }
+
+    /**
+     * Renders the page of a failure that has just run.
+     *
+     * @param patch the title of the series under test, or empty
+     * @throws IllegalArgumentException if the specification does not define a call of the program
+     */
+    public static String html(KernelCex cex, String patch, StateTable table) {
         Program program = cex.finding().program();
         Failure failure = cex.finding().failure();
         Violation.Mismatch value = failure.mismatch();
-        int processes = 1
-                + program.calls().stream()
-                        .mapToInt(call -> call.get(Arg.CHILD))
-                        .max()
-                        .orElse(0);
         Map<String, Object> model = new HashMap<>();
-        model.put("title", KernelCexText.title(cex));
+        model.put("title", patch.isEmpty() ? KernelCexText.title(cex) : patch + ": " + failure.title());
+        model.put("kernel", patch.isEmpty() ? "" : KernelCexText.kernel(cex));
         model.put("verdict", failure.text());
         model.put("found", value == null ? "" : KernelCexText.value(value, value.found()));
         model.put("expected", value == null ? "" : expected(value));
@@ -61,8 +77,8 @@ public final class KernelCexPage {
                 "earlier",
                 cex.finding().earlier().stream().map(Program::toString).toList());
         model.put("setup", program.setup().toString());
-        model.put("processes", Arg.MM.words().subList(0, processes));
-        model.put("steps", steps(program, failure.call(), processes));
+        putTable(model, table, program);
+        model.put("steps", steps(program, failure.call(), table));
         List<EventRow> events = BreachReport.events(failure.detail()).stream()
                 .map(KernelCexPage::row)
                 .toList();
@@ -75,6 +91,18 @@ public final class KernelCexPage {
         model.put("legend", legend);
         model.put("replay", cex.replay());
         return Templates.page(KernelCexPage.class, "kernel-cex", model, "");
+    }
+
+    private static void putTable(Map<String, Object> model, StateTable table, Program program) {
+        model.put("hasPages", !table.steps().isEmpty());
+        model.put("hasBase", table.hasBase() && !table.steps().isEmpty());
+        model.put("timed", program.uses(Arg.RACE) || program.uses(Arg.FAIL_NTH) || program.uses(Arg.KILL));
+        model.put(
+                "columns",
+                Stream.of(PageField.Group.values()).map(PageField.Group::title).toList());
+        model.put("width", PageField.Group.values().length + (table.hasBase() ? 2 : 1));
+        model.put("differingCall", table.firstDifference());
+        model.put("notes", table.notes());
     }
 
     /** The row of an event. A translation that the page table does not have is stale. */
@@ -91,8 +119,8 @@ public final class KernelCexPage {
                 .collect(Collectors.joining(" or "));
     }
 
-    /** A row for each step, with the VMAs of each process after it. {@code failing} is the number of the failing call. */
-    private static List<StepRow> steps(Program program, int failing, int processes) {
+    /** A row for each step, with the VMAs and pages that it has changed. {@code failing} is the number of the failing call. */
+    private static List<StepRow> steps(Program program, int failing, StateTable table) {
         List<StepRow> rows = new ArrayList<>();
         Memory before = Memory.initial(program.setup());
         int number = 1;
@@ -101,21 +129,33 @@ public final class KernelCexPage {
             if (after == null) {
                 throw new IllegalArgumentException("undefined call: " + step.first());
             }
+            int first = number;
             boolean fails = failing >= number && failing < number + step.calls().size();
             List<CallLine> calls = new ArrayList<>();
             for (Call call : step.calls()) {
                 calls.add(new CallLine(number, call.toString(), !calls.isEmpty(), number == failing));
                 number++;
             }
-            List<ProcessCell> cells = new ArrayList<>();
-            for (int mm = 0; mm < processes; mm++) {
-                List<String> vmas = vmas(after, mm);
-                cells.add(new ProcessCell(vmas, vmas.equals(vmas(before, mm))));
+            List<StateTable.PageRow> pages = table.steps().get(first);
+            List<PageLines.Line> lines = pages == null ? List.of() : PageLines.of(pages, table.hasBase());
+            List<String> remarks = changedVmas(before, after);
+            if (lines.isEmpty() && !table.steps().isEmpty()) {
+                remarks.add(pages == null ? "not read" : "no page has changed");
             }
-            rows.add(new StepRow(calls, cells, fails));
+            rows.add(new StepRow(calls, remarks, lines, fails, first == table.firstDifference()));
             before = after;
         }
         return rows;
+    }
+
+    private static List<String> changedVmas(Memory before, Memory after) {
+        List<String> changed = new ArrayList<>();
+        for (int mm = 0; mm < Memory.PROCESSES; mm++) {
+            if (!vmas(after, mm).equals(vmas(before, mm))) {
+                changed.add("VMAs of " + Arg.MM.text(mm) + ": " + String.join("; ", vmas(after, mm)));
+            }
+        }
+        return changed;
     }
 
     /** Describes the VMAs of a process, merging neighbouring pages that have the same attributes. */
@@ -135,7 +175,7 @@ public final class KernelCexPage {
                 first = end;
             }
         }
-        return vmas.isEmpty() ? List.of("nothing mapped") : vmas;
+        return vmas.isEmpty() ? List.of("none") : vmas;
     }
 
     private static String attributes(Vma vma) {

@@ -8,6 +8,7 @@ import dev.pagetwin.checker.common.report.RunReport;
 import dev.pagetwin.checker.common.report.Templates;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.linux.coverage.ChangedLine;
 import dev.pagetwin.checker.linux.coverage.ChangedLine.Status;
 import dev.pagetwin.checker.linux.coverage.CoverageReport;
@@ -17,6 +18,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -26,12 +28,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * The HTML report of a run on a kernel: the verdict, the failures and the annotated diff. The rest is folded.
  *
+ * @param patch the title of the series; empty without one
  * @param problems the tests that have failed or are inconclusive
  * @param header the few lines that precede the diff
  * @param coverage has no hunks if there is no series
  * @param matrix from {@link Matrix}; null if there was no search
  */
 public record PatchPage(
+        String patch,
         String verdict,
         List<TestResult> problems,
         List<String> header,
@@ -46,17 +50,21 @@ public record PatchPage(
     private static final int TAB_WIDTH = 8;
 
     // The parts of patch.mustache. A look is a CSS class.
-    private record DiffRow(String look, String text) {}
+    private record DiffRow(String look, String anchor, String text) {}
 
     private record Test(String name, String text, boolean hasLines, List<String> lines, String page, String file) {}
 
-    private record Hunk(int id, String location, String result, String look, List<DiffRow> rows) {}
+    private record Hunk(String anchor, String location, String result, String look) {}
+
+    private record FileListing(String path, List<DiffRow> rows) {}
 
     /** A self-contained page. It links to the files that {@link RunReport#writeHtml} puts beside it. */
     public String html() {
         Record data = matrix;
         Map<String, Object> model = new HashMap<>();
-        model.put("title", verdict);
+        model.put("title", patch.isEmpty() ? verdict : patch + ": " + verdict);
+        model.put("patch", patch);
+        model.put("verdict", verdict);
         model.put("look", problems.isEmpty() ? "ran" : "verdict");
         model.put(
                 "problems",
@@ -74,11 +82,8 @@ public record PatchPage(
         model.put("complete", complete);
         model.put("coverage", coverage.hunks().isEmpty() ? "" : coverage.summary());
         model.put("matrix", data == null ? "" : Templates.data(data));
-        model.put(
-                "hunks",
-                IntStream.range(0, coverage.hunks().size())
-                        .mapToObj(i -> hunk(i, coverage.hunks().get(i)))
-                        .toList());
+        model.put("hunks", coverage.hunks().stream().map(PatchPage::hunk).toList());
+        model.put("files", files());
         return Templates.page(PatchPage.class, "patch", model, data == null ? "" : "matrix.js");
     }
 
@@ -98,37 +103,76 @@ public record PatchPage(
                 file == null ? "" : Directories.name(file));
     }
 
-    private static Hunk hunk(int id, HunkCoverage coverage) {
-        Optional<Status> worst =
-                coverage.lines().stream().map(ChangedLine::status).min(Comparator.naturalOrder());
-        String look = worst.map(PatchPage::style).orElse("context");
-        return new Hunk(id, coverage.location(), coverage.text(), look, diff(coverage));
+    private static Hunk hunk(HunkCoverage hunk) {
+        Optional<Status> worst = hunk.lines().stream().map(ChangedLine::status).min(Comparator.naturalOrder());
+        return new Hunk(
+                anchor(hunk),
+                hunk.location(),
+                hunk.text(),
+                worst.map(PatchPage::style).orElse("context"));
     }
 
-    /** The lines of a hunk. Its context ends at the neighbouring hunks. */
-    private static List<DiffRow> diff(HunkCoverage coverage) {
-        Series.Hunk hunk = coverage.hunk();
-        List<String> before = lines(coverage.file().before());
-        List<String> after = lines(coverage.file().after());
-        List<Series.Hunk> fileHunks = coverage.file().hunks();
-        int index = fileHunks.indexOf(hunk);
-        int firstUnchanged = index == 0 ? 1 : fileHunks.get(index - 1).newLast() + 1;
-        int lastUnchanged = index + 1 == fileHunks.size()
-                ? after.size()
-                : fileHunks.get(index + 1).newFirst() - 1;
+    private static String anchor(HunkCoverage hunk) {
+        return hunk.file().path() + ":" + hunk.hunk().newFirst();
+    }
 
-        List<DiffRow> rows = new ArrayList<>();
-        for (int line = Math.max(hunk.newFirst() - CONTEXT, firstUnchanged); line < hunk.newFirst(); line++) {
-            rows.add(row("context", "", line, " ", after));
+    private List<FileListing> files() {
+        Map<String, List<HunkCoverage>> byPath = new LinkedHashMap<>();
+        for (HunkCoverage hunk : coverage.hunks()) {
+            byPath.computeIfAbsent(hunk.file().path(), unused -> new ArrayList<>())
+                    .add(hunk);
         }
+        List<FileListing> files = new ArrayList<>();
+        byPath.forEach((path, hunks) -> files.add(new FileListing(path, diff(hunks))));
+        return files;
+    }
+
+    /** The hunks of one file as one listing, in which no line comes twice. */
+    private static List<DiffRow> diff(List<HunkCoverage> hunks) {
+        List<String> before = lines(hunks.get(0).file().before());
+        List<String> after = lines(hunks.get(0).file().after());
+        List<DiffRow> rows = new ArrayList<>();
+        int next = Math.max(1, hunks.get(0).hunk().newFirst() - CONTEXT);
+        for (HunkCoverage coverage : hunks) {
+            Series.Hunk hunk = coverage.hunk();
+            int hidden = hunk.newFirst() - next - 2 * CONTEXT;
+            if (hidden > 1) {
+                rows.addAll(context(next, next + CONTEXT, after));
+                rows.add(new DiffRow("gap", "", Phrases.count(hidden, "unchanged line")));
+                next += CONTEXT + hidden;
+            }
+            rows.addAll(context(next, hunk.newFirst(), after));
+            rows.addAll(changedRows(coverage, before, after));
+            next = hunk.newLast() + 1;
+        }
+        rows.addAll(context(next, Math.min(next + CONTEXT, after.size() + 1), after));
+        return rows;
+    }
+
+    private static List<DiffRow> context(int first, int end, List<String> file) {
+        return IntStream.range(first, end)
+                .mapToObj(line -> row("context", "", line, " ", file))
+                .toList();
+    }
+
+    private static List<DiffRow> changedRows(HunkCoverage coverage, List<String> before, List<String> after) {
+        Series.Hunk hunk = coverage.hunk();
+        List<DiffRow> rows = new ArrayList<>();
         for (int line = hunk.oldFirst(); line <= hunk.oldLast(); line++) {
             rows.add(row("deleted", "", line, "-", before));
         }
         for (int line = hunk.newFirst(); line <= hunk.newLast(); line++) {
             rows.add(addedRow(coverage, line, after));
         }
-        for (int line = hunk.newLast() + 1; line <= Math.min(hunk.newLast() + CONTEXT, lastUnchanged); line++) {
-            rows.add(row("context", "", line, " ", after));
+        if (coverage.deletion() && !coverage.lines().isEmpty()) {
+            // No added line carries the result of this hunk.
+            rows.add(new DiffRow(hunk(coverage).look(), "", "^ " + coverage.text()));
+        }
+        if (!rows.isEmpty()) {
+            rows.set(
+                    0,
+                    new DiffRow(
+                            rows.get(0).look(), anchor(coverage), rows.get(0).text()));
         }
         return rows;
     }
@@ -151,7 +195,7 @@ public record PatchPage(
     }
 
     private static DiffRow row(String style, String label, int line, String sign, List<String> file) {
-        return new DiffRow(style, "%-9s %5d %s%s".formatted(label, line, sign, expandTabs(file.get(line - 1))));
+        return new DiffRow(style, "", "%-9s %5d %s%s".formatted(label, line, sign, expandTabs(file.get(line - 1))));
     }
 
     /** Decodes a file that has one character for each byte as UTF-8, and splits it. */

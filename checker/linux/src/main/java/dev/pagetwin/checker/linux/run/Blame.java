@@ -105,7 +105,9 @@ final class Blame {
                 base.vm(),
                 session.context().stop());
         CoverageReport ran = pair.coverage().lines(instructionsOf(finding));
-        return report.explain(test, cex, () -> reproducers.of(cex, run.runner()), ran, bisection.ofFailure(finding));
+        TestResult withPage = new FailurePages(run).withPage(test, finding, cex);
+        return report.explain(
+                withPage, cex, () -> reproducers.of(cex, run.runner()), ran, bisection.ofFailure(finding));
     }
 
     private BitSet instructionsOf(Finding finding) {

@@ -8,7 +8,6 @@ import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.linux.calls.Capabilities;
 import dev.pagetwin.checker.linux.cex.KernelCex;
-import dev.pagetwin.checker.linux.report.KernelCexPage;
 import dev.pagetwin.checker.linux.run.Redaction.Exposure;
 import dev.pagetwin.checker.linux.triage.Bug;
 import dev.pagetwin.checker.linux.triage.Finding;
@@ -108,7 +107,7 @@ record KernelFailures(KernelTarget target, Capabilities kernel, RunContext conte
             return written ? test.withDetail(Redaction.ADVICE + "\nwritten to " + file) : test;
         }
         KernelCex cex = cex(finding, file);
-        test = test.withHtml(() -> KernelCexPage.html(cex));
+
         return written
                 ? test.withCounterexample(file)
                         .withLocation(new TestResult.Location(

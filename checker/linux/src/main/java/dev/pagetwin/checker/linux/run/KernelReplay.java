@@ -122,7 +122,7 @@ final class KernelReplay {
             if (varied) {
                 test = test.withDetail("With another delay or fail-nth than the file has:\n" + test.detail());
             }
-            run.add(bug, test);
+            run.add(bug, new FailurePages(run).explain(test, bug));
             if (context.fails(test)) {
                 return bug.finding();
             }

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -28,6 +29,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * All that a command on a kernel has found, for the terminal, the report file, JSON and HTML. The worst comes first. The terminal
  * may leave out whole statements, and then counts them; no statement is cut.
  *
+ * @param patch the title of the series; empty without one
  * @param tests they alone decide the verdict
  * @param compared those of the tests that are behaviour changes and do not fail; null if nothing was compared
  * @param caveats what the verdict's line names although it does not fail the run, such as {@code 2 new warnings}
@@ -36,6 +38,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param passed what a PASS says, such as {@code no new failure}
  */
 record KernelReport(
+        String patch,
         List<TestResult> tests,
         @Nullable List<TestResult> compared,
         List<String> caveats,
@@ -51,6 +54,10 @@ record KernelReport(
     private static final int NOTES_SHOWN = 5;
     private static final int CHANGES_SHOWN = 3;
 
+    /** The rows that say what a run has not tested. */
+    private static final Set<Topic> GAPS =
+            Set.of(Topic.UNTESTED, Topic.SKIPPED, Topic.UNCOUNTED, Topic.LAYOUT, Topic.LEFT_OUT);
+
     /** One statement about the run. Unless it is {@code brief}, only the complete report has it. */
     record Note(Topic topic, String text, boolean brief) {}
 
@@ -61,17 +68,39 @@ record KernelReport(
     RunResult written(RunContext context, boolean verbose) {
         Path file = context.out().resolve(TreeFiles.REPORT);
         boolean written = context.tryWrite(() -> Output.write(file, text()));
-        List<String> lines = new ArrayList<>(verbose || !written ? complete() : lines(true, changes()));
+        List<String> lines = new ArrayList<>(verbose || !written ? complete() : forTerminal());
         if (written) {
             lines.add("complete report: " + file);
         }
         return rendered(lines);
     }
 
+    /** How much was tested tells what a PASS is worth. Below a FAIL, it would only push the bug off the screen. */
+    private List<String> forTerminal() {
+        if (verdict() != Verdict.FAIL) {
+            return lines(true, changes());
+        }
+        List<Note> kept = new ArrayList<>(notes);
+        kept.removeIf(note -> note.topic() == Topic.TESTED || GAPS.contains(note.topic()));
+        long gaps = notes.stream()
+                .filter(note -> GAPS.contains(note.topic()))
+                .map(Note::text)
+                .distinct()
+                .count();
+        if (gaps > 0) {
+            kept.add(new Note(
+                    Topic.LEFT_OUT,
+                    Phrases.count(gaps, "note") + " on what was skipped, in the complete report",
+                    true));
+        }
+        return new KernelReport(patch, tests, compared, caveats, coverage, search, kept, counters, passed)
+                .lines(true, changes());
+    }
+
     /** The result of {@code run}, which lists every test and keeps the rest short. */
     RunResult brief() {
         List<Note> few = notes.stream().filter(Note::brief).toList();
-        return new KernelReport(tests, compared, caveats, coverage, null, few, counters, passed).listed();
+        return new KernelReport(patch, tests, compared, caveats, coverage, null, few, counters, passed).listed();
     }
 
     /** The result of a command that lists every test, and writes no report file. */
@@ -219,6 +248,7 @@ record KernelReport(
 
     private String html(String title) {
         return new PatchPage(
+                        patch,
                         title,
                         problems(),
                         Stream.of(Topic.BASE, Topic.BROKEN, Topic.WARNING, Topic.SERIES, Topic.KERNEL)

@@ -9,6 +9,7 @@ import dev.pagetwin.checker.linux.calls.Capabilities;
 import dev.pagetwin.checker.linux.oracle.FeatureProbe;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.state.State;
+import dev.pagetwin.checker.linux.timeline.StateTable;
 import dev.pagetwin.checker.linux.triage.Bug;
 import dev.pagetwin.checker.linux.triage.Finding;
 import dev.pagetwin.checker.linux.triage.Judge;
@@ -22,6 +23,7 @@ import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -33,6 +35,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * What all commands on a booted {@link KernelTarget} share. Results accumulate, so that a failure of QEMU loses none.
  *
  * @param regressions the new failures, by the name of their test
+ * @param tables the pages of the failures, as far as {@link FailurePages} has read them
  * @param samples programs that stand for the searches: the failing ones, and a few for each path through the patch
  * @param hits the transitions of the searches that ran changed code
  * @param ranOnBase the instructions of the base that count towards the coverage of deleted lines
@@ -48,6 +51,7 @@ record KernelRun(
         Judge judge,
         List<Bug> reported,
         Map<String, Finding> regressions,
+        Map<Finding, StateTable> tables,
         List<Program> samples,
         List<State> hits,
         BitSet ranOnBase) {
@@ -81,6 +85,7 @@ record KernelRun(
                     judge,
                     new ArrayList<>(),
                     new LinkedHashMap<>(),
+                    new HashMap<>(),
                     new ArrayList<>(),
                     new ArrayList<>(),
                     new BitSet());
@@ -167,7 +172,7 @@ record KernelRun(
     /** Reports a bug that a strategy has found, and writes its counterexample. */
     void report(Bug bug, String strategy) {
         if (bug.known() || reported.stream().noneMatch(seen -> seen.covers(bug))) {
-            TestResult test = failures().found(bug);
+            TestResult test = new FailurePages(this).explain(failures().found(bug), bug);
             // Even the strategy says something about the trigger of a security bug.
             add(
                     bug,

@@ -69,11 +69,13 @@ final class KernelSummary {
     private @Nullable CoverageReport coverage;
     private @Nullable Consumer<OutcomeTable> tables;
     private int unreplayed;
+    private String patch = "";
 
     /** The summary of a further search, which repeats no behaviour change of this one. */
     KernelSummary further() {
         KernelSummary further = new KernelSummary();
         further.changed = changed;
+        further.patch = patch;
         return further;
     }
 
@@ -128,6 +130,15 @@ final class KernelSummary {
         return changed.add(name) && changed.add(signature);
     }
 
+    void namePatch(String title) {
+        patch = title;
+    }
+
+    /** The title of the series under test; empty without one. */
+    String patch() {
+        return patch;
+    }
+
     List<TestResult> changes() {
         return Objects.requireNonNullElse(changes, List.of());
     }
@@ -160,6 +171,7 @@ final class KernelSummary {
         RunResult judged = context.baseline().apply(new RunResult(results, List.of()));
         List<TestResult> finalResults = (context.stop().requested() ? judged.interrupted() : judged).tests();
         return new KernelReport(
+                patch,
                 finalResults,
                 changes,
                 caveats,

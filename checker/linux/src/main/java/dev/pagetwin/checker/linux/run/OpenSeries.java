@@ -83,6 +83,7 @@ final class OpenSeries implements OpenKernel {
     }
 
     private static void describe(Series series, KernelSummary summary) {
+        summary.namePatch(series.title());
         int patches = series.patches().size();
         String size = patches + (patches == 1 ? " patch" : " patches");
         summary.line(Topic.SERIES, patches == 0 ? "none: testing the tree itself" : series.description() + ", " + size);

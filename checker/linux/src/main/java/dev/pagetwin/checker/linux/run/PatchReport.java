@@ -11,7 +11,6 @@ import dev.pagetwin.checker.linux.coverage.ChangedLine.Status;
 import dev.pagetwin.checker.linux.coverage.CoverageReport;
 import dev.pagetwin.checker.linux.coverage.HunkCoverage;
 import dev.pagetwin.checker.linux.patch.Series;
-import dev.pagetwin.checker.linux.report.KernelCexPage;
 import dev.pagetwin.checker.linux.repro.Reproducers;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -59,11 +58,10 @@ record PatchReport(Series series, RunContext context) {
             }
         }
         return atLine(
-                        withLines(test, lines),
-                        cex.finding().failure().title(),
-                        ran,
-                        hunk -> series.comesFrom(culprit.index(), hunk.file(), hunk.hunk()))
-                .withHtml(() -> KernelCexPage.html(cex));
+                withLines(test, lines),
+                cex.finding().failure().title(),
+                ran,
+                hunk -> series.comesFrom(culprit.index(), hunk.file(), hunk.hunk()));
     }
 
     /** Writes the report of a failure that needs no program: a crash at boot, or a lost feature. */

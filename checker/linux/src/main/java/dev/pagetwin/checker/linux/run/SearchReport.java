@@ -302,6 +302,7 @@ record SearchReport(
                         .withSignature(change.signature())
                         .withDetail(String.join("\n", details(change, culprit)));
                 Path file = run.failures().path(cex, test.name() + Counterexamples.ENDING);
+                test = new FailurePages(run).withPage(test, cex, run.failures().cex(cex, file));
                 tests.add(run.failures().write(cex, file) ? test.withCounterexample(file) : test);
                 json.add(ChangeJson.of(change, culprit, file));
             }

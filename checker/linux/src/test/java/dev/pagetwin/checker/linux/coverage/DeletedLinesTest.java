@@ -51,7 +51,7 @@ class DeletedLinesTest {
                 .isEqualTo(added);
 
         RunContext interrupted =
-                new RunContext(null, 0, 1, tree, Progress.NONE, () -> true, Baseline.NONE, error -> {});
+                new RunContext(null, 0, 1, tree, false, Progress.NONE, () -> true, Baseline.NONE, error -> {});
         deleted.run(new Runner(FakeKernel.parse("")), List.of(), new BitSet(), interrupted);
         assertThat(deleted.addTo(around, new BitSet()).linesRan()).isEqualTo("1 of 1 changed line ran");
     }

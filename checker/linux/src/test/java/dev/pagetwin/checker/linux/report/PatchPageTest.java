@@ -24,6 +24,7 @@ class PatchPageTest {
                 .withDetail("lost\n<tags>")
                 .withHtml(() -> "");
         assertThat(new PatchPage(
+                                "mm: be new",
                                 "FAIL: one",
                                 List.of(failure),
                                 List.of(),
@@ -34,7 +35,7 @@ class PatchPageTest {
                                 null)
                         .html())
                 .containsSubsequence(
-                        "FAIL: one</h1>",
+                        "mm: be new</span> FAIL: one</h1>",
                         "lost\n&lt;tags&gt;",
                         "href=\"bug.html\"",
                         "mm/a.c:2",

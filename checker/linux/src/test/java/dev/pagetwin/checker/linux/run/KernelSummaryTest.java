@@ -54,6 +54,7 @@ class KernelSummaryTest {
                 1,
                 null,
                 out,
+                false,
                 Progress.NONE,
                 Stop.NEVER,
                 new Baseline(Set.of(known), false),
@@ -164,7 +165,7 @@ class KernelSummaryTest {
 
     private RunResult covered(CoverageReport coverage, Stop stop) {
         RunContext context =
-                new RunContext(Budget.DEFAULT, 1, null, out, Progress.NONE, stop, Baseline.NONE, line -> {});
+                new RunContext(Budget.DEFAULT, 1, null, out, false, Progress.NONE, stop, Baseline.NONE, line -> {});
         KernelSummary summary = new KernelSummary();
         return summary.report(summary.covered(List.of(PASSED), coverage, new CoverageGate(75), stop), context, "")
                 .written(context, false);

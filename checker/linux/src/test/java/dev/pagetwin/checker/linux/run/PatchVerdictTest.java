@@ -190,6 +190,7 @@ class PatchVerdictTest {
                         1,
                         null,
                         temp.resolve("out"),
+                        false,
                         Progress.NONE,
                         Stop.NEVER,
                         Baseline.NONE,

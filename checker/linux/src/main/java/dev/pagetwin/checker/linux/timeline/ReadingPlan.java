@@ -1,0 +1,127 @@
+package dev.pagetwin.checker.linux.timeline;
+
+import dev.pagetwin.checker.linux.triage.Finding;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Memory;
+import dev.pagetwin.spec.syscall.Range;
+import dev.pagetwin.spec.syscall.Step;
+import dev.pagetwin.spec.syscall.Violation;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Which pages of a failing program are read, and when. The limits keep a long program or a THP from delaying the report.
+ *
+ * @param pages ascending; they are read in every process
+ * @param notes what is left out
+ */
+record ReadingPlan(Finding finding, List<Pause> pauses, List<Integer> pages, List<String> notes) {
+    private static final int MAX_PAUSES = 24;
+
+    /** Two contpte blocks of 4K pages. */
+    private static final int MAX_PAGES = 32;
+
+    /** The end of a step, which has the calls {@code first} to {@code last}, counted from 1, and leaves these VMAs. */
+    record Pause(int first, int last, Memory memory) {
+        boolean has(int call) {
+            return first <= call && call <= last;
+        }
+    }
+
+    static ReadingPlan of(Finding finding) {
+        List<Pause> pauses = pausesUntilFailure(finding);
+        List<String> notes = new ArrayList<>();
+        List<Integer> pages = mappedPages(pauses);
+        if (pages.size() > MAX_PAGES) {
+            int mapped = pages.size();
+            pages = namedPages(finding).stream()
+                    .filter(pages::contains)
+                    .limit(MAX_PAGES)
+                    .sorted()
+                    .toList();
+            notes.add("Of " + mapped + " pages, only those around the ends of the calls' ranges were read: va="
+                    + PageAddress.ranges(pages) + ".");
+        }
+        if (pauses.size() > MAX_PAUSES) {
+            pauses = pauses.subList(pauses.size() - MAX_PAUSES, pauses.size());
+            notes.add("The program is long, so no page was read before call "
+                    + pauses.get(0).first() + ".");
+        }
+        return new ReadingPlan(finding, pauses, pages, notes);
+    }
+
+    /** The pages to read in the processes that exist at a pause. */
+    List<PageAddress> addresses(Pause pause) {
+        List<PageAddress> addresses = new ArrayList<>();
+        for (int mm = 0; mm < Memory.PROCESSES; mm++) {
+            if (pause.memory().alive(mm)) {
+                for (int va : pages) {
+                    addresses.add(new PageAddress(mm, va));
+                }
+            }
+        }
+        return addresses;
+    }
+
+    private static List<Pause> pausesUntilFailure(Finding finding) {
+        List<Pause> pauses = new ArrayList<>();
+        Memory memory = Memory.initial(finding.program().setup());
+        int calls = 0;
+        for (Step step : finding.program().steps()) {
+            Memory after = step.predict(memory);
+            if (after == null) {
+                break;
+            }
+            Pause pause = new Pause(calls + 1, calls + step.calls().size(), after);
+            pauses.add(pause);
+            if (pause.has(finding.failure().call())) {
+                break;
+            }
+            calls = pause.last();
+            memory = after;
+        }
+        return pauses;
+    }
+
+    /** The pages that are in a VMA of any process at any time. */
+    private static List<Integer> mappedPages(List<Pause> pauses) {
+        BitSet mapped = new BitSet();
+        for (Pause pause : pauses) {
+            Memory memory = pause.memory();
+            for (int mm = 0; mm < Memory.PROCESSES; mm++) {
+                for (int va = 0; memory.alive(mm) && va < memory.pages(); va++) {
+                    if (memory.vma(mm, va).mapped()) {
+                        mapped.set(va);
+                    }
+                }
+            }
+        }
+        return mapped.stream().boxed().toList();
+    }
+
+    /** The page with the wrong value, and then those on both sides of each range's ends, from the last call backwards. */
+    private static Set<Integer> namedPages(Finding finding) {
+        List<Call> calls = finding.program().calls();
+        Set<Integer> pages = new LinkedHashSet<>();
+        Violation.Mismatch wrong = finding.failure().mismatch();
+        if (wrong != null && finding.failure().call() > 0) {
+            pages.add(calls.get(finding.failure().call() - 1).va() + wrong.page());
+        }
+        for (int i = calls.size() - 1; i >= 0; i--) {
+            Call call = calls.get(i);
+            pages.addAll(aroundEnds(call.range()));
+            if (call.type() == CallType.MREMAP) {
+                pages.addAll(aroundEnds(call.destination()));
+            }
+        }
+        return pages;
+    }
+
+    private static List<Integer> aroundEnds(Range range) {
+        return List.of(range.va(), range.end() - 1, range.va() - 1, range.end());
+    }
+}
