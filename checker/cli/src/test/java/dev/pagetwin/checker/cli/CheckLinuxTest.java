@@ -260,6 +260,11 @@ class CheckLinuxTest {
         KernelCex cex = KernelCex.parse("", Files.readString(written().get(0)));
         assertThat(KernelCexPage.html(cex))
                 .contains("<td>no TLBI follows</td><td>nothing</td>", "<b>stale</b> frame 0x43201 dirty");
+        assertThat(directory.resolve("html/index.html")).content().contains("mm: flush less</span> FAIL");
+        assertThat(directory.resolve(
+                        "html/" + written().get(0).getFileName().toString().replace(".cex", ".html")))
+                .content()
+                .contains("mm: flush less: NoStaleTranslation", "Base and patch do not differ");
     }
 
     @Test

@@ -129,20 +129,21 @@ public final class KernelCexPage {
             if (after == null) {
                 throw new IllegalArgumentException("undefined call: " + step.first());
             }
-            int first = number;
+
             boolean fails = failing >= number && failing < number + step.calls().size();
             List<CallLine> calls = new ArrayList<>();
             for (Call call : step.calls()) {
                 calls.add(new CallLine(number, call.toString(), !calls.isEmpty(), number == failing));
                 number++;
             }
-            List<StateTable.PageRow> pages = table.steps().get(first);
+            int last = number - 1;
+            List<StateTable.PageRow> pages = table.steps().get(last);
             List<PageLines.Line> lines = pages == null ? List.of() : PageLines.of(pages, table.hasBase());
             List<String> remarks = changedVmas(before, after);
             if (lines.isEmpty() && !table.steps().isEmpty()) {
                 remarks.add(pages == null ? "not read" : "no page has changed");
             }
-            rows.add(new StepRow(calls, remarks, lines, fails, first == table.firstDifference()));
+            rows.add(new StepRow(calls, remarks, lines, fails, last == table.firstDifference()));
             before = after;
         }
         return rows;
@@ -151,7 +152,9 @@ public final class KernelCexPage {
     private static List<String> changedVmas(Memory before, Memory after) {
         List<String> changed = new ArrayList<>();
         for (int mm = 0; mm < Memory.PROCESSES; mm++) {
-            if (!vmas(after, mm).equals(vmas(before, mm))) {
+            if (before.alive(mm) && !after.alive(mm)) {
+                changed.add(Arg.MM.text(mm) + " has ended");
+            } else if (!vmas(after, mm).equals(vmas(before, mm))) {
                 changed.add("VMAs of " + Arg.MM.text(mm) + ": " + String.join("; ", vmas(after, mm)));
             }
         }
@@ -161,7 +164,7 @@ public final class KernelCexPage {
     /** Describes the VMAs of a process, merging neighbouring pages that have the same attributes. */
     private static List<String> vmas(Memory memory, int mm) {
         if (!memory.alive(mm)) {
-            return List.of("no process");
+            return List.of();
         }
         List<String> vmas = new ArrayList<>();
         int first = 0;

@@ -8,6 +8,7 @@ import dev.pagetwin.checker.linux.vm.Trace;
 import dev.pagetwin.spec.page.AbstractPage;
 import dev.pagetwin.spec.page.AbstractPage.Flag;
 import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.Content;
 import dev.pagetwin.spec.syscall.Program;
 import dev.pagetwin.spec.syscall.Vma;
@@ -39,17 +40,17 @@ final class PageWords {
 
     /** Takes the page that call {@code index} of a program has observed with {@code view=each}. */
     PageWords(Program program, Trace trace, int index, int pageSize) {
-        List<PageState> observed = PageState.of(program, trace, index);
+        Call call = program.calls().get(index - 1);
+        int basePage = call.va() << program.setup().get(Arg.HUGETLB);
         long[] descriptors = trace.pageTables(index);
-        if (observed.isEmpty() || descriptors == null) {
-            throw new GuestException("the guest reported no page");
+        if (trace.pageStates(index) == null || descriptors == null || basePage >= descriptors.length) {
+            throw new GuestException("the guest did not report page " + call.va());
         }
-        this.procfs = observed.get(0);
-        long descriptor = descriptors[procfs.page() << program.setup().get(Arg.HUGETLB)];
+        this.procfs = PageState.of(program, trace, index).get(0);
+        long descriptor = descriptors[basePage];
         GuestState read = trace.states().get(index);
         AbstractPage complete = read == null ? null : GuestPages.find(read, procfs, descriptor, pageSize);
-        this.order = PageState.folioOrders(program.calls().get(index - 1), trace, index)
-                .get(0);
+        this.order = PageState.folioOrders(call, trace, index).get(0);
         this.frameOrEntry = PageState.frameOrSwapEntry(trace, index);
         this.page = complete == null ? GuestPages.fromProcfs(procfs, descriptor) : complete;
         this.state = complete == null ? null : read;

@@ -22,7 +22,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * The PTE, folio, swap slot, saved tags and content of a failing program's pages after each step.
  *
- * @param steps by the number of a step's first call; a step that was not read is missing. A step has rows for the pages
+ * @param steps by the number of a step's last call; a step that was not read is missing. A step has rows for the pages
  *     that it has changed. The last one has rows for all pages in use.
  * @param notes sentences on what was not read, and why
  */
@@ -62,10 +62,10 @@ public record StateTable(SortedMap<Integer, List<PageRow>> steps, boolean hasBas
         SortedMap<Integer, List<PageRow>> steps = new TreeMap<>();
         int previous = 0;
         for (Pause pause : plan.pauses()) {
-            int call = pause.first();
+            int call = pause.last();
             if (ofTested.steps().containsKey(call) || ofBase.steps().containsKey(call)) {
                 boolean last =
-                        call == plan.pauses().get(plan.pauses().size() - 1).first();
+                        call == plan.pauses().get(plan.pauses().size() - 1).last();
                 SortedSet<PageAddress> shown = changedPages(ofTested, previous, call, last);
                 shown.addAll(changedPages(ofBase, previous, call, last));
                 steps.put(call, rows(shown, ofBase.after(call), ofTested.after(call)));
@@ -116,7 +116,7 @@ public record StateTable(SortedMap<Integer, List<PageRow>> steps, boolean hasBas
         return notes;
     }
 
-    /** The first call of the first step after which the kernels differ, or 0 if there is none. */
+    /** The last call of the first step after which the kernels differ, or 0 if there is none. */
     public int firstDifference() {
         for (Map.Entry<Integer, List<PageRow>> step : steps.entrySet()) {
             if (step.getValue().stream().anyMatch(PageRow::differs)) {

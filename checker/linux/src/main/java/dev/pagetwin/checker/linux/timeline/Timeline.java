@@ -6,7 +6,7 @@ import java.util.Map;
 /**
  * The pages of one kernel after each step of a program.
  *
- * @param steps by the number of a step's first call. A step that was not read is missing.
+ * @param steps by the number of a step's last call. A step that was not read is missing.
  * @param notes why something was not read
  * @param sensitive whether the kernel stopped, or a page held a value that may be another owner's
  */

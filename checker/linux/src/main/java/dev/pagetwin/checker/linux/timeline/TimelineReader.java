@@ -127,7 +127,7 @@ final class TimelineReader {
         if (state != null) {
             pages.put(PageAddress.NO_PTE, PageWords.leakedSlots(state, kernel.isFullyReadable()));
         }
-        steps.put(pause.first(), pages);
+        steps.put(pause.last(), pages);
         return Trace.End.PAUSED;
     }
 

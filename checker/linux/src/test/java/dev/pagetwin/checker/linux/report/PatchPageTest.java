@@ -10,6 +10,9 @@ import dev.pagetwin.checker.linux.coverage.HunkCoverage;
 import dev.pagetwin.checker.linux.coverage.Reason;
 import dev.pagetwin.checker.linux.patch.Series;
 import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class PatchPageTest {
@@ -45,5 +48,32 @@ class PatchPageTest {
                         "3  z",
                         "<details>",
                         "the summary");
+    }
+
+    @Test
+    void hunksThatAreCloseShareTheirContext() {
+        String before = IntStream.rangeClosed(1, 30)
+                .mapToObj(line -> "line" + line + ";\n")
+                .collect(Collectors.joining());
+        String after = before.replaceAll("line(2|5|25);", "changed;");
+        var hunks = Stream.of(2, 5, 25)
+                .map(line -> new Series.Hunk(line, 1, line, 1))
+                .toList();
+        var file = new Series.FileChange("mm/a.c", before, after, hunks);
+        var coverage = new CoverageReport(
+                hunks.stream()
+                        .map(hunk -> new HunkCoverage(file, hunk, List.of(), false))
+                        .toList(),
+                List.of(),
+                List.of());
+
+        assertThat(new PatchPage("", "PASS", List.of(), List.of(), List.of(), coverage, List.of(), List.of(), null)
+                        .html())
+                .containsOnlyOnce("<h3>mm/a.c")
+                .containsOnlyOnce("line3;")
+                .containsOnlyOnce("line4;")
+                .containsSubsequence(
+                        "line1;", "-line2;", "-line5;", "line8;", "13 unchanged lines", "line22;", "line28;")
+                .doesNotContain("line9;", "line21;", "line29;");
     }
 }

@@ -96,11 +96,11 @@ class KernelSummaryTest {
         for (int i = 0; i < 30; i++) {
             summary.line(Topic.UNTESTED, path + ":" + i + " in f()");
         }
-        RunResult result = summary.report(List.of(LOST), context(), "").written(context(), false);
+        RunResult result = summary.report(List.of(UNTESTED), context(), "").written(context(), false);
         Path file = out.resolve("pagetwin-report.txt");
         assertThat(String.join("\n", new RunReport("check", result).summary(Colours.PLAIN)))
                 .containsSubsequence(
-                        "lost tags",
+                        "never ran",
                         path + ":4",
                         "in f()",
                         "and 25 more",
@@ -112,7 +112,7 @@ class KernelSummaryTest {
         assertThat(file)
                 .content()
                 .startsWith(result.lastLine())
-                .contains("lost tags at call 5", "3 files compiled", path + ":29", "(needs KSM): old.cex");
+                .contains("the last condition", "3 files compiled", path + ":29", "(needs KSM): old.cex");
         assertThat(Json.of(result.json()).toString()).contains("3 files compiled", path + ":29");
     }
 
@@ -201,5 +201,23 @@ class KernelSummaryTest {
         assertThat(summary.report(List.of(), context(), "").notes().stream()
                         .anyMatch(note -> note.text().contains("swap-in of whole large folios")))
                 .isEqualTo(said);
+    }
+
+    @Test
+    void belowAFailureTheTerminalOnlyCountsWhatWasSkipped() {
+        KernelSummary summary = new KernelSummary();
+        summary.line(Topic.KERNEL, "Linux");
+        summary.line(Topic.SKIPPED, "a feature");
+        summary.detail(Topic.LEFT_OUT, "some races");
+        summary.line(Topic.TESTED, "9 transitions");
+
+        RunResult result = summary.report(List.of(LOST), context(), "").written(context(), false);
+
+        assertThat(String.join("\n", new RunReport("check", result).summary(Colours.PLAIN)))
+                .containsSubsequence("lost tags", "Linux", "2 notes on what was skipped")
+                .doesNotContain("a feature", "9 transitions");
+        assertThat(out.resolve("pagetwin-report.txt"))
+                .content()
+                .contains("lost tags at call 5", "a feature", "some races", "9 transitions");
     }
 }

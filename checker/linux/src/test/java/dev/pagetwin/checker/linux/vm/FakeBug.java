@@ -71,6 +71,10 @@ public record FakeBug(
         PLAIN_STORE,
         /** A free swap slot has saved tags after the call. */
         LEAKED_TAGS,
+        /** From then on {@code observe} reports whole PTEs, frames and slots, numbered from the amount. This is no bug. */
+        FRAMES,
+        /** From then on no slot has saved tags. */
+        UNSAVED_TAGS,
         /** The file keeps a block. */
         KEPT_BLOCK,
         /** From then on the first 16 pages have valid PTEs. This is no bug, nor are the next two. */

@@ -129,7 +129,7 @@ public final class FakeVm implements Vm {
                 answer.console.append(bug.effect() == Effect.WARNING ? warning(bug) : "");
                 seen = spoiled(seen, bug);
                 monitor(answer, index, bug.effect());
-                pages.strike(bug.effect());
+                pages.strike(bug);
                 blocks += bug.effect() == Effect.KEPT_BLOCK ? 1 : 0;
                 boolean slow = bug.effect() == Effect.SLOW || bug.effect() == Effect.UNDISTURBED_SLOW && !sleeps;
                 instructions += slow ? bug.amount() : 0;
@@ -227,7 +227,10 @@ public final class FakeVm implements Vm {
         if (!PageState.reported(call).isEmpty()) {
             int basePages = program.setup().get(Arg.PAGES) << program.setup().get(Arg.HUGETLB);
             answer.send(Protocol.Message.PAGE_STATES, index, pages.observed(call));
-            answer.send(Protocol.Message.PAGE_TABLES, index, pages.descriptors(basePages));
+            answer.send(Protocol.Message.PAGE_TABLES, index, pages.descriptors(call.mm(), basePages));
+            if (pages.hasFrames()) {
+                answer.send(Protocol.Message.STATE, index, pages.state(call));
+            }
         } else if (call.is(Arg.VIEW, "system")) {
             StringBuilder text = new StringBuilder("\fvmstat\n");
             events.forEach((name, count) -> text.append(name + " " + count + "\n"));
