@@ -49,9 +49,10 @@ class ShowKernelCexTest {
     void htmlShowsVmasValuesAndTheStack() throws IOException {
         assertThat(CliRun.of("show", mail, "--html", out).code()).isZero();
         Document page = Jsoup.parse(Files.readString(out));
-        assertThat(page.select("tr:has(#call-3) td").eachText())
-                .containsExactly("3 munmap mm=B va=1", "0-3 rw shared off=0", "0 rw shared off=0 2-3 rw shared off=2");
-        assertThat(page.select(".differs #call-5 .split").text()).isEqualTo("expected data 7 read data 0");
+        assertThat(page.select("#call-3").text())
+                .isEqualTo("3 munmap mm=B va=1 VMAs of B: 0 rw shared off=0; 2-3 rw shared off=2");
+        assertThat(page.select(".note").text()).contains("no kernel ran");
+        assertThat(page.select(".fails #call-5 .split").text()).isEqualTo("expected data 7 read data 0");
         assertThat(page.select("#stack").text()).isEqualTo("<script>f+0x4");
     }
 

@@ -140,8 +140,10 @@ public final class KernelCexPage {
             List<StateTable.PageRow> pages = table.steps().get(last);
             List<PageLines.Line> lines = pages == null ? List.of() : PageLines.of(pages, table.hasBase());
             List<String> remarks = changedVmas(before, after);
-            if (lines.isEmpty() && !table.steps().isEmpty()) {
-                remarks.add(pages == null ? "not read" : "no page has changed");
+            if (pages == null && !table.steps().isEmpty()) {
+                remarks.add("not read");
+            } else if (pages != null && pages.isEmpty() && remarks.isEmpty()) {
+                remarks.add("no page has changed");
             }
             rows.add(new StepRow(calls, remarks, lines, fails, last == table.firstDifference()));
             before = after;

@@ -159,13 +159,13 @@ public record PatchPage(
         Series.Hunk hunk = coverage.hunk();
         List<DiffRow> rows = new ArrayList<>();
         for (int line = hunk.oldFirst(); line <= hunk.oldLast(); line++) {
-            rows.add(row("deleted", "", line, "-", before));
+            rows.add(deletedRow(coverage, line, before));
         }
         for (int line = hunk.newFirst(); line <= hunk.newLast(); line++) {
             rows.add(addedRow(coverage, line, after));
         }
-        if (coverage.deletion() && !coverage.lines().isEmpty()) {
-            // No added line carries the result of this hunk.
+        if (coverage.deletion() && coverage.lines().stream().anyMatch(line -> !line.deleted())) {
+            // The base was not measured, so the code around the deletion stands in for it.
             rows.add(new DiffRow(hunk(coverage).look(), "", "^ " + coverage.text()));
         }
         if (!rows.isEmpty()) {
@@ -175,6 +175,15 @@ public record PatchPage(
                             rows.get(0).look(), anchor(coverage), rows.get(0).text()));
         }
         return rows;
+    }
+
+    private static DiffRow deletedRow(HunkCoverage coverage, int number, List<String> file) {
+        for (ChangedLine line : coverage.lines()) {
+            if (line.number() == number && line.deleted()) {
+                return row("deleted " + style(line.status()), line.status().text(), number, "-", file);
+            }
+        }
+        return row("deleted", "", number, "-", file);
     }
 
     private static DiffRow addedRow(HunkCoverage coverage, int number, List<String> file) {

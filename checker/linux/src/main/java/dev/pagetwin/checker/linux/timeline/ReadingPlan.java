@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.linux.timeline;
 
 import dev.pagetwin.checker.linux.triage.Finding;
+import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Memory;
@@ -19,7 +20,7 @@ import java.util.Set;
  * @param pages ascending; they are read in every process
  * @param notes what is left out
  */
-record ReadingPlan(Finding finding, List<Pause> pauses, List<Integer> pages, List<String> notes) {
+record ReadingPlan(Finding finding, List<Pause> pauses, List<Integer> pages, boolean readsContent, List<String> notes) {
     private static final int MAX_PAUSES = 24;
 
     /** Two contpte blocks of 4K pages. */
@@ -51,7 +52,11 @@ record ReadingPlan(Finding finding, List<Pause> pauses, List<Integer> pages, Lis
             notes.add("The program is long, so no page was read before call "
                     + pauses.get(0).first() + ".");
         }
-        return new ReadingPlan(finding, pauses, pages, notes);
+        boolean readsContent = !finding.program().setup().has(Arg.UNCHECKED);
+        if (!readsContent) {
+            notes.add("Content was not read: with unchecked=yes, nothing tells whether it is the program's own.");
+        }
+        return new ReadingPlan(finding, pauses, pages, readsContent, notes);
     }
 
     /** The pages to read in the processes that exist at a pause. */

@@ -142,7 +142,7 @@ final class TimelineReader {
                 callNumbers.put(address, pause.last() + probes.size());
             }
         });
-        if (callNumbers.isEmpty()) {
+        if (callNumbers.isEmpty() || !plan.readsContent()) {
             return Map.of();
         }
         Program reading = inserted(probes, pause);

@@ -186,4 +186,14 @@ class StateTableTest {
                         "7,0...</mark>",
                         "<b>5</b>");
     }
+
+    @Test
+    void contentThatNoOracleJudgesIsNotRead() {
+        StateTable table = table("setup unchecked=yes; mmap; store", "");
+
+        assertThat(table.steps().get(2).get(0).base().words())
+                .containsValue("anon")
+                .doesNotContainKey(PageField.DATA);
+        assertThat(table.notes()).singleElement().asString().contains("unchecked=yes");
+    }
 }
