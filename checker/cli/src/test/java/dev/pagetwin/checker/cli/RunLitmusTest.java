@@ -144,8 +144,10 @@ class RunLitmusTest {
         Path test = write("warning new_bug on munmap va=123 len=45", "munmap va=123 len=45");
         CliRun result = linux.run(directory, "check", "--patch=series.mbox", "--out=new", "--fail-fast", "--run", test);
         assertThat(result.code()).as("%s", result).isEqualTo(ExitCode.FAIL);
-        assertThat(result.words())
-                .contains("Found by: " + test, "1 of 1 changed line ran", "the search, because of --fail-fast");
+        assertThat(result.words()).contains("Found by: " + test, "1 of 1 changed line ran");
+        assertThat(directory.resolve("new/pagetwin-report.txt"))
+                .content()
+                .contains("the search, because of --fail-fast");
     }
 
     @ParameterizedTest

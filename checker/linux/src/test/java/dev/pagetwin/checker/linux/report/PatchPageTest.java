@@ -39,8 +39,8 @@ class PatchPageTest {
                         .html())
                 .containsSubsequence(
                         "mm: be new</span> FAIL: one</h1>",
-                        "lost\n&lt;tags&gt;",
                         "href=\"bug.html\"",
+                        "lost\n&lt;tags&gt;",
                         "mm/a.c:2",
                         "1  a",
                         "2 -old",
