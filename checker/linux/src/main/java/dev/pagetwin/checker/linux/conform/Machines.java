@@ -51,9 +51,9 @@ record Machines(Map<Machine, Set<Sighting>> taken, OpChoices choices) {
     }
 
     private static Set<Sighting> common(Set<Sighting> first, Set<Sighting> second) {
-        Set<Sighting> both = new HashSet<>(first);
-        both.retainAll(second);
-        return both;
+        Set<Sighting> intersection = new HashSet<>(first);
+        intersection.retainAll(second);
+        return intersection;
     }
 
     /** Takes an operation. A state in which it is not enabled is dropped. */

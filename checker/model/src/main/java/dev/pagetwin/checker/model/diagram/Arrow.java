@@ -17,7 +17,7 @@ public record Arrow(DiagramState from, DiagramState to) implements Comparable<Ar
         return from.id() + "-" + to.id();
     }
 
-    /** Such as "present → swap entry". */
+    /** The text for readers, such as "present → swap entry". */
     public String label() {
         return from.label() + " → " + to.label();
     }

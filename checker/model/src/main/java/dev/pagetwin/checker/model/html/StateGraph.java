@@ -67,7 +67,7 @@ public record StateGraph(List<Node> nodes, List<Edge> edges) {
                     nodes.add(new Node("s" + step, lines, false));
                 }
                 if (before != null) {
-                    edges.add(new Edge(name(step - 1), name(step), label(step), true, false));
+                    edges.add(new Edge(name(step - 1), name(step), label(step), /* run= */ true, /* bad= */ false));
                 }
                 if (step < last) {
                     others(step);
@@ -98,7 +98,7 @@ public record StateGraph(List<Node> nodes, List<Edge> edges) {
                     ? List.of("implementation", "cannot be read")
                     : lines("implementation", machine(last), impl.machine());
             nodes.add(new Node("impl", lines, true));
-            edges.add(new Edge(name(last - 1), "impl", label(last), true, true));
+            edges.add(new Edge(name(last - 1), "impl", label(last), /* run= */ true, /* bad= */ true));
         }
 
         /** Adds the other successors of a state, each labelled with the first operation that reaches it. */
@@ -129,7 +129,7 @@ public record StateGraph(List<Node> nodes, List<Edge> edges) {
                 }
                 List<Op> ops = outcome.getValue();
                 String more = ops.size() == 1 ? "" : " and " + (ops.size() - 1) + " more";
-                edges.add(new Edge(name(step), name, OpText.of(ops.get(0)) + more, false, false));
+                edges.add(new Edge(name(step), name, OpText.of(ops.get(0)) + more, /* run= */ false, /* bad= */ false));
             }
             long hidden = outcomes.keySet().stream()
                             .filter(state -> !names.containsKey(state))
@@ -139,7 +139,7 @@ public record StateGraph(List<Node> nodes, List<Edge> edges) {
                 String name = "s" + step + "more";
                 String more = "and " + hidden + " more " + (hidden == 1 ? "state" : "states");
                 nodes.add(new Node(name, List.of(more), false));
-                edges.add(new Edge(name(step), name, "", false, false));
+                edges.add(new Edge(name(step), name, "", /* run= */ false, /* bad= */ false));
             }
         }
 
@@ -183,7 +183,12 @@ public record StateGraph(List<Node> nodes, List<Edge> edges) {
                     .append("];\n");
         }
         for (Edge edge : edges) {
-            String style = edge.bad() ? ", style=dashed, color=red" : edge.run() ? ", penwidth=2" : ", color=gray";
+            String style = ", color=gray";
+            if (edge.bad()) {
+                style = ", style=dashed, color=red";
+            } else if (edge.run()) {
+                style = ", penwidth=2";
+            }
             dot.append("  ").append(edge.from()).append(" -> ").append(edge.to());
             dot.append(" [label=").append(quoted(edge.label())).append(style).append("];\n");
         }

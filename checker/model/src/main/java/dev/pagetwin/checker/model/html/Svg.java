@@ -61,8 +61,9 @@ public final class Svg {
 
     /** Points, as {@code x, y}, with straight lines between them. */
     public Svg polyline(String style, List<double[]> points) {
-        String all = points.stream().map(p -> number(p[0]) + "," + number(p[1])).collect(Collectors.joining(" "));
-        return element("polyline", style, "", new String[] {"points", all});
+        String coordinates =
+                points.stream().map(p -> number(p[0]) + "," + number(p[1])).collect(Collectors.joining(" "));
+        return element("polyline", style, "", new String[] {"points", coordinates});
     }
 
     private static String point(double x, double y) {
