@@ -315,6 +315,7 @@ class CommandsTest {
                 "shrink",
                 "show",
                 "list",
+                "spec",
                 "setup",
                 "completion",
             })
@@ -355,6 +356,7 @@ class CommandsTest {
                         "show",
                         "review",
                         "list",
+                        "spec",
                         "setup",
                         "completion",
                         "help");
