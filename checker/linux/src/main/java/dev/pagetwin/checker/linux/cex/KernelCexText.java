@@ -91,7 +91,7 @@ public final class KernelCexText {
         return kernel(cex) + ": " + cex.finding().failure().title();
     }
 
-    /** Such as {@code Linux 6.12.1, 4K pages}. */
+    /** Names the kernel, such as {@code Linux 6.12.1, 4K pages}. */
     public static String kernel(KernelCex cex) {
         return "Linux " + cex.kernel() + ", " + cex.pageSize() / 1024 + "K pages";
     }

@@ -142,7 +142,7 @@ public record StateTable(SortedMap<Integer, List<PageRow>> steps, boolean hasBas
         return List.of();
     }
 
-    /** Such as {@code PTE writable; folio without dirty}. */
+    /** Describes the differing fields of a page, such as {@code PTE writable; folio without dirty}. */
     private static String describe(PageReading page, PageReading other, List<PageField> fields) {
         StringJoiner text = new StringJoiner("; ");
         for (PageField.Group group : PageField.Group.values()) {
