@@ -46,8 +46,10 @@ public final class Translator {
     }
 
     static Script script(Counterexample cex, Capabilities kernel) throws Untranslatable {
-        Bounds bounds = cex.bounds();
-        List<Op> ops = cex.steps().stream().map(Counterexample.Step::op).toList();
+        return script(cex.bounds(), cex.ops(), kernel);
+    }
+
+    static Script script(Bounds bounds, List<Op> ops, Capabilities kernel) throws Untranslatable {
         List<Action> actions = Action.group(bounds, ops);
         int scale = 1 << Math.max(0, scaleOrder(bounds, ops, kernel));
         Script script = new Script(setup(bounds, scale, kernel), scale);

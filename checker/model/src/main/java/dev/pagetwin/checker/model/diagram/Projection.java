@@ -15,6 +15,7 @@ import dev.pagetwin.spec.state.Va;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** A machine as the diagrams see it: the {@link DiagramState} of each PTE, page, swap slot and block. */
@@ -35,7 +36,7 @@ public final class Projection {
         }
         for (Pfn frame : m.bounds().pfns()) {
             projection.states.add(page(m, frame));
-            if (frame.equals(m.blockAround(frame))) {
+            if (Objects.equals(frame, m.blockAround(frame))) {
                 projection.states.add(tagStorage(m, frame));
             }
         }
