@@ -11,10 +11,8 @@ import dev.pagetwin.spec.preset.Presets;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BinaryOperator;
 import java.util.stream.Collectors;
@@ -34,17 +32,14 @@ public final class ArrowTraces {
     static final Comparator<ArrowTrace> PREFERRED = Comparator.comparing(ArrowTrace::adi)
             .thenComparingInt(trace -> trace.steps().size());
 
-    private static final Preset LARGE_IN_SWAP_CACHE = largeInSwapCache();
-
     private final Map<Arrow, Map<OpKind, ArrowTrace>> traces = new TreeMap<>();
 
     private ArrowTraces() {}
 
-    /** Searches the first {@code states} states of each model-checked preset, and of one more. */
+    /** Searches the first {@code states} states of each model-checked preset. */
     public static ArrowTraces search(int states, Progress progress) {
         ArrowTraces found = new ArrowTraces();
-        List<Preset> presets = new ArrayList<>(Presets.exhaustible());
-        presets.add(LARGE_IN_SWAP_CACHE);
+        List<Preset> presets = Presets.exhaustible();
         for (int i = 0; i < presets.size(); i++) {
             progress.at("preset " + (i + 1) + " of " + presets.size(), 0, 0);
             ArrowSearch.run(presets.get(i), states).forEach(found::add);
@@ -60,7 +55,6 @@ public final class ArrowTraces {
     public static ArrowTraces recorded() {
         ArrowTraces recorded = new ArrowTraces();
         Map<String, Preset> presets = new HashMap<>();
-        presets.put(LARGE_IN_SWAP_CACHE.name(), LARGE_IN_SWAP_CACHE);
         Map<String, Map<String, Op>> alphabets = new HashMap<>();
         for (String line :
                 Resource.text(ArrowTraces.class, FILE).lines().skip(1).toList()) {
@@ -83,37 +77,6 @@ public final class ArrowTraces {
 
     private static Map<String, Op> operationsByText(Preset preset) {
         return preset.alphabet().stream().flatMap(List::stream).collect(Collectors.toMap(OpText::of, op -> op));
-    }
-
-    /** Linux reuses and lazily frees large folios that are in the swap cache. The search of no other preset gets there. */
-    private static Preset largeInSwapCache() {
-        Preset base = Presets.get("swap+contpte+fork");
-        Set<String> frozen = new HashSet<>(base.frozen());
-        Ops.KINDS.forEach(kind -> frozen.add(kind.name()));
-        frozen.removeAll(Set.of(
-                "mmap",
-                "large.fault",
-                "reclaim.add-to-swap",
-                "reclaim.unmap",
-                "reclaim.writeback",
-                "reclaim.putback",
-                "fork",
-                "fork.copy-pte",
-                "exit",
-                "zap",
-                "swap-in.lookup",
-                "large-swap-in.map",
-                "large-reuse",
-                "batch.free"));
-        // The child is only there to take away exclusivity.
-        frozen.addAll(Set.of(
-                "exit mm=a",
-                "mmap mm=b",
-                "large.fault mm=b",
-                "reclaim.unmap mm=b",
-                "swap-in.lookup mm=b",
-                "batch.free mm=b"));
-        return new Preset("large-in-swap-cache", base.theme(), base.bounds(), Preset.MORE, frozen);
     }
 
     private void add(ArrowTrace trace) {
