@@ -46,7 +46,8 @@ final class SparkCluster implements SearchCluster {
             throws ClusterException {
         this.spark = spark;
         Duration checkpointInterval = terms.checkpointInterval();
-        this.safety = new SparkSearch.Safety(directory != null, checkpointInterval == null ? Duration.ZERO : checkpointInterval);
+        this.safety = new SparkSearch.Safety(
+                directory != null, checkpointInterval == null ? Duration.ZERO : checkpointInterval);
         this.directory = directory;
         // With one shard per thread, threads would idle at the end of each level.
         int enough = local ? Math.min(2 * spark.defaultParallelism(), PARTITIONS) : PARTITIONS;

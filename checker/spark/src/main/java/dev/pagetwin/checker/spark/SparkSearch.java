@@ -73,8 +73,8 @@ final class SparkSearch {
                 .persist(StorageLevel.MEMORY_AND_DISK());
         JavaRDD<byte[][]> origins = next.map(Slice::links).persist(StorageLevel.MEMORY_AND_DISK());
         long startNanos = System.nanoTime();
-        boolean saves =
-                safety.reliable() && startNanos - lastSave >= Math.max(safety.checkpointInterval().toNanos(), ONE_PART_IN * saveNanos);
+        boolean saves = safety.reliable()
+                && startNanos - lastSave >= Math.max(safety.checkpointInterval().toNanos(), ONE_PART_IN * saveNanos);
         if (safety.reliable()) {
             origins.checkpoint();
         } else {

@@ -45,8 +45,14 @@ class CountsOnSparkTest extends CountsLargeTest {
 
     private static PairModelSource recipe(Question question, @Nullable String bugId) {
         Design design = question.design();
-        DesignName name ;
-if (design == null) { name = null; } else if (bugId == null) { name = new DesignName(null, design.name(), List.of()); } else { name = new DesignName(bugId, "", List.of()); }
+        DesignName name;
+        if (design == null) {
+            name = null;
+        } else if (bugId == null) {
+            name = new DesignName(null, design.name(), List.of());
+        } else {
+            name = new DesignName(bugId, "", List.of());
+        }
         return new PairModelSource(
                 question.preset().name(),
                 name,

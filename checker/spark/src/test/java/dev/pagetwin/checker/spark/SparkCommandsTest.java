@@ -110,8 +110,9 @@ class SparkCommandsTest {
                 "--cache=" + temp,
                 "--out=" + temp,
                 "--counterexamples=" + caught);
-        CliRun local = CliRun.of(Stream.concat(check.stream(), Stream.of("--threads=2", "--resume=" + temp.resolve("local")))
-                .toArray());
+        CliRun local =
+                CliRun.of(Stream.concat(check.stream(), Stream.of("--threads=2", "--resume=" + temp.resolve("local")))
+                        .toArray());
         assertThat(local.out()).contains("FAIL: WARNING in made_up");
         assertThat(CliRun.of(
                         Stream.concat(check.stream(), Stream.of("--engine=spark", "--resume=" + temp.resolve("saved")))

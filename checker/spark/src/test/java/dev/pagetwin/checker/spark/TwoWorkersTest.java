@@ -48,8 +48,8 @@ class TwoWorkersTest {
     }
 
     private static SearchCluster connect(Duration checkpointInterval) throws IOException {
-        ClusterOptions terms =
-                new ClusterOptions(standalone.master(), SHARDS, saved().toUri().toString(), checkpointInterval, Standalone.conf());
+        ClusterOptions terms = new ClusterOptions(
+                standalone.master(), SHARDS, saved().toUri().toString(), checkpointInterval, Standalone.conf());
         return new SparkEngine().connect(terms);
     }
 

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.model.diagram;
 
-import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * An arrow that Linux took. Its pages may show the arrow without showing which operation took it.
  *
