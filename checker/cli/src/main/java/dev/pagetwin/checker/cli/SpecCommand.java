@@ -40,7 +40,7 @@ final class SpecCommand extends Command {
             description = "Like --update, but first search for the arrows again. Takes a minute or more.")
     private boolean search;
 
-    /** @throws BadInput if the directory is missing or cannot be written, or an update has no checkout */
+    /** @throws BadInput if the directory is missing, cannot be written or holds another site, or an update has no checkout */
     @Override
     public Integer call() {
         Path site = directory;
@@ -58,12 +58,16 @@ final class SpecCommand extends Command {
 
     private void writeSite(Path site) {
         Output.checkWritable(site);
+        Path index = site.resolve(SpecSite.INDEX);
+        if (Files.isRegularFile(index) && !SpecSite.isIndex(read(index))) {
+            throw new BadInput(index + ": found another page, expected none, or one that pagetwin spec has written");
+        }
         try (ProgressReporter progress = progressReporter("spec")) {
             Map<String, String> files = SpecSite.files(progress);
             files.keySet().forEach(name -> Output.checkFile("spec", site.resolve(name)));
             files.forEach((name, text) -> Output.write(site.resolve(name), text));
         }
-        reportWritten(site.resolve(SpecSite.INDEX));
+        reportWritten(index);
     }
 
     private void updateCheckout(Path checkout) {
@@ -75,7 +79,7 @@ final class SpecCommand extends Command {
         SpecMarkdown markdown = new SpecMarkdown(traces);
         for (String name : SpecMarkdown.PAGES) {
             Path page = checkout.resolve(name);
-            Output.write(page, markdown.updated(new String(Directories.bytes(page), StandardCharsets.UTF_8)));
+            Output.write(page, markdown.updated(read(page)));
             reportWritten(page);
         }
     }
@@ -88,6 +92,10 @@ final class SpecCommand extends Command {
         Output.write(file, traces.text());
         reportWritten(file);
         return traces;
+    }
+
+    private static String read(Path page) {
+        return new String(Directories.bytes(page), StandardCharsets.UTF_8);
     }
 
     private void reportWritten(Path file) {

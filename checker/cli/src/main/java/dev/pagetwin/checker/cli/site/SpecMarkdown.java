@@ -20,7 +20,8 @@ public final class SpecMarkdown {
     /** The pages with such parts, relative to the checkout. */
     public static final List<String> PAGES = List.of("README.md", "spec/README.md");
 
-    private static final Pattern BLOCK = Pattern.compile("(?s)<!-- generated: (\\S+) -->\\n.*?<!-- end -->");
+    private static final Pattern BLOCK =
+            Pattern.compile("(?s)<!-- generated: (\\S+) -->\\n.*?(<!-- end -->|<!-- generated:|\\z)");
 
     private static final Set<String> MAIN_PROPERTIES =
             Set.of("ProgramReadsItsTags", "NoLostTags", "NoLeakedTagStorage", "ContpteBlockIsWhole");
@@ -34,11 +35,14 @@ public final class SpecMarkdown {
     /**
      * Returns the page's text with every generated part current.
      *
-     * @throws BadInput if a part has an unknown name
+     * @throws BadInput if a part has an unknown name or no end
      */
     public String updated(String page) {
         return BLOCK.matcher(page).replaceAll(block -> {
             String name = String.valueOf(block.group(1));
+            if (!block.group().endsWith("<!-- end -->")) {
+                throw new BadInput("found 'generated: " + name + "' without an end, expected <!-- end -->");
+            }
             return Matcher.quoteReplacement("<!-- generated: " + name + " -->\n" + part(name) + "\n<!-- end -->");
         });
     }

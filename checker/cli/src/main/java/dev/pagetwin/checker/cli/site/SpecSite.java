@@ -38,6 +38,8 @@ public final class SpecSite {
     /** The first page. All others lie one directory below it. */
     public static final String INDEX = "index.html";
 
+    private static final String TITLE = "The pagetwin specification";
+
     private final Flowcharts charts = new Flowcharts(ArrowTraces.recorded(), SeenOnLinux.recorded());
     private final Map<String, String> files = new TreeMap<>();
     private final Map<OpKind, RuleView> rules = new HashMap<>();
@@ -72,6 +74,11 @@ public final class SpecSite {
         return site.files;
     }
 
+    /** Whether a text is the {@link #INDEX} of this site, in any version. */
+    public static boolean isIndex(String html) {
+        return html.contains("<title>" + TITLE + "</title>");
+    }
+
     private static String mermaidScript() {
         String properties = Resource.text(SpecSite.class, "/META-INF/maven/org.webjars.npm/mermaid/pom.properties");
         String version = properties.replaceFirst("(?s).*version=(\\S+).*", "$1");
@@ -97,7 +104,7 @@ public final class SpecSite {
         model.put("sizes", sizes.bySubject());
         model.put("presets", sizes.byPreset());
         addProperties(model);
-        addPage(INDEX, "index", "The pagetwin specification", model);
+        addPage(INDEX, "index", TITLE, model);
     }
 
     private void addProperties(Map<String, Object> index) {

@@ -1,7 +1,10 @@
 package dev.pagetwin.checker.cli.site;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.pagetwin.checker.cli.CliRun;
+import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.model.diagram.ArrowTraces;
 import dev.pagetwin.spec.op.OpKind;
@@ -18,6 +21,7 @@ import org.jsoup.Jsoup;
 import org.jsoup.nodes.Element;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** The generated parts of the READMEs, and the site as far as it needs no browser. */
 class SpecPagesTest {
@@ -79,7 +83,27 @@ class SpecPagesTest {
             }
         });
         assertThat(linked).isEqualTo(files.keySet());
+        assertThat(SpecSite.isIndex(files.get(SpecSite.INDEX))).isTrue();
+        assertThat(files.get("arrows/cont_folded-cont_unfolded.html"))
+                .contains("Not compared with Linux")
+                .doesNotContainIgnoringCase("not seen");
         assertThat(Jsoup.parse(files.get("source/Fork.html")).selectFirst("pre").wholeText())
                 .isEqualTo(RuleSource.text("Fork"));
+    }
+
+    @Test
+    void aPartWithoutAnEndDoesNotSwallowTheTextAfterIt() {
+        String page = "<!-- generated: pte -->\nprose\n<!-- generated: page -->\n<!-- end -->";
+        assertThatThrownBy(() -> new SpecMarkdown(ArrowTraces.recorded()).updated(page))
+                .hasMessageContaining("'generated: pte' without an end");
+    }
+
+    @Test
+    void anotherSiteIsNotOverwritten(@TempDir Path directory) throws IOException {
+        Path index = Files.writeString(directory.resolve(SpecSite.INDEX), "<title>Mine</title>");
+        CliRun result = CliRun.of("spec", directory);
+        assertThat(result.code()).isEqualTo(ExitCode.BAD_INPUT);
+        assertThat(result.err()).hasLineCount(1).contains("found another page");
+        assertThat(index).hasContent("<title>Mine</title>");
     }
 }

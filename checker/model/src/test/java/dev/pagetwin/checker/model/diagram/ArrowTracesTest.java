@@ -46,6 +46,8 @@ class ArrowTracesTest {
             assertThat(linux.programs().keySet())
                     .isNotEmpty()
                     .filteredOn(seen -> !drawn.contains(seen))
+                    .as(
+                            "Linux took these arrows, and the model no longer does; check it with pagetwin conform --record")
                     .isEmpty();
         }
     }
