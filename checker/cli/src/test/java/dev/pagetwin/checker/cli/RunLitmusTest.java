@@ -7,6 +7,7 @@ import dev.pagetwin.checker.common.result.Output;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.stream.Stream;
+import org.jsoup.Jsoup;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -155,5 +156,31 @@ class RunLitmusTest {
     void theLinesOfACallThatNeverReturnsHaveRun(String effect) {
         assertThat(run(ExitCode.FAIL, effect + " new_bug on munmap len=5", "munmap len=5"))
                 .contains("the calls ran mm/munmap.c:", "1 of 1 changed line ran");
+    }
+
+    @Test
+    void aBrokenClaimShowsThePagesOfACaseThatBreaksIt() throws IOException {
+        Path html = directory.resolve("html");
+        run(
+                ExitCode.FAIL,
+                "small-folios on munmap len=2",
+                "for n in 1,2; munmap len=$n; mmap; observe; forbid 3:valid",
+                "--html=" + html);
+        String page = Jsoup.parse(html.resolve("index.html").toFile())
+                .select("main > p > a:contains(The pages)")
+                .attr("href");
+        assertThat(Jsoup.parse(html.resolve(page).toFile()).text())
+                .contains("va=0 len=2", "at call 3: forbid 3:valid", "first difference")
+                .doesNotContain("pagetwin replay");
+    }
+
+    @Test
+    void aBrokenClaimNextToABugOfTheBaseShowsNoCallsOrPages() {
+        Path html = directory.resolve("html");
+        String test = "for n in 6,7; munmap; mmap len=7; observe; mlock len=$n; forbid 3:valid";
+        assertThat(run(ExitCode.FAIL, "small-folios on munmap", test, "--html=" + html))
+                .contains("does not hold")
+                .doesNotContain("mlock mm=A", "First difference", "n=6");
+        assertThat(html.toFile().list()).containsExactly("index.html");
     }
 }

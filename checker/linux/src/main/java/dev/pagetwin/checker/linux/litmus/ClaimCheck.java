@@ -3,13 +3,23 @@ package dev.pagetwin.checker.linux.litmus;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.linux.observe.Answer;
+import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.triage.Finding;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.function.BiFunction;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Judges one claim of a litmus test. A case that breaks the claim on the base too is not blamed on the patch. */
-record ClaimCheck(Litmus test, Claim claim) {
+/**
+ * Judges one claim of a litmus test. A case that breaks the claim on the base too is not blamed on the patch.
+ *
+ * @param namesCases whether a message says for which values the claim does not hold
+ * @param explain adds to a FAIL what a run that breaks the claim shows
+ */
+record ClaimCheck(
+        Litmus test, Claim claim, boolean namesCases, BiFunction<TestResult, BreakingRun, TestResult> explain) {
     /** Returns null if the claim holds. */
     @Nullable
     TestResult judge(Sweep tested, @Nullable Sweep base) {
@@ -18,7 +28,7 @@ record ClaimCheck(Litmus test, Claim claim) {
         }
         List<Litmus.Case> broken = breakingCases(tested);
         if (!broken.isEmpty()) {
-            return base == null ? doesNotHold(Verdict.FAIL, broken, "") : blame(broken, base);
+            return base == null ? fails(broken, tested, "") : blame(broken, tested, base);
         }
         for (Fact fact : claim.facts()) {
             if (coveredCases().stream()
@@ -33,14 +43,37 @@ record ClaimCheck(Litmus test, Claim claim) {
         return null;
     }
 
-    private TestResult blame(List<Litmus.Case> broken, Sweep base) {
+    private TestResult blame(List<Litmus.Case> broken, Sweep tested, Sweep base) {
         List<Litmus.Case> onlyWithPatch = new ArrayList<>(broken);
         onlyWithPatch.removeAll(Set.copyOf(breakingCases(base)));
         if (onlyWithPatch.isEmpty()) {
             return doesNotHold(Verdict.INCONCLUSIVE, broken, "; nor does it on the base");
         }
         boolean holdsOnBase = onlyWithPatch.stream().allMatch(testCase -> isShownToHold(testCase, base));
-        return doesNotHold(Verdict.FAIL, onlyWithPatch, holdsOnBase ? "; it does on the base" : "");
+        return fails(onlyWithPatch, tested, holdsOnBase ? "; it does on the base" : "");
+    }
+
+    /** The result for cases that count against the tested kernel, explained by the first run that breaks the claim. */
+    private TestResult fails(List<Litmus.Case> cases, Sweep tested, String aboutBase) {
+        TestResult result = doesNotHold(Verdict.FAIL, cases, aboutBase);
+        Litmus.Case first = cases.get(0);
+        for (Map.Entry<Answer, CaseRuns.Tally> runs :
+                tested.runsOf(first).tallies().entrySet()) {
+            if (result.verdict() == Verdict.FAIL && !claim.holds(first, List.of(runs.getKey()))) {
+                return explain.apply(result, breakingRun(runs.getValue(), result.message()));
+            }
+        }
+        return result;
+    }
+
+    /** A run fails at the last call that the claim names. A sweep may have moved that call. */
+    private BreakingRun breakingRun(CaseRuns.Tally run, String message) {
+        int call = claim.facts().stream()
+                .mapToInt(fact -> run.variant().numbers().get(fact.call()))
+                .max()
+                .orElse(0);
+        Finding finding = new Finding(run.program(), Failure.of(Failure.Kind.WRONG_RESULT, call, message));
+        return new BreakingRun(finding, Math.max(0, run.variant().preempted()));
     }
 
     /** Stricter than not breaking the claim, which is also true of a case that is not judged. */
@@ -51,7 +84,7 @@ record ClaimCheck(Litmus test, Claim claim) {
 
     /** The result of a broken claim. A broken assumption is never a FAIL. */
     private TestResult doesNotHold(Verdict verdict, List<Litmus.Case> cases, String aboutBase) {
-        String values = test.describe(cases);
+        String values = namesCases ? test.describe(cases) : "";
         String message = "does not hold" + (values.isEmpty() ? "" : " for " + values) + aboutBase;
         return result(claim.kind() == Claim.Kind.ASSUME ? Verdict.INCONCLUSIVE : verdict, message)
                 .withSignature(claim.text() + " in " + test.fileName())

@@ -142,9 +142,23 @@ public record OutcomeTable(
 
     /** A result for each claim that does not hold, or cannot be judged. */
     public List<TestResult> brokenClaims() {
+        return brokenClaims((result, run) -> result);
+    }
+
+    /** As {@link #brokenClaims()}. Each FAIL passes through {@code explain}, with a run that breaks its claim. */
+    public List<TestResult> brokenClaims(BiFunction<TestResult, BreakingRun, TestResult> explain) {
+        return judgeClaims(/* namesCases= */ true, explain);
+    }
+
+    /** As {@link #brokenClaims()}, for a test with a possible security bug. Naming the other cases would give its case away. */
+    public List<TestResult> brokenClaimsWithoutCases() {
+        return judgeClaims(/* namesCases= */ false, (result, run) -> result);
+    }
+
+    private List<TestResult> judgeClaims(boolean namesCases, BiFunction<TestResult, BreakingRun, TestResult> explain) {
         List<TestResult> results = new ArrayList<>();
         for (Claim claim : test.claims()) {
-            TestResult result = new ClaimCheck(test, claim).judge(tested, base);
+            TestResult result = new ClaimCheck(test, claim, namesCases, explain).judge(tested, base);
             if (result != null) {
                 results.add(result);
             }

@@ -63,6 +63,24 @@ public final class KernelCexPage {
      * @throws IllegalArgumentException if the specification does not define a call of the program
      */
     public static String html(KernelCex cex, String patch, StateTable table) {
+        return render(model(cex, patch, table), cex.replay());
+    }
+
+    /**
+     * Renders the page of a run that breaks a claim of a litmus test. Such a run has no file to replay.
+     *
+     * @throws IllegalArgumentException if the specification does not define a call of the program
+     */
+    public static String ofClaim(KernelCex run, String patch, StateTable table) {
+        return render(model(run, patch, table), "");
+    }
+
+    private static String render(Map<String, Object> model, String replay) {
+        model.put("replay", replay);
+        return Templates.page(KernelCexPage.class, "kernel-cex", model, "");
+    }
+
+    private static Map<String, Object> model(KernelCex cex, String patch, StateTable table) {
         Program program = cex.finding().program();
         Failure failure = cex.finding().failure();
         Violation.Mismatch value = failure.mismatch();
@@ -89,8 +107,8 @@ public final class KernelCexPage {
         List<LegendEntry> legend = new ArrayList<>();
         KernelCexText.legend(program).forEach((term, meaning) -> legend.add(new LegendEntry(term, meaning)));
         model.put("legend", legend);
-        model.put("replay", cex.replay());
-        return Templates.page(KernelCexPage.class, "kernel-cex", model, "");
+
+        return model;
     }
 
     private static void putTable(Map<String, Object> model, StateTable table, Program program) {

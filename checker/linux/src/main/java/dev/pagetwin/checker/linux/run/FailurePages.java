@@ -5,6 +5,7 @@ import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.linux.cex.KernelCex;
 import dev.pagetwin.checker.linux.conform.StockLayout;
+import dev.pagetwin.checker.linux.litmus.BreakingRun;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.report.KernelCexPage;
 import dev.pagetwin.checker.linux.timeline.ShownKernel;
@@ -28,12 +29,33 @@ record FailurePages(KernelRun run) {
         }
         Path file = Objects.requireNonNullElse(test.counterexample(), Path.of(test.name()));
         TestResult withPage = withPage(test, finding, run.failures().cex(finding, file));
-        List<String> difference =
-                run.base() == null ? List.of() : table(finding).firstDifferenceLines();
-        if (difference.isEmpty()) {
-            return withPage;
+        return run.base() == null ? withPage : withDifference(withPage, finding, table(finding));
+    }
+
+    /** Explains a claim of a litmus test by a run that breaks it. No run of the test may be withheld. */
+    TestResult explainClaim(TestResult claim, BreakingRun breaking) {
+        if (run.base() == null && !run.context().html()) {
+            return claim;
         }
-        return withPage.withDetail(test.detail().stripTrailing() + "\n" + String.join("\n", difference));
+        Finding finding = breaking.finding();
+        StateTable table = read(finding, breaking.savedAfter());
+        TestResult explained = withDifference(claim, finding, table);
+        if (!run.context().html()) {
+            return explained;
+        }
+        KernelCex cex = new KernelCex(run.features().release(), run.features().pageSize(), "", finding);
+        String page = KernelCexPage.ofClaim(cex, run.summary().patch(), table);
+        return explained.withHtml(() -> page);
+    }
+
+    private static TestResult withDifference(TestResult test, Finding finding, StateTable table) {
+        List<String> difference = table.firstDifferenceLines();
+        if (difference.isEmpty()) {
+            return test;
+        }
+        // The difference names a call by its number, so the calls must stand above it.
+        String calls = test.detail().isEmpty() ? String.join("\n", KernelCex.listing(finding)) : test.detail();
+        return test.withDetail(calls.stripTrailing() + "\n" + String.join("\n", difference));
     }
 
     /** Gives a result its HTML report, if the user wants one. The counterexample may have more details than the finding. */
@@ -47,10 +69,10 @@ record FailurePages(KernelRun run) {
     }
 
     private StateTable table(Finding finding) {
-        return run.tables().computeIfAbsent(finding, this::read);
+        return run.tables().computeIfAbsent(finding, unused -> read(finding, /* savedAfter= */ 0));
     }
 
-    private StateTable read(Finding finding) {
+    private StateTable read(Finding finding, int savedAfter) {
         run.context().progress().at("reading the pages after each call", 0, 0);
         VmConfig vm = run.target().vm();
         VmConfig baseVm = run.target().base();
@@ -60,25 +82,27 @@ record FailurePages(KernelRun run) {
             return StateTable.unread("No page was read, since the run was interrupted.");
         }
         if (base != null && baseVm != null) {
-            return StateTable.read(finding, ShownKernel.of(run.runner(), vm), ShownKernel.of(base, baseVm), stop);
+            return StateTable.read(
+                    finding, savedAfter, ShownKernel.of(run.runner(), vm), ShownKernel.of(base, baseVm), stop);
         }
         return vm.layout().equals(Layout.NONE) && vm.monitored()
-                ? readStockKernel(finding, vm, stop)
-                : StateTable.read(finding, ShownKernel.of(run.runner(), vm), null, stop);
+                ? readStockKernel(finding, savedAfter, vm, stop)
+                : StateTable.read(finding, savedAfter, ShownKernel.of(run.runner(), vm), null, stop);
     }
 
     /** The plugin gets a layout only at boot, and that of a stock kernel comes from the running kernel. So this needs another guest. */
-    private StateTable readStockKernel(Finding finding, VmConfig vm, Stop stop) {
+    private StateTable readStockKernel(Finding finding, int savedAfter, VmConfig vm, Stop stop) {
         Runner plain = run.runner();
         VmConfig readable;
         try {
             readable = vm.withLayout(plain.image().remembered(Layout.class, () -> StockLayout.read(plain)));
         } catch (Unsupported | GuestException | Runner.Crash e) {
             plain.close();
-            return StateTable.read(finding, new ShownKernel(plain, String.valueOf(e.getMessage())), null, stop);
+            return StateTable.read(
+                    finding, savedAfter, new ShownKernel(plain, String.valueOf(e.getMessage())), null, stop);
         }
         try (Runner runner = new Runner(readable)) {
-            return StateTable.read(finding, ShownKernel.of(runner, readable), null, stop);
+            return StateTable.read(finding, savedAfter, ShownKernel.of(runner, readable), null, stop);
         }
     }
 }

@@ -23,6 +23,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -41,7 +42,9 @@ record LitmusReport(
         summary.counted(table.tested().results().statistics());
         addCaveats();
         Bug bug = triage.newBug();
-        List<TestResult> claims = table.brokenClaims();
+        List<TestResult> claims = triage.withholdsAny()
+                ? table.brokenClaimsWithoutCases()
+                : table.brokenClaims(new FailurePages(run)::explainClaim);
         TestResult verdict = bug == null ? verdictByClaims(claims) : verdictByBug(bug);
         summary.show(verdict.withDetail(String.join("\n", detail(bug, skipped))));
         for (TestResult claim : claims) {
@@ -70,7 +73,10 @@ record LitmusReport(
                 + Phrases.count(test().cases().size(), "case");
         for (TestResult claim : brokenClaims) {
             if (claim.isNewFailure()) {
-                return result(Verdict.FAIL, counts + "; a claim does not hold").withSignature(claim.signature());
+                TestResult failed =
+                        result(Verdict.FAIL, counts + "; a claim does not hold").withSignature(claim.signature());
+                Supplier<String> pages = claim.html();
+                return pages == null ? failed : failed.withHtml(pages);
             }
         }
         if (triage.endedEarly()) {

@@ -3,7 +3,6 @@ package dev.pagetwin.checker.linux.timeline;
 import dev.pagetwin.checker.linux.triage.Finding;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Memory;
 import dev.pagetwin.spec.syscall.Range;
 import dev.pagetwin.spec.syscall.Step;
@@ -18,9 +17,16 @@ import java.util.Set;
  * Which pages of a failing program are read, and when. The limits keep a long program or a THP from delaying the report.
  *
  * @param pages ascending; they are read in every process
+ * @param partial whether a mapped page or an early call is left out
  * @param notes what is left out
  */
-record ReadingPlan(Finding finding, List<Pause> pauses, List<Integer> pages, boolean readsContent, List<String> notes) {
+record ReadingPlan(
+        Finding finding,
+        List<Pause> pauses,
+        List<Integer> pages,
+        boolean partial,
+        boolean readsContent,
+        List<String> notes) {
     private static final int MAX_PAUSES = 24;
 
     /** Two contpte blocks of 4K pages. */
@@ -37,6 +43,7 @@ record ReadingPlan(Finding finding, List<Pause> pauses, List<Integer> pages, boo
         List<Pause> pauses = pausesUntilFailure(finding);
         List<String> notes = new ArrayList<>();
         List<Integer> pages = mappedPages(pauses);
+        boolean partial = pages.size() > MAX_PAGES || pauses.size() > MAX_PAUSES;
         if (pages.size() > MAX_PAGES) {
             int mapped = pages.size();
             pages = namedPages(finding).stream()
@@ -44,7 +51,7 @@ record ReadingPlan(Finding finding, List<Pause> pauses, List<Integer> pages, boo
                     .limit(MAX_PAGES)
                     .sorted()
                     .toList();
-            notes.add("Of " + mapped + " pages, only those around the ends of the calls' ranges were read: va="
+            notes.add("Of " + mapped + " pages, only those at the failure and around the ends of ranges were read: va="
                     + PageAddress.ranges(pages) + ".");
         }
         if (pauses.size() > MAX_PAUSES) {
@@ -56,7 +63,7 @@ record ReadingPlan(Finding finding, List<Pause> pauses, List<Integer> pages, boo
         if (!readsContent) {
             notes.add("Content was not read: with unchecked=yes, nothing tells whether it is the program's own.");
         }
-        return new ReadingPlan(finding, pauses, pages, readsContent, notes);
+        return new ReadingPlan(finding, pauses, pages, partial, readsContent, notes);
     }
 
     /** The pages to read in the processes that exist at a pause. */
@@ -114,16 +121,36 @@ record ReadingPlan(Finding finding, List<Pause> pauses, List<Integer> pages, boo
         Set<Integer> pages = new LinkedHashSet<>();
         Violation.Mismatch wrong = finding.failure().mismatch();
         if (wrong != null && finding.failure().call() > 0) {
-            pages.add(calls.get(finding.failure().call() - 1).va() + wrong.page());
+            int failing = finding.failure().call() - 1;
+            pages.addAll(addressesOverTime(calls.get(failing).va() + wrong.page(), calls.subList(0, failing)));
         }
         for (int i = calls.size() - 1; i >= 0; i--) {
             Call call = calls.get(i);
             pages.addAll(aroundEnds(call.range()));
-            if (call.type() == CallType.MREMAP) {
+            if (moves(call)) {
                 pages.addAll(aroundEnds(call.destination()));
             }
         }
         return pages;
+    }
+
+    /** The address of a page, and those from which the earlier calls may have moved it. It can have been damaged at any. */
+    private static Set<Integer> addressesOverTime(int va, List<Call> earlier) {
+        Set<Integer> addresses = new LinkedHashSet<>(List.of(va));
+        for (int i = earlier.size() - 1; i >= 0; i--) {
+            Call call = earlier.get(i);
+            for (int address : List.copyOf(addresses)) {
+                int offset = address - call.destination().va();
+                if (moves(call) && offset >= 0 && offset < call.len()) {
+                    addresses.add(call.va() + offset);
+                }
+            }
+        }
+        return addresses;
+    }
+
+    private static boolean moves(Call call) {
+        return call.type().takes(Arg.TO);
     }
 
     private static List<Integer> aroundEnds(Range range) {

@@ -24,9 +24,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param steps by the number of a step's last call; a step that was not read is missing. A step has rows for the pages
  *     that it has changed. The last one has rows for all pages in use.
+ * @param partial whether the program has more pages or calls than are read
  * @param notes sentences on what was not read, and why
  */
-public record StateTable(SortedMap<Integer, List<PageRow>> steps, boolean hasBase, List<String> notes) {
+public record StateTable(
+        SortedMap<Integer, List<PageRow>> steps, boolean hasBase, boolean partial, List<String> notes) {
     private static final int WIDTH = 78;
 
     /**
@@ -45,16 +47,21 @@ public record StateTable(SortedMap<Integer, List<PageRow>> steps, boolean hasBas
 
     /** A table without pages. The sentence says why. */
     public static StateTable unread(String why) {
-        return new StateTable(new TreeMap<>(), false, List.of(why));
+        return new StateTable(new TreeMap<>(), /* hasBase= */ false, /* partial= */ true, List.of(why));
     }
 
-    /** Runs a failing program again on a kernel, and on its base if it has one. Whatever goes wrong in a guest becomes a note. */
-    public static StateTable read(Finding finding, ShownKernel tested, @Nullable ShownKernel base, Stop stop) {
+    /**
+     * Runs a failing program again on a kernel, and on its base if it has one. Whatever goes wrong in a guest becomes a note.
+     *
+     * @param savedAfter the number of calls before the snapshot from which the failing run has started; 0 if it ran whole
+     */
+    public static StateTable read(
+            Finding finding, int savedAfter, ShownKernel tested, @Nullable ShownKernel base, Stop stop) {
         ReadingPlan plan = ReadingPlan.of(finding);
         Failure failure = finding.failure();
         int stallingCall = failure.kind() == Failure.Kind.STALL ? failure.call() : 0;
-        Timeline ofTested = new TimelineReader(plan, tested).read(stallingCall, stop);
-        Timeline ofBase = base == null ? Timeline.NONE : new TimelineReader(plan, base).read(0, stop);
+        Timeline ofTested = new TimelineReader(plan, savedAfter, tested).read(stallingCall, stop);
+        Timeline ofBase = base == null ? Timeline.NONE : new TimelineReader(plan, savedAfter, base).read(0, stop);
         Timeline ofReleased = base == null ? ofTested : ofBase;
         if (ofReleased.sensitive()) {
             return unread("The pages are not shown, since they may reveal a security bug of a released kernel.");
@@ -74,7 +81,7 @@ public record StateTable(SortedMap<Integer, List<PageRow>> steps, boolean hasBas
         }
         List<String> notes = new ArrayList<>(plan.notes());
         notes.addAll(base == null ? ofTested.notes() : attributed(ofBase.notes(), ofTested.notes()));
-        return new StateTable(steps, base != null, notes);
+        return new StateTable(steps, base != null, plan.partial(), notes);
     }
 
     /** The pages that a step has changed, and with {@code allInUse} also the others that are not vacant. */
@@ -136,6 +143,9 @@ public record StateTable(SortedMap<Integer, List<PageRow>> steps, boolean hasBas
                         Wrap.words("First difference: ", "after call " + call + ", in " + row.pages(), WIDTH));
                 lines.addAll(Wrap.words("  base:  ", describe(row.base(), row.tested(), fields), WIDTH));
                 lines.addAll(Wrap.words("  patch: ", describe(row.tested(), row.base(), fields), WIDTH));
+                if (partial) {
+                    lines.add("  Not every page was read after every call, so there may be an earlier one.");
+                }
                 return lines;
             }
         }

@@ -33,6 +33,7 @@ import java.util.TreeSet;
 final class TimelineReader {
     private final ReadingPlan plan;
     private final Program program;
+    private final int savedAfter;
     private final ShownKernel kernel;
     private final Map<Integer, Map<PageAddress, PageReading>> steps = new HashMap<>();
     private final List<String> notes = new ArrayList<>();
@@ -42,7 +43,8 @@ final class TimelineReader {
 
     private boolean sensitive;
 
-    TimelineReader(ReadingPlan plan, ShownKernel kernel) {
+    TimelineReader(ReadingPlan plan, int savedAfter, ShownKernel kernel) {
+        this.savedAfter = savedAfter;
         this.plan = plan;
         this.program = plan.finding().program();
         this.kernel = kernel;
@@ -74,10 +76,15 @@ final class TimelineReader {
             earlier.forEach(before -> vm.run(before, false));
             vm.save();
         }
+        boolean needsSnapshot = savedAfter > 0;
         for (Pause pause : plan.pauses()) {
             if (stop.requested()) {
                 notes.add("The reading was interrupted.");
                 return;
+            }
+            if (needsSnapshot && pause.first() > savedAfter) {
+                saveAsTheFailingRunDid(vm);
+                needsSnapshot = false;
             }
             Trace.End end = pause.has(stallingCall) ? Trace.End.STALLED : readStep(vm, pause);
             if (end != Trace.End.PAUSED) {
@@ -85,6 +92,14 @@ final class TimelineReader {
                 notes.add("No page was read from call " + pause.first() + " on: " + reason(end) + ".");
                 return;
             }
+        }
+    }
+
+    /** With the same delay, a race can end differently in a run that starts from a snapshot. */
+    private void saveAsTheFailingRunDid(Vm vm) {
+        vm.restore();
+        if (vm.runTo(program, savedAfter, /* profile= */ false).end() == Trace.End.PAUSED) {
+            vm.save();
         }
     }
 

@@ -12,8 +12,12 @@ import dev.pagetwin.checker.linux.triage.Finding;
 import dev.pagetwin.checker.linux.vm.FakeKernel;
 import dev.pagetwin.checker.linux.vm.FakeVm;
 import dev.pagetwin.checker.linux.vm.GuestException;
+import dev.pagetwin.checker.linux.vm.Vm;
 import dev.pagetwin.spec.syscall.Content;
 import dev.pagetwin.spec.syscall.Program;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -37,7 +41,7 @@ class StateTableTest {
     }
 
     private static StateTable table(String program, String bugsOfPatch) {
-        return StateTable.read(failingAtLastCall(program), kernel(PATCHED + bugsOfPatch), kernel(BASE), Stop.NEVER);
+        return StateTable.read(failingAtLastCall(program), 0, kernel(PATCHED + bugsOfPatch), kernel(BASE), Stop.NEVER);
     }
 
     @Test
@@ -99,7 +103,8 @@ class StateTableTest {
         Finding finding = new Finding(List.of(Program.parse("setup; mmap; munmap")), alone.program(), alone.failure());
         ShownKernel patched = kernel(PATCHED + "unsaved-tags on madvise.pageout after munmap");
 
-        assertThat(StateTable.read(finding, patched, kernel(BASE), Stop.NEVER).firstDifference())
+        assertThat(StateTable.read(finding, 0, patched, kernel(BASE), Stop.NEVER)
+                        .firstDifference())
                 .isEqualTo(3);
     }
 
@@ -127,7 +132,7 @@ class StateTableTest {
     void whatCannotBeReadIsNoDifference() {
         ShownKernel ownStore =
                 new ShownKernel(kernel(PATCHED + "unsaved-tags on mmap").runner(), "found no MTE_PAGES");
-        StateTable table = StateTable.read(failingAtLastCall(SWAPOFF), ownStore, kernel(BASE), Stop.NEVER);
+        StateTable table = StateTable.read(failingAtLastCall(SWAPOFF), 0, ownStore, kernel(BASE), Stop.NEVER);
 
         assertThat(table.firstDifference()).isZero();
         assertThat(table.notes()).containsExactly("Patch: Saved tags were not read: found no MTE_PAGES.");
@@ -138,7 +143,8 @@ class StateTableTest {
         Runner broken = new Runner(setup -> {
             throw new GuestException("QEMU was killed");
         });
-        StateTable table = StateTable.read(failingAtLastCall(SWAPOFF), new ShownKernel(broken, ""), null, Stop.NEVER);
+        StateTable table =
+                StateTable.read(failingAtLastCall(SWAPOFF), 0, new ShownKernel(broken, ""), null, Stop.NEVER);
 
         assertThat(table.notes()).containsExactly("The reading ended early: QEMU was killed.");
     }
@@ -147,7 +153,7 @@ class StateTableTest {
     void revealsNoStaleDataOrCrashOfTheBase() {
         for (String bug : List.of("wrong-data on observe, read", "panic made_up on observe")) {
             StateTable table =
-                    StateTable.read(failingAtLastCall(SWAPOFF), kernel(PATCHED), kernel(BASE + bug), Stop.NEVER);
+                    StateTable.read(failingAtLastCall(SWAPOFF), 0, kernel(PATCHED), kernel(BASE + bug), Stop.NEVER);
 
             assertThat(table.steps()).as(bug).isEmpty();
             assertThat(table.notes()).singleElement().asString().contains("security bug");
@@ -195,5 +201,47 @@ class StateTableTest {
                 .containsValue("anon")
                 .doesNotContainKey(PageField.DATA);
         assertThat(table.notes()).singleElement().asString().contains("unchecked=yes");
+    }
+
+    @Test
+    void theWrongPageOfALargeProgramIsAlsoReadWhereItWasBeforeAMove() {
+        Program program =
+                Program.parse("setup pages=128; mmap len=64; store len=64 data=1; mremap len=64 to=64; read va=105");
+        Failure failure = kernel("lost-data on mremap, read")
+                .runner()
+                .run(List.of(), program, /* profile= */ false)
+                .failures()
+                .get(0);
+        assertThat(ReadingPlan.of(new Finding(program, failure)).pages())
+                .contains(41, 105)
+                .doesNotContain(40);
+    }
+
+    @Test
+    void aDifferenceAfterUnreadCallsIsNotSaidToBeCertainlyTheFirst() {
+        assertThat(table(SWAPOFF + "; read".repeat(25), "lost-data on swapoff, read")
+                        .firstDifferenceLines())
+                .last()
+                .asString()
+                .contains("may be an earlier one");
+    }
+
+    @Test
+    void aRunFromASnapshotIsReadFromTheSameSnapshot() {
+        List<String> requests = new ArrayList<>();
+        Runner runner = new Runner(setup -> {
+            Vm vm = FakeKernel.parse(BASE).boot(setup);
+            InvocationHandler logging = (proxy, method, args) -> {
+                requests.add(method.getName().equals("runTo") ? "runTo " + args[1] : method.getName());
+                return method.invoke(vm, args);
+            };
+            return (Vm) Proxy.newProxyInstance(Vm.class.getClassLoader(), new Class<?>[] {Vm.class}, logging);
+        });
+        StateTable table =
+                StateTable.read(failingAtLastCall(SWAPOFF), 3, new ShownKernel(runner, ""), null, Stop.NEVER);
+        assertThat(requests)
+                .containsSequence("restore", "runTo 3", "save", "restore")
+                .containsOnlyOnce("save");
+        assertThat(table.steps()).containsOnlyKeys(1, 2, 3, 4, 5);
     }
 }
