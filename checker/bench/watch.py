@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """watch.py OLD NEW TEST SAVES OPTION...: the CPU seconds from saving a litmus test to its answer.
 
-OLD and NEW are launchers of pagetwin, and the options select the kernel. OLD runs the test from scratch, three times in all.
+OLD and NEW are launchers of pagetwin, and the options select the kernel. OLD runs the test three times.
 Between those runs, NEW answers each save with run --watch. All child processes count, QEMU among them.
 Also prints the memory and the open files of the watch, and what it costs while it waits.
 """

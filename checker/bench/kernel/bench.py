@@ -214,7 +214,7 @@ def parse(words):
     def command(name, action, text):
         sub = commands.add_parser(name, help=text, description=text)
         sub.set_defaults(action=action)
-        return one
+        return sub
 
     lister = command('list', list_cases, 'Print the name, expected verdict, tags and description of cases.')
     patcher = command('patch', print_patches, 'Print the patches of cases.')
