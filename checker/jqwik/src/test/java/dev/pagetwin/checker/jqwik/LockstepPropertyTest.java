@@ -50,7 +50,7 @@ class LockstepPropertyTest {
                 Set.of());
     }
 
-    @Property(seed = "1", tries = 2000)
+    @Property(seed = "1", tries = 3000)
     void referenceAgreesInEveryPreset(@ForAll("everyPreset") ActionChain<Twin> chain) {
         chain.run();
     }
