@@ -70,10 +70,10 @@ public final class Bulk {
     /** {@code fork}, then {@code fork.copy-pte} until all PTEs are copied. */
     public long fork(int mm, int child) {
         long answer = steps.fork.fork(mm, child);
-        boolean sees = canBatch();
+        boolean batching = canBatch();
         while (answer == ResultCode.OK && k.calls.is(mm, CallKind.FORKING)) {
             @VpnNo int va = k.calls.va(mm);
-            int n = sees ? mapRuns.fork(mm, child, va, k.geometry.vas() - va) : 0;
+            int n = batching ? mapRuns.fork(mm, child, va, k.geometry.vas() - va) : 0;
             if (n == 0) {
                 answer = steps.fork.copyPte(mm, /* dupFails= */ false);
             } else {
@@ -126,11 +126,11 @@ public final class Bulk {
      */
     public long mprotect(int mm, @VpnNo int va, int len, Prot prot, boolean mte) {
         long answer = steps.mprotect.mprotect(mm, va, len, prot, mte);
-        boolean sees = canBatch();
+        boolean batching = canBatch();
         while (answer == ResultCode.OK && k.calls.is(mm, CallKind.PROTECTING)) {
             @VpnNo int at = k.calls.va(mm);
             @VpnNo int last = k.calls.last(mm);
-            int n = sees ? changeRuns.protect(steps.mprotect, mm, at, last - at + 1) : 0;
+            int n = batching ? changeRuns.protect(steps.mprotect, mm, at, last - at + 1) : 0;
             if (n == 0) {
                 answer = mprotectPte(mm);
             } else {
@@ -158,8 +158,8 @@ public final class Bulk {
         if (answer != ResultCode.OK || !k.calls.is(mm, CallKind.MOVING)) {
             return answer == ResultCode.OK ? zap(mm) : answer;
         }
-        boolean sees = canBatch();
-        if (sees && k.calls.next(mm) == Ids.NO_VPN) {
+        boolean batching = canBatch();
+        if (batching && k.calls.next(mm) == Ids.NO_VPN) {
             clear(mm, va, len, size, to);
             steps.mremap.startIfClear(mm);
         }
@@ -169,7 +169,7 @@ public final class Bulk {
         @VpnNo int last = Ids.vpn(va + Math.min(len, size) - 1);
         while (answer == ResultCode.OK && k.calls.is(mm, CallKind.MOVING)) {
             @VpnNo int at = k.calls.next(mm);
-            int n = sees ? changeRuns.move(mm, at, Ids.vpn(to + at - va), last - at + 1) : 0;
+            int n = batching ? changeRuns.move(mm, at, Ids.vpn(to + at - va), last - at + 1) : 0;
             if (n == 0) {
                 answer = steps.mremap.movePte(mm, /* tableFails= */ false);
             } else {
@@ -195,7 +195,7 @@ public final class Bulk {
      * from {@code firstPage}.
      */
     public long populate(int mm, @VpnNo int va, int len, @PfnNo int firstPage, int value) {
-        boolean sees = canBatch();
+        boolean batching = canBatch();
         int i = 0;
         while (i < len) {
             @VpnNo int at = Ids.vpn(va + i);
@@ -208,18 +208,18 @@ public final class Bulk {
                 return answer;
             }
             i++;
-            int most = Math.min(len - i, Math.min(k.geometry.frames() - page, k.geometry.vas() - at) - 1);
-            i += sees ? populateLike(mm, at, page, most, value) : 0;
+            int max = Math.min(len - i, Math.min(k.geometry.frames() - page, k.geometry.vas() - at) - 1);
+            i += batching ? populateLike(mm, at, page, max, value) : 0;
         }
         return ResultCode.OK;
     }
 
     /** Populates the pages after {@code va} while their VMA flags match. Returns their number. */
-    private int populateLike(int mm, @VpnNo int va, @PfnNo int page, int most, int value) {
+    private int populateLike(int mm, @VpnNo int va, @PfnNo int page, int max, int value) {
         int done = 0;
         int n = 1;
-        while (n > 0 && done < most && k.mms.vma(mm, Ids.vpn(va + 1 + done)) == k.mms.vma(mm, va)) {
-            n = mapRuns.populate(mm, Ids.vpn(va + 1 + done), most - done, Ids.pfn(page + 1 + done), value);
+        while (n > 0 && done < max && k.mms.vma(mm, Ids.vpn(va + 1 + done)) == k.mms.vma(mm, va)) {
+            n = mapRuns.populate(mm, Ids.vpn(va + 1 + done), max - done, Ids.pfn(page + 1 + done), value);
             done += n;
         }
         return done;
@@ -228,17 +228,17 @@ public final class Bulk {
     /** {@code stg} on each granule of each page of the range. */
     public long setTags(int mm, @VpnNo int va, int len, TagPattern pattern) {
         int granules = k.geometry.granules();
-        boolean sees = canBatch();
+        boolean batching = canBatch();
         for (int i = 0; i < len; i++) {
             @VpnNo int at = Ids.vpn(va + i);
             long answer = steps.stg.stg(mm, at, 0, pattern.tag(i, 0));
-            for (int granule = 1; granule < granules && answer == ResultCode.OK && !sees; granule++) {
+            for (int granule = 1; granule < granules && answer == ResultCode.OK && !batching; granule++) {
                 answer = steps.stg.stg(mm, at, granule, pattern.tag(i, granule));
             }
             if (answer != ResultCode.OK) {
                 return answer;
             }
-            if (sees) {
+            if (batching) {
                 for (int granule = 0; granule < granules; granule++) {
                     NibbleTags.set(packed, 0, granule, pattern.tag(i, granule));
                 }
@@ -277,9 +277,9 @@ public final class Bulk {
         return ResultCode.OK;
     }
 
-    private int swapOutRun(int mm, @VpnNo int va, int most) {
+    private int swapOutRun(int mm, @VpnNo int va, int max) {
         @SlotNo int slot = canBatch() ? nextSlot() : Ids.NO_SLOT;
-        int n = slot == Ids.NO_SLOT ? 0 : swapOutRuns.swapOutRun(mm, va, most, slot);
+        int n = slot == Ids.NO_SLOT ? 0 : swapOutRuns.swapOutRun(mm, va, max, slot);
         cursor += n;
         return n;
     }
@@ -361,9 +361,9 @@ public final class Bulk {
         return ResultCode.OK;
     }
 
-    private int swapInRun(int mm, @VpnNo int va, int most, boolean fault) {
+    private int swapInRun(int mm, @VpnNo int va, int max, boolean fault) {
         @PfnNo int frame = canBatch() ? nextFrame() : Ids.NO_PFN;
-        int n = frame == Ids.NO_PFN ? 0 : swapInRuns.swapInRun(mm, va, most, frame, fault);
+        int n = frame == Ids.NO_PFN ? 0 : swapInRuns.swapInRun(mm, va, max, frame, fault);
         if (n != 0) {
             cursor = swapInRuns.lastFrame();
         }

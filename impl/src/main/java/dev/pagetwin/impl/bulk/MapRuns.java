@@ -24,10 +24,10 @@ final class MapRuns extends PteRuns {
     // ---- fork
 
     /** Copies present PTEs and swap entries of private VMAs to the child's empty PTEs. Returns the number copied. */
-    int fork(int mm, int child, @VpnNo int va, int most) {
+    int fork(int mm, int child, @VpnNo int va, int max) {
         int from = tables.index(mm, va);
         int to = tables.index(child, va);
-        int n = k.mms.copied(mm, va, room(to, room(from, most)));
+        int n = k.mms.copied(mm, va, room(to, room(from, max)));
         long first = words[from];
         if (PteCodec.isSwap(first)) {
             return forkSwapped(mm, child, va, n);
@@ -113,9 +113,9 @@ final class MapRuns extends PteRuns {
     // ---- first writes
 
     /** Faults in and writes consecutive frames at empty PTEs of a writable VMA. Returns the number of pages. */
-    int populate(int mm, @VpnNo int va, int most, @PfnNo int page, int value) {
+    int populate(int mm, @VpnNo int va, int max, @PfnNo int page, int value) {
         int at = tables.index(mm, va);
-        int n = k.mms.vmaRunLength(mm, va, room(at, most));
+        int n = k.mms.vmaRunLength(mm, va, room(at, max));
         byte vma = k.mms.vma(mm, va);
         boolean mte = VmaFlags.mte(vma);
         long entry = PteCodec.present(Ids.pfn(0), VmaFlags.prot(vma), mte, /* dirty= */ true);

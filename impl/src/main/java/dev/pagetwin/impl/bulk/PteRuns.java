@@ -66,9 +66,9 @@ abstract class PteRuns {
         return batchedPtes;
     }
 
-    /** The number of PTEs from {@code at} to the end of its {@link PageTables#BLOCK}, capped at {@code most}. */
-    static int room(int at, int most) {
-        return Math.min(PageTables.BLOCK - (at & PageTables.BLOCK - 1), most);
+    /** The number of PTEs from {@code at} to the end of its {@link PageTables#BLOCK}, capped at {@code max}. */
+    static int room(int at, int max) {
+        return Math.min(PageTables.BLOCK - (at & PageTables.BLOCK - 1), max);
     }
 
     static boolean ordinary(long pte) {

@@ -42,7 +42,7 @@ final class SwapInRuns extends PteRuns {
      *
      * @param fault true for a page fault, false for swapoff
      */
-    int swapInRun(int mm, @VpnNo int va, int most, @PfnNo int firstFrame, boolean fault) {
+    int swapInRun(int mm, @VpnNo int va, int max, @PfnNo int firstFrame, boolean fault) {
         byte vma = k.mms.vma(mm, va);
         boolean may = onlyRestores
                 && hookAffectsTaggedOnly()
@@ -52,7 +52,7 @@ final class SwapInRuns extends PteRuns {
             return 0;
         }
         int at = tables.index(mm, va);
-        int n = k.mms.vmaRunLength(mm, va, room(at, most));
+        int n = k.mms.vmaRunLength(mm, va, room(at, max));
         long first = words[at];
         long entry = k.mapping.swappedIn(mm, va, Ids.pfn(0));
         boolean exposes = setPteInitsTags && PteCodec.exposesTags(entry);
@@ -76,8 +76,8 @@ final class SwapInRuns extends PteRuns {
     }
 
     private int swapInUntagged(int at, int n, long first, long entry, boolean cache) {
-        int most = Math.min(n, pages.length - frame);
-        return swapInUntagged(words, at, most, first, entry, pages, frame, swap, k.arch, cache);
+        int max = Math.min(n, pages.length - frame);
+        return swapInUntagged(words, at, max, first, entry, pages, frame, swap, k.arch, cache);
     }
 
     /** The fast loop for slots without saved tags and consecutive frames. Skips restore and invalidate. */

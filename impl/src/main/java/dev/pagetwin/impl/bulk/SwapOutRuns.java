@@ -39,7 +39,7 @@ final class SwapOutRuns extends PteRuns {
      * Swaps out singly referenced pages outside {@code VM_LOCKED} VMAs to consecutive slots. Returns the number of
      * pages.
      */
-    int swapOutRun(int mm, @VpnNo int va, int most, @SlotNo int slot) {
+    int swapOutRun(int mm, @VpnNo int va, int max, @SlotNo int slot) {
         byte vma = k.mms.vma(mm, va);
         boolean may = unmapIdle
                 && skipsUntagged
@@ -54,7 +54,7 @@ final class SwapOutRuns extends PteRuns {
         int at = tables.index(mm, va);
         int device = k.geometry.swapDeviceOf(slot);
         int slots = k.geometry.firstSlot(device) + k.geometry.slotsPerDevice() - slot;
-        int n = k.mms.vmaRunLength(mm, va, room(at, Math.min(most, slots)));
+        int n = k.mms.vmaRunLength(mm, va, room(at, Math.min(max, slots)));
         long first = words[at];
         int i = 0;
         while (i < n) {

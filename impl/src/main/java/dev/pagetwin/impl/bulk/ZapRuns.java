@@ -21,9 +21,9 @@ final class ZapRuns extends PteRuns {
     }
 
     /** Zaps PTEs and releases their pages or slots. Returns the number zapped. */
-    int zap(int mm, @VpnNo int va, int most) {
+    int zap(int mm, @VpnNo int va, int max) {
         int at = tables.index(mm, va);
-        int n = room(at, most);
+        int n = room(at, max);
         boolean pins = !k.mms.noPins();
         long first = words[at];
         boolean swapped = PteCodec.isSwap(first);

@@ -37,8 +37,8 @@ class BulkSeededBugsTest extends BulkChains {
     @Property(seed = "1")
     @BulkBug(
             in = "MapRuns",
-            correct = "room(to, room(from, most))",
-            wrong = "room(from, most)",
+            correct = "room(to, room(from, max))",
+            wrong = "room(from, max)",
             shrinksTo = {"swapoff device=1 page=36", "fork mm=12 child=24"})
     void findsForkPastChildsBlock(@ForAll("starts") BulkStart start, @ForAll("chains") ActionChain<BulkTwin> chain) {
         run(seededBulk, start, chain);
@@ -58,8 +58,8 @@ class BulkSeededBugsTest extends BulkChains {
     @Property(seed = "1")
     @BulkBug(
             in = "ChangeRuns",
-            correct = "k.mms.vmaRunLength(mm, va, room(at, most))",
-            wrong = "room(at, most)",
+            correct = "k.mms.vmaRunLength(mm, va, room(at, max))",
+            wrong = "room(at, max)",
             shrinksTo = "mprotect mm=12 va=0 len=16 prot=NONE mte=false")
     void findsMprotectPastVma(@ForAll("starts") BulkStart start, @ForAll("chains") ActionChain<BulkTwin> chain) {
         run(seededBulk, start, chain);
@@ -68,8 +68,8 @@ class BulkSeededBugsTest extends BulkChains {
     @Property(seed = "1")
     @BulkBug(
             in = "ChangeRuns",
-            correct = "room(to, room(from, most))",
-            wrong = "room(from, most)",
+            correct = "room(to, room(from, max))",
+            wrong = "room(from, max)",
             shrinksTo = "mremap mm=12 va=0 len=7 size=6 to=7")
     void findsMovePastDestinationBlock(
             @ForAll("starts") BulkStart start, @ForAll("chains") ActionChain<BulkTwin> chain) {
@@ -79,8 +79,8 @@ class BulkSeededBugsTest extends BulkChains {
     @Property(seed = "1")
     @BulkBug(
             in = "ZapRuns",
-            correct = "room(at, most)",
-            wrong = "most",
+            correct = "room(at, max)",
+            wrong = "max",
             shrinksTo = "mremap mm=12 va=0 len=7 size=6 to=7")
     void findsZapPastBlock(@ForAll("starts") BulkStart start, @ForAll("chains") ActionChain<BulkTwin> chain) {
         run(seededBulk, start, chain);
@@ -89,8 +89,8 @@ class BulkSeededBugsTest extends BulkChains {
     @Property(seed = "1")
     @BulkBug(
             in = "SwapOutRuns",
-            correct = "Math.min(most, slots)",
-            wrong = "Math.min(most, k.geometry.slots() - slot)",
+            correct = "Math.min(max, slots)",
+            wrong = "Math.min(max, k.geometry.slots() - slot)",
             shrinksTo = "swapOut mm=12 va=5 len=11 slot=64")
     void findsSwapOutPastDevice(@ForAll("starts") BulkStart start, @ForAll("chains") ActionChain<BulkTwin> chain) {
         run(seededBulk, start, chain);
@@ -99,8 +99,8 @@ class BulkSeededBugsTest extends BulkChains {
     @Property(seed = "1")
     @BulkBug(
             in = "SwapInRuns",
-            correct = "k.mms.vmaRunLength(mm, va, room(at, most))",
-            wrong = "room(at, most)",
+            correct = "k.mms.vmaRunLength(mm, va, room(at, max))",
+            wrong = "room(at, max)",
             shrinksTo = "swapoff device=1 page=36")
     void findsSwapInPastVma(@ForAll("starts") BulkStart start, @ForAll("chains") ActionChain<BulkTwin> chain) {
         run(seededBulk, start, chain);
