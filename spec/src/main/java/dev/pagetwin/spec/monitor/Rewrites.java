@@ -69,11 +69,12 @@ final class Rewrites {
             }
         }
 
+        /** The store that removed the entry of this frame, or the huge entry around it; null if there is none. */
         private @Nullable Stored predecessor(long frame) {
-            Stored block = removed.get(frame & -largest);
             if (removed.containsKey(frame)) {
                 return removed.get(frame);
             }
+            Stored block = removed.get(frame & -largest);
             return block != null && block.entry().pages() == largest ? block : null;
         }
 

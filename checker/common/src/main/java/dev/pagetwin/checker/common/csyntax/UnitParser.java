@@ -13,10 +13,19 @@ final class UnitParser {
     private static final Set<String> ANNOTATIONS = Set.of("__attribute__", "__printf", "__aligned", "__section");
 
     private final List<Unit> units = new ArrayList<>();
+
+    /** The tokens of the unit that has not ended yet. */
     private final List<Token> pending = new ArrayList<>();
+
+    /** The depth of each open block. */
     private final Deque<Integer> blocks = new ArrayDeque<>();
+    /** The nesting of blocks and control statements; 0 outside a function. */
     private int depth;
+
+    /** The open brackets among the pending tokens. */
     private int brackets;
+
+    /** The assembler macro that is being defined, or empty. */
     private String macro = "";
 
     private UnitParser() {}
@@ -104,6 +113,7 @@ final class UnitParser {
         brackets = 0;
     }
 
+    /** Whether a brace after the pending tokens starts code, and not an initialiser or a type. */
     private boolean opensBlock() {
         List<String> words = words();
         return words.isEmpty()
@@ -112,8 +122,10 @@ final class UnitParser {
                         && words.get(words.size() - 1).equals(")");
     }
 
+    /** Inside a function, ends the pending unit if its last token completes a statement, a label or the head of a loop or branch. */
     private void statement(String text, String next) {
         String first = pending.get(0).text();
+        // A call without a semicolon is a loop macro, such as for_each_vma().
         boolean iterator = pending.size() > 2
                 && pending.get(1).text().equals("(")
                 && !first.equals("return")
@@ -132,6 +144,7 @@ final class UnitParser {
         }
     }
 
+    /** Outside a function, ends the pending unit as an enum, a DEFINE_ macro, a mere declaration, or a variable or type. */
     private void declaration() {
         List<String> words = words();
         int brace = words.indexOf("{");

@@ -4,9 +4,11 @@ import java.util.Arrays;
 
 /** Cumulative statistics of the finished search levels. */
 final class Totals {
+    // These three are indexed by action, and become the counts of a SearchResult.
     final long[] enabled;
     final long[] taken;
     final long[] fresh;
+
     final long[] counters;
     long transitions;
 
