@@ -15,6 +15,8 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.regex.Pattern;
 
 /** Maps the changed lines of a series to instructions of the patched kernel, and measures which of them ran. */
@@ -67,6 +69,19 @@ public final class PatchCoverage {
         PatchCoverage coverage = new PatchCoverage(sources, LineTable.of(patched, tools), series, settings);
         series.changes().forEach(coverage::add);
         return coverage;
+    }
+
+    /** The names of the functions with a changed line, as in the source, so also those that the compiler has inlined. */
+    public Set<String> changedFunctions() {
+        Set<String> names = new TreeSet<>();
+        for (HunkProbes hunk : hunks) {
+            if (hunk.inSource()) {
+                for (HunkProbes.Site site : hunk.sites()) {
+                    tree.functionAt(hunk.path(), site.line()).ifPresent(function -> names.add(function.name()));
+                }
+            }
+        }
+        return names;
     }
 
     private void add(Series.FileChange change) {

@@ -12,6 +12,7 @@ import dev.pagetwin.checker.linux.vm.VmConfig;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
@@ -83,7 +84,8 @@ record CoverageStage(KernelPair pair) {
                 UnaryOperator.identity(),
                 SearchReport.Policy.LENIENT,
                 incomplete,
-                List.of());
+                List.of(),
+                Set.of());
         VmConfig vm = base.vm().withChangedCode(wanted);
         List<State> hits = new ArrayList<>();
         try (Guests guests = new Guests()) {

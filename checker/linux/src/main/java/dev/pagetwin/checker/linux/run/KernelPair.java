@@ -94,8 +94,8 @@ record KernelPair(
         CoverageGate gate = session.request().gate();
         Predicate<BitSet> incomplete = executed ->
                 gate.wantsMoreSearch(coverage.measure(earlier.plusRan(executed).ran()));
-        KernelSearch.Tree tree =
-                new KernelSearch.Tree(session.kernels(), index, this::baseFeatures, policy(), incomplete, seeds);
+        KernelSearch.Tree tree = new KernelSearch.Tree(
+                session.kernels(), index, this::baseFeatures, policy(), incomplete, seeds, coverage.changedFunctions());
         run.hits().addAll(new KernelSearch(run).check(tree));
     }
 

@@ -55,6 +55,7 @@ final class KernelSearch {
      * @param features gives the features of the base, from those of the tested kernel
      * @param incomplete whether the instructions that have run leave changed lines that are worth a longer search
      * @param firstTransitions made before those of the index, each given as the state after its call
+     * @param sourceFunctions the changed functions whose counterexamples run first in a search without an index
      */
     record Tree(
             BuiltSeries kernels,
@@ -62,7 +63,8 @@ final class KernelSearch {
             UnaryOperator<Capabilities> features,
             SearchReport.Policy policy,
             Predicate<BitSet> incomplete,
-            List<State> firstTransitions) {}
+            List<State> firstTransitions,
+            Set<String> sourceFunctions) {}
 
     /**
      * How a search gets the base's index.
@@ -186,11 +188,21 @@ final class KernelSearch {
                 ? index.redundant(names(inputs), this::isChanged)
                 : Set.of();
         List<String> changedFiles = tree == null ? List.of() : tree.kernels.changedFiles();
+        // Without an index, only the specification knows which calls reach a function.
+        Set<String> functions =
+                tree != null && index == null && chosen.contains(Strategy.REPLAY) ? tree.sourceFunctions : Set.of();
+        List<KernelInput> related =
+                inputs.stream().filter(input -> input.endsIn(functions)).toList();
+        List<KernelInput> others =
+                inputs.stream().filter(input -> !input.endsIn(functions)).toList();
         SearchPlan plan = new SearchPlan(
-                new Corpus(kernels, /* indexing= */ false), starts, seedTransitions(tree, index), inputs, dice);
+                new Corpus(kernels, /* indexing= */ false), starts, seedTransitions(tree, index), others, dice);
         List<Scheduler.Share> shares = new ArrayList<>(plan.forCheck(chosen, redundant, changedFiles));
         if (tree != null && !tree.firstTransitions.isEmpty()) {
             shares.add(plan.forGiven(seedTransitions(tree, null)));
+        }
+        if (!related.isEmpty()) {
+            shares.add(0, plan.forRelated(related));
         }
         return open(plan, shares);
     }

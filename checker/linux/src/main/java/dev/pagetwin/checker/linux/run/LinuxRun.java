@@ -197,7 +197,8 @@ final class LinuxRun {
                         UnaryOperator.identity(),
                         SearchReport.Policy.LENIENT,
                         executed -> false,
-                        List.of()));
+                        List.of(),
+                        Set.of()));
     }
 
     private UserTests.Built forUserTests(KernelRun run) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.pagetwin.checker.linux.calls.Capabilities;
 import dev.pagetwin.checker.linux.calls.Feature;
+import dev.pagetwin.checker.linux.replay.KernelInput;
 import dev.pagetwin.checker.linux.search.FakeSearch;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
@@ -15,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -101,5 +103,12 @@ class TranslatorTest {
                     .as("ActionSteps lists %s in an action, unless it is impossible", kind)
                     .isEqualTo(ActionSteps.whyImpossible(kind) == null);
         }
+    }
+
+    @Test
+    void aCounterexampleIsAboutTheFunctionOfItsLastStep() throws Exception {
+        KernelInput input = new KernelInput.Steps("swapoff", load("mte/unuse-forgets-restore"));
+        assertThat(input.endsIn(Set.of("unuse_pte"))).isTrue();
+        assertThat(input.endsIn(Set.of("mmap_region", "swap_writepage"))).isFalse();
     }
 }

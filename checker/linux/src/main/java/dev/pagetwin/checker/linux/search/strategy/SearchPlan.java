@@ -83,6 +83,11 @@ public record SearchPlan(
                 Strategy.DIRECTED, 100, new SeedTransitions(new VisitPlanner(corpus, dice.split()), transitions));
     }
 
+    /** The source of the counterexamples that are about a changed function. It gets half of the steps until they have all run. */
+    public Share forRelated(List<KernelInput> related) {
+        return new Share(Strategy.REPLAY, 100, new SavedPrograms(related, Set.of(), dice.split()));
+    }
+
     /** The sources that build the index of a base, which needs only the code that each call runs. */
     public List<Share> forIndex() {
         VisitPlanner visits = new VisitPlanner(corpus, dice.split());
