@@ -14,6 +14,7 @@ import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.id.SlotNo;
 import dev.pagetwin.spec.id.VpnNo;
 import dev.pagetwin.spec.id.ZapReason;
+import java.util.Arrays;
 import java.util.Set;
 
 /**
@@ -53,11 +54,16 @@ public final class Bulk {
 
     /** The number of PTEs processed so far by the fast loops, which skip the arch hooks. */
     public long batchedPtes() {
-        return mapRuns.batchedPtes()
-                + changeRuns.batchedPtes()
-                + zapRuns.batchedPtes()
-                + swapOutRuns.batchedPtes()
-                + swapInRuns.batchedPtes();
+        return Arrays.stream(FastLoop.values()).mapToLong(this::batchedPtes).sum();
+    }
+
+    /** The number of PTEs processed so far by one fast loop. */
+    public long batchedPtes(FastLoop loop) {
+        return mapRuns.batchedPtes(loop)
+                + changeRuns.batchedPtes(loop)
+                + zapRuns.batchedPtes(loop)
+                + swapOutRuns.batchedPtes(loop)
+                + swapInRuns.batchedPtes(loop);
     }
 
     /** Whether the batched fast paths may be used. */

@@ -41,9 +41,10 @@ final class ChangeRuns extends PteRuns {
             }
             boolean exposes = PteCodec.exposesTags(to);
             if (quick && !exposes && !makesWritable && frames.noneLarge()) {
-                i += countBatched(change(words, at + i, n - i, from, to));
+                i += countBatched(FastLoop.PROTECT, change(words, at + i, n - i, from, to));
             } else if (quick) {
                 i += countBatched(
+                        FastLoop.PROTECT_BY_PAGE,
                         change(words, at + i, n - i, from, to, pages, FrameWord.requiredBits(exposes, makesWritable)));
             }
             if (i < n && PteCodec.withoutPfn(words[at + i]) == from) {
@@ -117,7 +118,7 @@ final class ChangeRuns extends PteRuns {
         int i = 0;
         if (!pins && moveIdle && (swapped || frames.noneLarge())) {
             i = swapped ? swapRunLength(words, from, n, first) : kindRunLength(words, from, n, PteCodec.kind(first));
-            i = countBatched(empty(words, to, i));
+            i = countBatched(FastLoop.MOVE, empty(words, to, i));
             System.arraycopy(words, from, words, to, i);
             Arrays.fill(words, from, from + i, PteCodec.NONE);
         }

@@ -36,7 +36,7 @@ final class MapRuns extends PteRuns {
         int i = 0;
         while (i < n) {
             if (quick && ordinary(words[from + i])) {
-                i += countBatched(share(words, from + i, to + i, n - i, pages, setPteHasEffect));
+                i += countBatched(FastLoop.FORK, share(words, from + i, to + i, n - i, pages, setPteHasEffect));
             }
             if (i == n || !forkOne(mm, child, Ids.vpn(va + i), from + i, to + i)) {
                 break;
@@ -130,7 +130,7 @@ final class MapRuns extends PteRuns {
                 if (tagged) {
                     frames.zeroTags(Ids.pfn(page + i), taken);
                 }
-                i += countBatched(taken);
+                i += countBatched(FastLoop.POPULATE, taken);
             }
             if (i == n || !populateOne(mm, Ids.vpn(va + i), PteCodec.withPfn(entry, Ids.pfn(page + i)), value)) {
                 break;

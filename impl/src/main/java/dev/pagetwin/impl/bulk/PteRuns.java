@@ -42,8 +42,8 @@ abstract class PteRuns {
     /** {@link Guarantee#SET_INITS_TAGS}. */
     final boolean setPteInitsTags;
 
-    /** The number of PTEs processed by the fast loops. */
-    private long batchedPtes;
+    /** The number of PTEs processed by each {@link FastLoop}. */
+    private final long[] batchedPtes = new long[FastLoop.values().length];
 
     PteRuns(Core k, Set<Guarantee> design) {
         this.k = k;
@@ -57,13 +57,13 @@ abstract class PteRuns {
     }
 
     /** Counts PTEs processed by a fast loop, and returns the argument. */
-    final int countBatched(int entries) {
-        batchedPtes += entries;
+    final int countBatched(FastLoop loop, int entries) {
+        batchedPtes[loop.ordinal()] += entries;
         return entries;
     }
 
-    final long batchedPtes() {
-        return batchedPtes;
+    final long batchedPtes(FastLoop loop) {
+        return batchedPtes[loop.ordinal()];
     }
 
     /** The number of PTEs from {@code at} to the end of its {@link PageTables#BLOCK}, capped at {@code max}. */

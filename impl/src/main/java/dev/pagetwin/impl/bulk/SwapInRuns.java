@@ -62,7 +62,7 @@ final class SwapInRuns extends PteRuns {
             int taken = exposes || !knowsUntaggedSlots ? 0 : swapInUntagged(at + i, n - i, first, entry, cache);
             if (taken > 0) {
                 frame = Ids.pfn(frame + taken - 1);
-                i += countBatched(taken);
+                i += countBatched(FastLoop.SWAP_IN, taken);
             } else if (inOne(mm, Ids.vpn(va + i), at + i, PteCodec.withPfn(entry, frame), exposes, cache)) {
                 i++;
             } else {

@@ -60,7 +60,7 @@ final class SwapOutRuns extends PteRuns {
         while (i < n) {
             int taken = swapOutUntagged(words, at + i, n - i, pages, swap, Ids.slot(slot + i));
             swap.countAllocated(device, taken);
-            i += countBatched(taken);
+            i += countBatched(FastLoop.SWAP_OUT, taken);
             if (i == n || !outOne(at + i, Ids.slot(slot + i))) {
                 break;
             }

@@ -31,7 +31,7 @@ final class ZapRuns extends PteRuns {
         int i = 0;
         while (i < n) {
             if (quick && ordinary(words[at + i])) {
-                i += countBatched(drop(words, at + i, n - i, pages, freeClearsFlags));
+                i += countBatched(FastLoop.ZAP, drop(words, at + i, n - i, pages, freeClearsFlags));
             }
             if (i == n || !zapOne(mm, Ids.vpn(va + i), at + i, swapped, pins)) {
                 break;

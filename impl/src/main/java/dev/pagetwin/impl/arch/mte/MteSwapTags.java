@@ -5,6 +5,7 @@ import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.arch.Guarantee;
 import dev.pagetwin.impl.arch.mte.store.MapTagStore;
 import dev.pagetwin.impl.arch.mte.store.SavedTagStore;
+import dev.pagetwin.impl.arch.mte.store.SlabUsage;
 import dev.pagetwin.impl.page.NibbleTags;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.SlotNo;
@@ -176,6 +177,11 @@ public class MteSwapTags extends Mte {
     }
 
     // ---- checker queries
+
+    /** The occupancy of the slabs that hold the saved tags. */
+    public final SlabUsage slabUsage() {
+        return tagStore().slabUsage();
+    }
 
     @Override
     public boolean expectedTags(int mm, @VpnNo int va, @SlotNo int slot, byte[] tagsOut) {

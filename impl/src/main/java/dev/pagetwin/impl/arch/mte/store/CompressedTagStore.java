@@ -140,4 +140,9 @@ public final class CompressedTagStore implements SavedTagStore {
                 + Arrays.stream(classes).mapToLong(Slab::payloadBytes).sum();
         return objects + (long) inlined * Long.BYTES;
     }
+
+    @Override
+    public SlabUsage slabUsage() {
+        return Arrays.stream(classes).map(Slab::usage).reduce(raw.usage(), SlabUsage::plus);
+    }
 }

@@ -52,4 +52,9 @@ public interface SavedTagStore {
 
     /** Bytes of saved tags in memory, excluding overhead. */
     long payloadBytes();
+
+    /** The occupancy of the store's slabs, if it has any. */
+    default SlabUsage slabUsage() {
+        return SlabUsage.NONE;
+    }
 }

@@ -91,4 +91,8 @@ final class Slab {
     long payloadBytes() {
         return (long) used * objectBytes;
     }
+
+    SlabUsage usage() {
+        return new SlabUsage(used, fresh - used, Math.max(0, held - 1));
+    }
 }

@@ -79,4 +79,9 @@ public class SlabTagStore implements SavedTagStore {
     public long payloadBytes() {
         return slab.payloadBytes();
     }
+
+    @Override
+    public SlabUsage slabUsage() {
+        return slab.usage();
+    }
 }

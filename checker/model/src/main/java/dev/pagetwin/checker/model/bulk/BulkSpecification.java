@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.model.twin;
+package dev.pagetwin.checker.model.bulk;
 
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.bulk.Bulk;
@@ -34,12 +34,14 @@ import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Pte;
 import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.SwapDeviceId;
+import dev.pagetwin.spec.state.Tags;
 import dev.pagetwin.spec.state.Va;
 import java.util.ArrayList;
 import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Runs each call as the specification's steps that the javadoc of {@link Bulk} lists. Has no shmem file. */
-final class BulkSpecification implements BulkCalls {
+final class BulkSpecification {
     /** The PTEs processed, by index in {@link PageTables#words}. Omits those that never enter a fast loop. */
     final List<Integer> visitedPtes = new ArrayList<>();
 
@@ -59,6 +61,12 @@ final class BulkSpecification implements BulkCalls {
         return machine;
     }
 
+    long allocatedSlots() {
+        return bounds.slotIds().stream()
+                .filter(slot -> machine.slot(slot).state() != SlotState.FREE)
+                .count();
+    }
+
     Result step(Op op) {
         Outcome outcome = op.apply(machine);
         machine = outcome.machine();
@@ -70,28 +78,23 @@ final class BulkSpecification implements BulkCalls {
         return step(op).equals(Result.OK);
     }
 
-    @Override
-    public Result fork(int mm, int child) {
+    Result fork(int mm, int child) {
         return complete(mm, new Fork(MmId.of(mm), MmId.of(child)));
     }
 
-    @Override
-    public Result exit(int mm) {
+    Result exit(int mm) {
         return complete(mm, new Exit(MmId.of(mm)));
     }
 
-    @Override
-    public Result munmap(int mm, int va, int len) {
+    Result munmap(int mm, int va, int len) {
         return complete(mm, new Munmap(MmId.of(mm), Va.of(va), len));
     }
 
-    @Override
-    public Result mprotect(int mm, int va, int len, Prot prot, boolean mte) {
+    Result mprotect(int mm, int va, int len, Prot prot, boolean mte) {
         return complete(mm, new Mprotect(MmId.of(mm), Va.of(va), len, prot, mte));
     }
 
-    @Override
-    public Result mremap(int mm, int va, int len, int size, int to) {
+    Result mremap(int mm, int va, int len, int size, int to) {
         return complete(mm, new Mremap(MmId.of(mm), Va.of(va), len, size, to == Ids.NO_VPN ? null : Va.of(to)));
     }
 
@@ -111,7 +114,10 @@ final class BulkSpecification implements BulkCalls {
             return new Fork.CopyPte(mm, Op.Alloc.OK);
         }
         if (space.call() instanceof Call.Zapping zapping) {
-            visit(mm, space.firstPopulated(zapping.first(), zapping.last()));
+            Va populated = space.firstPopulated(zapping.first(), zapping.last());
+            if (populated != null) {
+                visit(mm, populated);
+            }
             return new Zap(mm);
         }
         if (space.call() instanceof Call.Protecting protecting) {
@@ -122,16 +128,15 @@ final class BulkSpecification implements BulkCalls {
             visit(mm, protecting.next());
             return change;
         }
-        Call.Moving moving = machine.call(mm, Call.Moving.class);
-        if (moving.next() == null) {
+        Va next = machine.call(mm, Call.Moving.class).next();
+        if (next == null) {
             return new Mremap.Clear(mm);
         }
-        visit(mm, moving.next());
+        visit(mm, next);
         return new Mremap.MovePte(mm, Op.Alloc.OK);
     }
 
-    @Override
-    public Result populate(int mm, int va, int len, int firstPage, int value) {
+    Result populate(int mm, int va, int len, int firstPage, int value) {
         MmId id = MmId.of(mm);
         for (int i = 0; i < len; i++) {
             Va at = Va.of(va + i);
@@ -146,28 +151,41 @@ final class BulkSpecification implements BulkCalls {
         return Result.OK;
     }
 
-    @Override
-    public Result setTags(int mm, int va, int len, TagPattern pattern) {
+    Result setTags(int mm, int va, int len, TagPattern pattern) {
         for (int i = 0; i < len; i++) {
-            for (int granule = 0; granule < bounds.granules(); granule++) {
-                if (!succeeds(new Stg(MmId.of(mm), Va.of(va + i), granule, pattern.tag(i, granule)))) {
-                    return result;
-                }
+            if (!succeeds(new Stg(MmId.of(mm), Va.of(va + i), 0, pattern.tag(i, 0)))) {
+                return result;
             }
+            byte[] tags = new byte[bounds.granules()];
+            for (int granule = 0; granule < tags.length; granule++) {
+                tags[granule] = (byte) pattern.tag(i, granule);
+            }
+            replaceTags(MmId.of(mm), Va.of(va + i), Tags.of(tags));
         }
         return Result.OK;
     }
 
-    @Override
-    public Result swapOut(int mm, int va, int len, int firstSlot) {
+    /**
+     * The effect of each {@link Stg} after a page's first. Single steps would copy the state up to 4,096 times for a
+     * page. {@code BulkLockstepTest} compares both forms.
+     */
+    private void replaceTags(MmId mm, Va va, Tags tags) {
+        Pfn page = machine.mm(mm).presentAt(va).page();
+        machine = machine.withPage(page, machine.page(page).withTags(tags))
+                .withGhost(mm, va, ghost -> ghost.withTags(tags));
+    }
+
+    Result swapOut(int mm, int va, int len, int firstSlot) {
         MmId id = MmId.of(mm);
         for (Va at : bounds.vaIds().subList(va, va + len)) {
             if (pte(id, at) instanceof Pte.Present present
                     && machine.folio(present.page()).order() == 0) {
                 Pfn page = present.page();
                 boolean cached = machine.slotOf(page) != null;
-                if (succeeds(cached ? new Reclaim.Isolate(page) : new Reclaim.AddToSwap(page, freeSlot(firstSlot)))) {
-                    visit(id, at, machine.slotOf(page));
+                SlotId slot = cached ? machine.slotOf(page) : freeSlot(firstSlot);
+                boolean isolated = succeeds(cached ? new Reclaim.Isolate(page) : new Reclaim.AddToSwap(page, slot));
+                if (isolated && slot != null) {
+                    visit(id, at, slot);
                     step(
                             unmapAndWrite(id, at, page)
                                     ? new Reclaim.Drop(page, /* busy= */ false)
@@ -196,8 +214,7 @@ final class BulkSpecification implements BulkCalls {
         return true;
     }
 
-    @Override
-    public Result swapIn(int mm, int va, int len, int firstPage) {
+    Result swapIn(int mm, int va, int len, int firstPage) {
         MmId id = MmId.of(mm);
         for (Va at : bounds.vaIds().subList(va, va + len)) {
             if (pte(id, at) instanceof Pte.Swap entry) {
@@ -215,8 +232,7 @@ final class BulkSpecification implements BulkCalls {
         return Result.OK;
     }
 
-    @Override
-    public Result swapoff(int device, int firstPage) {
+    Result swapoff(int device, int firstPage) {
         SwapDeviceId id = SwapDeviceId.of(device);
         if (!succeeds(new Swapoff(id))) {
             return result;
@@ -233,7 +249,7 @@ final class BulkSpecification implements BulkCalls {
         return step(new Swapoff.Finish(id));
     }
 
-    private void unuse(MmId mm, Va va, SlotId slot, Pfn frame) {
+    private void unuse(MmId mm, Va va, SlotId slot, @Nullable Pfn frame) {
         if (machine.cachedAt(slot) == null && frame != null) {
             step(new Readahead(slot, frame));
         }
@@ -250,11 +266,11 @@ final class BulkSpecification implements BulkCalls {
         }
     }
 
-    private Pte pte(MmId mm, Va va) {
+    private @Nullable Pte pte(MmId mm, Va va) {
         return machine.alive(mm) ? machine.mm(mm).ptes().get(va) : null;
     }
 
-    private Pfn freeFrame(int first) {
+    private @Nullable Pfn freeFrame(int first) {
         return bounds.pfns().stream()
                 .skip(first)
                 .filter(machine::free)
@@ -262,7 +278,7 @@ final class BulkSpecification implements BulkCalls {
                 .orElse(null);
     }
 
-    private SlotId freeSlot(int first) {
+    private @Nullable SlotId freeSlot(int first) {
         return bounds.slotIds().stream()
                 .skip(first)
                 .filter(slot -> machine.slot(slot).state() == SlotState.FREE)
