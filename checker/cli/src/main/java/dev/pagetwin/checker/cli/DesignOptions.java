@@ -9,6 +9,7 @@ import dev.pagetwin.checker.csource.SourceDesign;
 import dev.pagetwin.checker.csource.wasm.SourceException;
 import dev.pagetwin.checker.linux.patch.Series;
 import dev.pagetwin.checker.linux.patch.SeriesReader;
+import dev.pagetwin.checker.model.design.ClassPath;
 import dev.pagetwin.checker.model.design.DesignException;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.design.UserDesign;
@@ -42,9 +43,10 @@ final class DesignOptions {
 
     @Option(
             names = "--classpath",
-            paramLabel = "JAR",
-            description = "Jar or directory that holds the --design class. Repeatable.")
-    private List<Path> classpath = new ArrayList<>();
+            paramLabel = "PATH",
+            description =
+                    "Jars and directories that hold the --design class, as for java: a:b, or 'lib/*'. Repeatable.")
+    private List<String> classpath = new ArrayList<>();
 
     @Option(
             names = "--source",
@@ -100,6 +102,12 @@ final class DesignOptions {
         return strict || reference ? Compare.STATE : Compare.REFINEMENT;
     }
 
+    private List<Path> classpathEntries() {
+        return classpath.stream()
+                .flatMap(text -> ClassPath.parse(text).stream())
+                .toList();
+    }
+
     /** Whether the design is compiled from local C files. */
     private boolean isCompiled() {
         return !sources.isEmpty() || linux != null;
@@ -115,8 +123,9 @@ final class DesignOptions {
             throw new BadInput(
                     "--source or --linux with another engine: expected --engine local, as the files are only here");
         }
-        List<String> paths =
-                classpath.stream().map(path -> path.toAbsolutePath().toString()).toList();
+        List<String> paths = classpathEntries().stream()
+                .map(path -> path.toAbsolutePath().toString())
+                .toList();
         return new DesignName(null, name == null ? Designs.reference().name() : name, paths, compare());
     }
 
@@ -153,7 +162,7 @@ final class DesignOptions {
             throw BadInput.unknown("--design", wanted, "a design or a class", Names.designs(), "list designs");
         }
         try {
-            return UserDesign.load(wanted, classpath);
+            return UserDesign.load(wanted, classpathEntries());
         } catch (DesignException e) {
             throw new BadInput(String.valueOf(e.getMessage()));
         }
@@ -215,6 +224,6 @@ final class DesignOptions {
 
     /** @throws BadInput if there is a cluster and the design is C source, which its workers do not have */
     public @Nullable Remote on(@Nullable SearchCluster cluster) {
-        return cluster == null ? null : new Remote(cluster, named());
+        return cluster == null ? null : new Remote(cluster, named().shippedTo(cluster));
     }
 }

@@ -27,6 +27,7 @@ import dev.pagetwin.checker.model.report.CexText;
 import dev.pagetwin.checker.model.report.Itf;
 import dev.pagetwin.checker.model.report.RecordedRun;
 import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.DesignOutput;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
@@ -126,6 +127,9 @@ final class ShowCommand extends Command {
         Design design = DesignTarget.designOf(cex, choice.selected());
         // Without the design, what it did is what the file says, beside the specification.
         RecordedRun recording = design == null ? Failures.recorded(cex) : RecordedRun.of(cex, design);
+        if (design != null) {
+            DesignOutput.show(cex.bounds(), design, cex.compare(), cex.ops());
+        }
         write(html, () -> CexPage.of(CexReportData.of(cex, recording)));
         write(itf, () -> Json.text(Itf.of(cex, recording)) + "\n");
         write(dot, () -> StateGraph.of(cex, recording).dot());

@@ -244,6 +244,7 @@ public final class SourceDesign implements Design {
     }
 
     /** Why the runs so far leave the patch untested; empty if every function that it changes ran. */
+    @Override
     public List<String> untested() {
         return coverage.untested();
     }

@@ -14,6 +14,7 @@ import dev.pagetwin.checker.model.report.CexText;
 import dev.pagetwin.checker.model.report.RecordedRun;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.DesignOutput;
 import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -34,6 +35,7 @@ final class FailureReport {
     static AssertionError write(Counterexample found, Design design, Path directory, String name) {
         Counterexample cex = withSeededBug(found, design);
         RecordedRun recording = RecordedRun.of(cex, design);
+        DesignOutput.show(cex.bounds(), design, cex.compare(), cex.ops());
         Path file = directory.resolve(name + Counterexamples.ENDING);
         Path page = directory.resolve(name + ".html");
         List<String> lines = new ArrayList<>();

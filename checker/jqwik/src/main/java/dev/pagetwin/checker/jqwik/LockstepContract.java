@@ -113,12 +113,20 @@ public abstract class LockstepContract {
             design.checkFinite();
             design.boot(presets.get(0).bounds()).snapshot();
         } catch (Unsupported e) {
+            failIfUntested(design);
             System.out.println("pagetwin: SKIP the exhaustive search: " + e.getMessage());
             throw new TestAbortedException(String.valueOf(e.getMessage()), e);
         }
         Compare compare = chains().compare();
         for (Preset preset : presets) {
             explore(design, preset, compare);
+        }
+        failIfUntested(design);
+    }
+
+    private static void failIfUntested(Design design) {
+        if (!design.untested().isEmpty()) {
+            throw new AssertionError("INCONCLUSIVE: " + String.join("; ", design.untested()));
         }
     }
 

@@ -44,13 +44,14 @@ public record DesignTarget(
     @Override
     public RunResult replay(List<Path> files, RunContext context) {
         Replays replays = Replays.of(files, design, compare, context);
+        replays.showDesignOutput();
         replays.unreadable().forEach(context.errors());
         List<TestResult> tests = new ArrayList<>(replays.tests());
         List<String> summary = List.of();
         Design given = design;
         if (given != null) {
             summary = SourceNotes.withCoverage(given, summary, tests.stream().anyMatch(TestResult::isNewFailure));
-            tests.addAll(Failures.gaps("patch coverage", SourceNotes.untested(given)));
+            tests.addAll(Failures.gaps("coverage", SourceNotes.untested(given)));
         }
         return new RunResult(tests, summary);
     }

@@ -24,6 +24,7 @@ import dev.pagetwin.checker.model.search.pair.PairModelSource;
 import dev.pagetwin.checker.model.search.pair.Question;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.DesignOutput;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
@@ -91,6 +92,7 @@ public record ExhaustiveCheck(
         }
         List<TestResult> tests = new ArrayList<>(report.tests());
         if (cex != null) {
+            DesignOutput.show(cex.bounds(), design, cex.compare(), cex.ops());
             tests.add(Failures.found(cex, RecordedRun.of(cex, design), List.of(), context));
         }
         if (tests.stream()

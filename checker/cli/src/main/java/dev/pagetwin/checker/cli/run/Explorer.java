@@ -22,6 +22,7 @@ import dev.pagetwin.checker.model.search.pair.Proof;
 import dev.pagetwin.checker.model.search.pair.Question;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.Thrown;
 import dev.pagetwin.spec.preset.Preset;
 import java.io.IOException;
 import java.util.Locale;
@@ -35,8 +36,8 @@ public record Explorer(Options options) {
             design.boot(preset.bounds()).snapshot();
         } catch (RuntimeException | LinkageError e) {
             Unsupported.rethrow(e);
-            throw new BadInput(
-                    "design " + design.name() + ": does not boot or save its state in " + preset.name() + ", " + e);
+            throw new BadInput("design " + design.name() + ": does not boot or save its state in " + preset.name()
+                    + ", " + Thrown.describe(e));
         }
     }
 

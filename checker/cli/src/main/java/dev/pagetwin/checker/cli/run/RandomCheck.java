@@ -34,6 +34,7 @@ import dev.pagetwin.checker.model.search.ThreadedSearch;
 import dev.pagetwin.checker.model.search.cluster.ShardedSearch;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.DesignOutput;
 import dev.pagetwin.checker.model.twin.Thrown;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.spec.preset.Preset;
@@ -196,6 +197,7 @@ public final class RandomCheck {
     private Diverged shrink(RandomSearch.Found found, long steps) {
         Counterexample cex =
                 new Hunt(context.seed(), context.stop()).design(design, compare, found.preset(), found, steps);
+        DesignOutput.show(cex.bounds(), design, cex.compare(), cex.ops());
         String signature = Failures.signature(found.divergence());
         tests.add(
                 0,

@@ -18,9 +18,11 @@ import dev.pagetwin.checker.model.report.Locations;
 import dev.pagetwin.checker.model.report.Replayed;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.DesignOutput;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.Thrown;
 import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.spec.Bounds;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -38,6 +40,7 @@ final class Replays {
     private final Replay replay = new Replay(Twin::run);
     private final List<TestResult> tests = new ArrayList<>();
     private final List<String> unreadable = new ArrayList<>();
+    private final List<Counterexample> ranOnTarget = new ArrayList<>();
     private final Set<String> reproduced = new HashSet<>();
 
     private Replays(@Nullable Design target, Compare compare) {
@@ -109,6 +112,9 @@ final class Replays {
                     "the design does not boot within the file's bounds, "
                             + Objects.requireNonNullElse(Thrown.place(e), e.toString()));
         }
+        if (result.skipped() == null) {
+            ranOnTarget.add(file.counterexample());
+        }
         Divergence divergence = result.divergence();
         return divergence == null ? passOrSkip(file, result.skipped()) : Failures.replayed(file, divergence);
     }
@@ -117,6 +123,22 @@ final class Replays {
         return skipped == null
                 ? TestResult.of(file.name(), Verdict.PASS, "every step agrees with the specification")
                 : TestResult.of(file.name(), Verdict.SKIP, skipped);
+    }
+
+    /** Writes what the design prints in the files' steps to standard error. */
+    void showDesignOutput() {
+        Design design = target;
+        if (design == null) {
+            return;
+        }
+        for (Counterexample cex : ranOnTarget) {
+            Bounds bounds = cex.bounds().withProfile(design.profile(cex.bounds().profile()));
+            DesignOutput.show(
+                    bounds,
+                    design,
+                    compare,
+                    cex.allSteps().stream().map(Counterexample.Step::op).toList());
+        }
     }
 
     List<TestResult> tests() {

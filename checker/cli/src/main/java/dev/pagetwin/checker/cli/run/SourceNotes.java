@@ -29,8 +29,8 @@ final class SourceNotes {
         return allNotes;
     }
 
-    /** Why the patch to --source is not fully tested; empty if it is, or if there is none. */
+    /** Why the design, or the patch to --source, is not fully tested; empty if it is. */
     static List<String> untested(Design compiled) {
-        return compiled instanceof SourceDesign files ? files.untested() : List.of();
+        return compiled.untested();
     }
 }

@@ -16,9 +16,11 @@ import dev.pagetwin.checker.model.search.Hunt;
 import dev.pagetwin.checker.model.search.RandomSearch;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.DesignOutput;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.Observer;
 import dev.pagetwin.checker.model.twin.Run;
+import dev.pagetwin.checker.model.twin.Thrown;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.OpKind;
@@ -82,12 +84,13 @@ public final class StepFileRunner {
                 tests.add(runFile(file));
             } else {
                 Replays replays = Replays.of(List.of(file), selected, compare, context);
+                replays.showDesignOutput();
                 replays.unreadable().forEach(context.errors());
                 tests.addAll(replays.tests());
             }
         }
         boolean failed = tests.stream().anyMatch(TestResult::isNewFailure);
-        tests.addAll(Failures.gaps("patch coverage", SourceNotes.untested(design)));
+        tests.addAll(Failures.gaps("coverage", SourceNotes.untested(design)));
         return new RunResult(tests, SourceNotes.withCoverage(design, List.of(), failed));
     }
 
@@ -113,7 +116,8 @@ public final class StepFileRunner {
             twin = new Twin(bounds, design, compare, Observer.NONE);
         } catch (RuntimeException | LinkageError e) {
             Unsupported.rethrow(e);
-            return TestResult.of(name, Verdict.SKIP, "the design does not boot within the file's bounds, " + e);
+            return TestResult.of(
+                    name, Verdict.SKIP, "the design does not boot within the file's bounds, " + Thrown.describe(e));
         }
         Run run = file.run(twin);
         Divergence divergence = run.divergence();
@@ -128,8 +132,10 @@ public final class StepFileRunner {
                             new RandomSearch.Found(preset, run.ops(), divergence),
                             op -> kinds.contains(Ops.kindOf(op)))
                     .withSource("hand-written steps");
+            DesignOutput.show(cex.bounds(), design, cex.compare(), cex.ops());
             return Failures.found(cex, RecordedRun.of(cex, design), SourceNotes.description(design, cex), context);
         }
+        DesignOutput.show(bounds, design, compare, run.ops());
         String unfinished = twin.machine().mms().any(mm -> mm.call() != null) ? "; a call is still in progress" : "";
         String wrongResult = file.wrongResult(run);
         TestResult result = wrongResult == null

@@ -11,7 +11,7 @@ import org.apiguardian.api.API;
 public class BadInput extends RuntimeException {
     private static final long serialVersionUID = 1;
 
-    private final transient List<String> lines;
+    private final String[] lines;
 
     public BadInput(String line) {
         this(List.of(line));
@@ -19,7 +19,7 @@ public class BadInput extends RuntimeException {
 
     public BadInput(List<String> lines) {
         super(String.join("\n", lines));
-        this.lines = List.copyOf(lines);
+        this.lines = lines.stream().toArray(String[]::new);
     }
 
     /** An unknown name, with a suggestion and the command that lists valid names. */
@@ -31,6 +31,6 @@ public class BadInput extends RuntimeException {
     }
 
     public List<String> lines() {
-        return lines;
+        return List.of(lines);
     }
 }

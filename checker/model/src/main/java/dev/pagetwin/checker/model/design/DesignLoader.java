@@ -1,42 +1,56 @@
 package dev.pagetwin.checker.model.design;
 
-import dev.pagetwin.checker.model.twin.HangDetector;
+import dev.pagetwin.checker.model.design.guard.GuardWriter;
+import dev.pagetwin.checker.model.twin.Thrown;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URL;
 import java.net.URLClassLoader;
-import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.regex.Pattern;
-import org.objectweb.asm.ClassReader;
-import org.objectweb.asm.ClassVisitor;
-import org.objectweb.asm.ClassWriter;
-import org.objectweb.asm.Label;
-import org.objectweb.asm.MethodVisitor;
-import org.objectweb.asm.Opcodes;
-import org.objectweb.asm.Type;
+import java.util.concurrent.ConcurrentSkipListSet;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Instruments a design's classes for {@linkplain HangDetector#count hang detection}. Delegates other classes to
- * pagetwin's loader.
- */
+/** Loads a design's classes with assertions on, rewritten by {@link GuardWriter}. Delegates other classes to pagetwin's loader. */
 final class DesignLoader extends URLClassLoader {
-    private static final String OWN = "dev.pagetwin.";
-    private static final Pattern LOCKS = Pattern.compile(
-            "java/util/concurrent/(locks/\\w+\\.lock(Interruptibly)?|Semaphore\\.acquire(Uninterruptibly)?)\\(\\)V");
+    /** The packages whose objects pagetwin must recognise, even if the design's class path has them too. */
+    private static final List<String> SHARED = List.of("dev.pagetwin.", "org.eclipse.collections.");
 
     /** The classes defined so far. */
     final Set<Class<?>> loaded = ConcurrentHashMap.newKeySet();
 
+    /** The lines of those classes that may take an identity hash code. */
+    final Set<String> identityHashes = new ConcurrentSkipListSet<>();
+
+    @SuppressWarnings({"nullness:method.invocation", "nullness:argument"}) // the superclass is ready, and takes null
     DesignLoader(URL[] classpath) {
-        super(classpath, DesignLoader.class.getClassLoader());
+        super(Thrown.DESIGN_LOADER, classpath, DesignLoader.class.getClassLoader());
+        clearAssertionStatus();
+        setDefaultAssertionStatus(true);
     }
 
-    /** @throws ClassNotFoundException if neither the design's class path nor pagetwin's has the class */
+    static boolean isShared(String className) {
+        return SHARED.stream().anyMatch(className::startsWith);
+    }
+
+    /** In a test, the other directories of the user's build are on pagetwin's class path. They belong to the design too. */
+    private @Nullable URL classFile(String name) {
+        URL own = findResource(file(name));
+        if (own != null) {
+            return own;
+        }
+        URL inherited = getResource(file(name));
+        return inherited != null && inherited.getProtocol().equals("file") ? inherited : null;
+    }
+
+    /**
+     * @throws ClassNotFoundException if neither the design's class path nor pagetwin's has the class
+     * @throws ClassFormatError if the class file cannot be rewritten
+     */
     @Override
     protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
-        if (name.startsWith(OWN) || findResource(file(name)) == null) {
+        if (isShared(name) || classFile(name) == null) {
             return super.loadClass(name, resolve);
         }
         synchronized (getClassLoadingLock(name)) {
@@ -45,15 +59,18 @@ final class DesignLoader extends URLClassLoader {
         }
     }
 
-    /** @throws ClassNotFoundException if the class file is missing or unreadable */
+    /**
+     * @throws ClassNotFoundException if the class file is missing or unreadable
+     * @throws ClassFormatError if the class file cannot be rewritten
+     */
     @Override
     protected Class<?> findClass(String name) throws ClassNotFoundException {
-        URL file = findResource(file(name));
+        URL file = classFile(name);
         if (file == null) {
             throw new ClassNotFoundException(name);
         }
         try (InputStream in = file.openStream()) {
-            byte[] code = counting(in.readAllBytes());
+            byte[] code = guarded(name, in.readAllBytes());
             Class<?> type = defineClass(name, code, 0, code.length);
             loaded.add(type);
             return type;
@@ -66,70 +83,12 @@ final class DesignLoader extends URLClassLoader {
         return name.replace('.', '/') + ".class";
     }
 
-    private static byte[] counting(byte[] code) {
+    /** A class that cannot be guarded must not run. */
+    private byte[] guarded(String name, byte[] code) {
         try {
-            ClassReader reader = new ClassReader(code);
-            ClassWriter writer = new ClassWriter(reader, 0);
-            reader.accept(new Counting(writer), 0);
-            return writer.toByteArray();
+            return GuardWriter.rewrite(code, this, identityHashes::add);
         } catch (RuntimeException e) {
-            // Invalid or unsupported class file: let the JVM report it.
-            return code;
-        }
-    }
-
-    /** Counts method entries and backward jumps, and makes lock acquisition non-blocking. */
-    private static final class Counting extends ClassVisitor {
-        Counting(ClassVisitor to) {
-            super(Opcodes.ASM9, to);
-        }
-
-        @Override
-        public MethodVisitor visitMethod(
-                int access, String name, String descriptor, String signature, String[] exceptions) {
-            MethodVisitor to = super.visitMethod(access, name, descriptor, signature, exceptions);
-            return new MethodVisitor(Opcodes.ASM9, to) {
-                private final Set<Label> behind = new HashSet<>();
-
-                private void count() {
-                    super.visitMethodInsn(
-                            Opcodes.INVOKESTATIC, Type.getInternalName(HangDetector.class), "count", "()V", false);
-                }
-
-                @Override
-                public void visitCode() {
-                    super.visitCode();
-                    count();
-                }
-
-                @Override
-                public void visitMethodInsn(int opcode, String owner, String name, String type, boolean inInterface) {
-                    if (LOCKS.matcher(owner + "." + name + type).matches()) {
-                        super.visitMethodInsn(
-                                Opcodes.INVOKESTATIC,
-                                Type.getInternalName(HangDetector.class),
-                                "lock",
-                                "(Ljava/lang/Object;)V",
-                                false);
-                    } else {
-                        super.visitMethodInsn(opcode, owner, name, type, inInterface);
-                    }
-                }
-
-                @Override
-                public void visitLabel(Label label) {
-                    behind.add(label);
-                    super.visitLabel(label);
-                }
-
-                @Override
-                public void visitJumpInsn(int opcode, Label to) {
-                    if (behind.contains(to)) {
-                        count();
-                    }
-                    super.visitJumpInsn(opcode, to);
-                }
-            };
+            throw new ClassFormatError(name + ": " + e.getMessage());
         }
     }
 }

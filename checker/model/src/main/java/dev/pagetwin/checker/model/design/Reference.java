@@ -52,7 +52,17 @@ public record Reference(String name, Function<Profile, ArchHooks> hooks, Paths p
                 profile.slotCache(),
                 profile.device() == Device.SYNC,
                 Tuning.Claim.valueOf(profile.claim().name()));
-        Geometry geometry = new Geometry(
+        Geometry geometry = geometry(bounds);
+        return new Kernel(geometry, tuning, hooks, paths);
+    }
+
+    /** The region in the implementation's type. */
+    public static TagRegion region(Region r) {
+        return new TagRegion(r.memStart(), r.memPages(), r.tagStart(), r.tagPages(), r.blockPages(), r.ratio());
+    }
+
+    static Geometry geometry(Bounds bounds) {
+        return new Geometry(
                 bounds.mms(),
                 bounds.vas(),
                 bounds.pages(),
@@ -63,11 +73,5 @@ public record Reference(String name, Function<Profile, ArchHooks> hooks, Paths p
                 bounds.devices(),
                 Math.max(1, bounds.cont()),
                 bounds.regions().stream().map(Reference::region).toList());
-        return new Kernel(geometry, tuning, hooks, paths);
-    }
-
-    /** The region in the implementation's type. */
-    public static TagRegion region(Region r) {
-        return new TagRegion(r.memStart(), r.memPages(), r.tagStart(), r.tagPages(), r.blockPages(), r.ratio());
     }
 }

@@ -1,10 +1,14 @@
 package dev.pagetwin.checker.model.design;
 
+import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.design.inspect.Inspector;
 import dev.pagetwin.checker.model.design.inspect.Wiring;
 import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.DesignOutput;
 import dev.pagetwin.checker.model.twin.HangDetector;
+import dev.pagetwin.checker.model.twin.Thrown;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.arch.ArchHooks;
 import dev.pagetwin.impl.arch.DesignHooks;
@@ -25,6 +29,7 @@ import java.nio.file.Path;
 import java.security.CodeSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -33,6 +38,9 @@ public final class UserDesign implements Design {
     private final Constructor<? extends DesignHooks> constructor;
     private final List<Path> classpath;
     private final Inspector inspector;
+    private final Set<String> identityHashes;
+    private final boolean savesAtUnmap;
+    private final boolean scrubs;
 
     /** An instance that never runs. It says which hooks the design has, and how they are configured. */
     private final DesignHooks sample;
@@ -42,6 +50,9 @@ public final class UserDesign implements Design {
         this.classpath = List.copyOf(classpath);
         this.constructor = constructor;
         this.sample = make(constructor);
+        this.identityHashes = loader.identityHashes;
+        this.savesAtUnmap = sample instanceof ArchHooks hooks && hooks.savesAtUnmap();
+        this.scrubs = sample instanceof ArchHooks hooks && hooks.scrubs();
         this.inspector = new Inspector(() -> makeAgain(constructor), loader.loaded);
     }
 
@@ -51,18 +62,22 @@ public final class UserDesign implements Design {
      * @param name the full name of the class
      * @param classpath where to look besides pagetwin itself: jar files and directories
      * @throws DesignException if there is no such class, or it is not a design
+     * @throws Unsupported if the design has static state, or is not deterministic
+     * @throws BadInput if one of its properties is malformed
      */
     public static UserDesign load(String name, List<Path> classpath) throws DesignException {
         // The loader stays open: the design may load more of its classes at any step.
         DesignLoader loader = new DesignLoader(urls(classpath));
+        DesignOutput.intercept();
         Class<?> type;
         try {
+            HangDetector.begin();
             type = Class.forName(name, true, loader);
         } catch (ClassNotFoundException e) {
             throw new DesignException("design " + name + ": no such class on the class path " + classpath
                     + (classpath.isEmpty() ? "; see --classpath" : ""));
-        } catch (LinkageError e) {
-            throw new DesignException("design " + name + ": cannot be loaded: " + e);
+        } catch (Error e) {
+            throw unloadable(name, e);
         }
         if (Stream.of(ArchHooks.class, PageTableHooks.class, TagStorageHooks.class)
                 .noneMatch(kind -> kind.isAssignableFrom(type))) {
@@ -75,7 +90,20 @@ public final class UserDesign implements Design {
             return new UserDesign(constructor, classpath, loader);
         } catch (NoSuchMethodException e) {
             throw new DesignException("design " + name + ": has no public constructor without arguments");
+        } catch (DesignException | BadInput e) {
+            throw e;
+        } catch (Throwable e) {
+            throw unloadable(name, e);
         }
+    }
+
+    private static DesignException unloadable(String name, Throwable e) {
+        Throwable failure = Thrown.caught(e);
+        if (Thrown.place(failure) == null && !(failure instanceof LinkageError)) {
+            // The design's code was not running, so the bug is pagetwin's.
+            throw Thrown.rethrow(failure);
+        }
+        return new DesignException("design " + name + ": cannot be loaded: " + Thrown.describe(failure));
     }
 
     /**
@@ -122,10 +150,11 @@ public final class UserDesign implements Design {
     private static DesignHooks make(Constructor<? extends DesignHooks> constructor) throws DesignException {
         String name = constructor.getDeclaringClass().getName();
         try {
-            HangDetector.begin(0);
+            HangDetector.begin();
             return constructor.newInstance();
         } catch (InvocationTargetException e) {
-            throw new DesignException("design " + name + ": its constructor threw " + e.getCause());
+            throw new DesignException(
+                    "design " + name + ": its constructor fails, " + Thrown.describe(Thrown.caught(e)));
         } catch (ReflectiveOperationException | LinkageError e) {
             throw new DesignException("design " + name + ": cannot be instantiated: " + e);
         }
@@ -139,11 +168,11 @@ public final class UserDesign implements Design {
     /** Adjusts the swap configuration to when this design saves and zeroes tags. */
     @Override
     public Profile profile(Profile profile) {
-        if (!(sample instanceof ArchHooks hooks)) {
+        if (!(sample instanceof ArchHooks)) {
             return profile;
         }
-        SaveAt save = hooks.savesAtUnmap() ? SaveAt.UNMAP : SaveAt.WRITEBACK;
-        return new Profile(save, profile.slotCache(), profile.device(), hooks.scrubs(), profile.claim());
+        SaveAt save = savesAtUnmap ? SaveAt.UNMAP : SaveAt.WRITEBACK;
+        return new Profile(save, profile.slotCache(), profile.device(), scrubs, profile.claim());
     }
 
     /** The design's internal state is unknown. */
@@ -178,6 +207,20 @@ public final class UserDesign implements Design {
         return inspector.notes();
     }
 
+    @Override
+    public List<String> untested() {
+        return inspector.workloadFailures();
+    }
+
+    /** Random numbers, clocks and threads are refused where they are used, so identity hash codes are the likely cause. */
+    @Override
+    public RuntimeException notRepeated() {
+        String suspects = identityHashes.isEmpty() ? "" : " at " + Phrases.first(3, List.copyOf(identityHashes));
+        return new Unsupported(className() + ": the design is not deterministic: found a failure that does not repeat, "
+                + "expected the same result from the same steps; look for identity hash codes" + suspects
+                + ", the order of a hash table, or state that save and load miss");
+    }
+
     /** @throws Unsupported if a field takes a new value after every swap-out */
     @Override
     public void checkFinite() {
@@ -189,9 +232,28 @@ public final class UserDesign implements Design {
         }
     }
 
+    /**
+     * @throws BadInput if the design's constructor fails, or a hook does while the kernel boots
+     * @throws RuntimeException if pagetwin's own code fails
+     */
     @Override
     public Kernel boot(Bounds bounds) {
         DesignHooks design = makeAgain(constructor);
+        try {
+            HangDetector.begin(Reference.geometry(bounds));
+            return boot(bounds, design);
+        } catch (Throwable e) {
+            Throwable failure = Thrown.caught(e);
+            if (Thrown.place(failure) == null) {
+                throw Thrown.rethrow(failure);
+            }
+            BadInput bad = new BadInput("design " + name() + ": does not boot, " + Thrown.describe(failure));
+            bad.initCause(failure);
+            throw bad;
+        }
+    }
+
+    private Kernel boot(Bounds bounds, DesignHooks design) {
         List<Object> services = new ArrayList<>();
         Paths paths = Wiring.paths(design, services::add);
         Kernel kernel = Reference.boot(
@@ -206,7 +268,7 @@ public final class UserDesign implements Design {
         try {
             return make(constructor);
         } catch (DesignException e) {
-            throw new IllegalStateException(e.getMessage(), e);
+            throw new BadInput(String.valueOf(e.getMessage()));
         }
     }
 }

@@ -47,7 +47,7 @@ final class Tracer {
     private static SearchResult.Violation violation(
             @Nullable String property, ShortestTrace trace, boolean ofProgress) {
         if (property == null) {
-            throw new IllegalStateException("the model's property check is not deterministic");
+            throw new TraceNotRepeated("the model's property check is not deterministic");
         }
         return new SearchResult.Violation(property, trace, ofProgress);
     }
@@ -67,6 +67,9 @@ final class Tracer {
     }
 
     private void loadPicked() {
+        if (picker.property != null) {
+            throw new TraceNotRepeated("the model's steps are not deterministic");
+        }
         expander.load(picker.state(), 0, picker.state().length);
     }
 
@@ -101,7 +104,7 @@ final class Tracer {
 
         private long[] state() {
             if (action < 0) {
-                throw new IllegalStateException("the model's successors are not deterministic");
+                throw new TraceNotRepeated("the model's successors are not deterministic");
             }
             return state;
         }

@@ -16,7 +16,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The results of an exhaustive search. If {@code strict}, every enabled operation must run. {@code found} is a
- * shortest counterexample, {@code left} lists presets lost to an interrupt, and {@code untested} lists gaps in patch
+ * shortest counterexample, {@code left} lists presets lost to an interrupt, and {@code untested} lists gaps in
  * coverage.
  */
 public record ExploreReport(
@@ -210,7 +210,7 @@ public record ExploreReport(
     /** One result per preset and per gap in the search, except for the failure that has a counterexample. */
     public List<TestResult> tests() {
         List<TestResult> tests = new ArrayList<>();
-        untested.forEach(reason -> tests.add(TestResult.of("patch coverage", Verdict.INCONCLUSIVE, reason)));
+        untested.forEach(reason -> tests.add(TestResult.of("coverage", Verdict.INCONCLUSIVE, reason)));
         rows.stream().filter(row -> row.failing() == null || found == null).forEach(row -> tests.add(test(row)));
         if (!unreachableConditions().isEmpty()) {
             // The condition may need a feature that these presets lack, so it shows no bug.

@@ -6,6 +6,7 @@ import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.HiddenState;
 import dev.pagetwin.checker.model.twin.Observer;
+import dev.pagetwin.checker.model.twin.Thrown;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.spec.Accounting;
 import dev.pagetwin.spec.Bounds;
@@ -80,7 +81,8 @@ public record RecordedRun(List<Frame> frames, @Nullable Divergence divergence) {
     private static @Nullable Side impl(Twin twin) {
         try {
             return new Side(twin.implMachine(), twin.checker().implAccounting(twin.machine()));
-        } catch (RuntimeException e) {
+        } catch (Throwable e) {
+            Thrown.caught(e);
             return null;
         }
     }
@@ -99,7 +101,8 @@ public record RecordedRun(List<Frame> frames, @Nullable Divergence divergence) {
                 savedTags.add(tags.toString());
             }
             return new ImplOnlyState(List.copyOf(savedTags), twin.checker().words(spec));
-        } catch (RuntimeException e) {
+        } catch (Throwable e) {
+            Thrown.caught(e);
             return new ImplOnlyState(List.of(), Map.of());
         }
     }

@@ -1,7 +1,10 @@
 package dev.pagetwin.checker.model.search;
 
+import dev.pagetwin.checker.common.cluster.Cluster;
+import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;
+import dev.pagetwin.checker.model.design.ClassPath;
 import dev.pagetwin.checker.model.design.DesignException;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.design.UserDesign;
@@ -10,6 +13,7 @@ import dev.pagetwin.checker.model.twin.Design;
 import java.io.Serializable;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.UUID;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -19,10 +23,20 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param name the design's name or class name
  * @param classpath the class path of a user-supplied design
  * @param compare how the design is judged
+ * @param shipped the contents of the class path, or null if the workers can read it themselves
  */
-public record DesignName(@Nullable String bug, String name, List<String> classpath, Compare compare)
-        implements Serializable {
+public record DesignName(
+        @Nullable String bug,
+        String name,
+        List<String> classpath,
+        Compare compare,
+        @Nullable ShippedClasses shipped) implements Serializable {
     private static final long serialVersionUID = 1L;
+
+    /** A design whose classes are not shipped. */
+    public DesignName(@Nullable String bug, String name, List<String> classpath, Compare compare) {
+        this(bug, name, classpath, compare, null);
+    }
 
     /** A design that is compared strictly. */
     public DesignName(@Nullable String bug, String name, List<String> classpath) {
@@ -30,9 +44,26 @@ public record DesignName(@Nullable String bug, String name, List<String> classpa
     }
 
     /**
-     * Resolves the reference.
+     * The same design for workers that cannot read the class path.
      *
-     * @throws IllegalStateException if the design's class cannot be loaded
+     * @throws BadInput if the class path cannot be read here
+     */
+    public DesignName shippedTo(Cluster cluster) {
+        if (classpath.isEmpty()) {
+            return this;
+        }
+        ShippedClasses classes = new ShippedClasses(UUID.randomUUID(), cluster.share(ClassPath.pack(paths())));
+        return new DesignName(bug, name, classpath, compare, classes);
+    }
+
+    private List<Path> paths() {
+        return classpath.stream().map(Path::of).toList();
+    }
+
+    /**
+     * Resolves the reference. A process loads a shipped design only once.
+     *
+     * @throws BadInput if the design's class cannot be loaded
      * @throws IllegalArgumentException if the seeded bug is unknown
      */
     public Design design() {
@@ -45,9 +76,9 @@ public record DesignName(@Nullable String bug, String name, List<String> classpa
             return builtIn;
         }
         try {
-            return UserDesign.load(name, classpath.stream().map(Path::of).toList());
+            return shipped == null ? UserDesign.load(name, paths()) : shipped.load(name);
         } catch (DesignException e) {
-            throw new IllegalStateException(e.getMessage(), e);
+            throw new BadInput("on a worker: " + e.getMessage());
         }
     }
 

@@ -87,7 +87,7 @@ final class HarmSearch {
         Run run = run(ops);
         Divergence harm = run.divergence();
         if (harm == null) {
-            throw new IllegalStateException("the user-visible effect does not reproduce");
+            throw design.notRepeated();
         }
         Run min = Minimiser.minimise(
                         cex.bounds(),
@@ -99,7 +99,7 @@ final class HarmSearch {
                 .run();
         End end = End.of(cex, design, min.ops());
         if (end == null) {
-            throw new IllegalStateException("the user-visible effect does not reproduce");
+            throw design.notRepeated();
         }
         return end;
     }

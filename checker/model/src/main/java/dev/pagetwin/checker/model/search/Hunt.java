@@ -12,6 +12,7 @@ import dev.pagetwin.checker.model.cex.ReplayCost;
 import dev.pagetwin.checker.model.shrink.FailureIdentity;
 import dev.pagetwin.checker.model.shrink.MinimisedRun;
 import dev.pagetwin.checker.model.shrink.Minimiser;
+import dev.pagetwin.checker.model.shrink.NoFailureToShrink;
 import dev.pagetwin.checker.model.shrink.ShrinkBudget;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
@@ -203,7 +204,11 @@ public final class Hunt {
     private static MinimisedRun minimised(
             Bounds bounds, Design design, Compare compare, List<Op> ops, FailureIdentity keep, Stop stop) {
         ShrinkBudget budget = ReplayCost.shrinking(bounds, ops.size()).or(stop);
-        return Minimiser.minimise(bounds, ops, keep, list -> Twin.run(bounds, design, compare, list), budget);
+        try {
+            return Minimiser.minimise(bounds, ops, keep, list -> Twin.run(bounds, design, compare, list), budget);
+        } catch (NoFailureToShrink e) {
+            throw design.notRepeated();
+        }
     }
 
     /** Shrinks with the preset's operations alone: the kernel that it stands for may lack the others. */
@@ -212,16 +217,20 @@ public final class Hunt {
         Set<Op> enabled = new HashSet<>();
         preset.alphabet().forEach(enabled::addAll);
         Bounds bounds = preset.bounds();
-        return Minimiser.minimise(
-                bounds,
-                ops,
-                keep,
-                list -> Twin.run(
-                        bounds,
-                        design,
-                        compare,
-                        list.stream().filter(enabled::contains).toList()),
-                ReplayCost.shrinking(bounds, ops.size()));
+        try {
+            return Minimiser.minimise(
+                    bounds,
+                    ops,
+                    keep,
+                    list -> Twin.run(
+                            bounds,
+                            design,
+                            compare,
+                            list.stream().filter(enabled::contains).toList()),
+                    ReplayCost.shrinking(bounds, ops.size()));
+        } catch (NoFailureToShrink e) {
+            throw design.notRepeated();
+        }
     }
 
     private static Counterexample counterexample(
@@ -270,9 +279,7 @@ public final class Hunt {
 
     private static Divergence reproduced(@Nullable Divergence replayed, Design design) {
         if (replayed == null) {
-            throw new Unsupported(
-                    List.of("design " + design.name() + ": a failure of the exhaustive search does not reproduce; "
-                            + "save and load miss some state, or the design depends on the order of a hash table"));
+            throw design.notRepeated();
         }
         return replayed;
     }

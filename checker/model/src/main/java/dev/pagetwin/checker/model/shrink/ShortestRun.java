@@ -36,7 +36,7 @@ final class ShortestRun {
         this.trials = 1;
         this.run = trial.run(ops);
         if (!keep.keeps(run.divergence())) {
-            throw new IllegalArgumentException("the operations do not fail as they should: " + run.divergence());
+            throw new NoFailureToShrink("the operations do not fail as they should: " + run.divergence());
         }
         this.measure = Measure.of(run.ops(), simplicity);
         strip();

@@ -32,7 +32,7 @@ public abstract class Binding {
 
     /** Calls the method with the operation's arguments, and returns its {@code ResultCode}. */
     final long ask(Kernel kernel, Op op) {
-        HangDetector.begin(kernel.geometry().slots());
+        HangDetector.begin(kernel.geometry());
         return call(kernel, op);
     }
 

@@ -41,6 +41,16 @@ public interface Design {
         return List.of();
     }
 
+    /** Why a run without a failure is INCONCLUSIVE and no PASS; empty if it is a PASS. Ask after the run. */
+    default List<String> untested() {
+        return List.of();
+    }
+
+    /** The exception to throw if steps that have failed do not fail again. For pagetwin's own designs, that is an internal error. */
+    default RuntimeException notRepeated() {
+        return new IllegalStateException("a failure of " + name() + " does not repeat");
+    }
+
     /** Whether the design only stores the tags of swapped-out pages, and uses the reference's core mm code. */
     default boolean isStore() {
         return false;

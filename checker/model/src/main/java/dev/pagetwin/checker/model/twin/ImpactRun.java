@@ -99,8 +99,9 @@ public final class ImpactRun {
         try {
             Machine now = other.implMachine(stored);
             return new ImpactRun(other, now, Harm.of(before, other.events(), now, other.implAccounting(stored)));
-        } catch (RuntimeException e) {
+        } catch (Throwable e) {
             // The state is too corrupt to evaluate.
+            Thrown.caught(e);
             return null;
         }
     }
@@ -134,8 +135,9 @@ public final class ImpactRun {
             boolean sameResult =
                     answer.equals(expected) || (answer.startsWith("failed") && expected.startsWith("failed"));
             return Harm.risk(seen.get(seen.size() - 1), twin.machine(), now, other.implAccounting(now), sameResult);
-        } catch (RuntimeException e) {
+        } catch (Throwable e) {
             // The state is too corrupt to evaluate.
+            Thrown.caught(e);
             return null;
         }
     }
@@ -194,8 +196,9 @@ public final class ImpactRun {
                 harm = next.harm;
                 return spec.result();
             }
-        } catch (RuntimeException | AssertionError | LinkageError | StackOverflowError e) {
+        } catch (Throwable e) {
             // An implementation with corrupt state may throw anything.
+            Thrown.caught(e);
         }
         return null;
     }

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.model.twin;
 
-import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Result;
@@ -74,8 +73,14 @@ public final class LivenessCheck<S extends Object> {
         if (cleared.contains(start)) {
             return null;
         }
+        Machine machine;
+        try {
+            machine = stepper.machine(start);
+        } catch (Throwable e) {
+            return aborted(Liveness.CALLS_FINISH, "", e);
+        }
         List<S> idleStates = new ArrayList<>();
-        Stall stall = tearDown(new Visit<>(start, stepper.machine(start), null, null), idleStates);
+        Stall stall = tearDown(new Visit<>(start, machine, null, null), idleStates);
         if (stall == null) {
             if (cleared.size() > MAX_CLEARED) {
                 cleared.clear();
@@ -107,14 +112,15 @@ public final class LivenessCheck<S extends Object> {
                 S after = stepper.step(visit.state, next).state();
                 visit = new Visit<>(after, stepper.machine(after), visit, next);
             }
-        } catch (RuntimeException | AssertionError | LinkageError | StackOverflowError e) {
-            Unsupported.rethrow(e);
+        } catch (Throwable e) {
             Liveness broken = visit.work > 0 ? Liveness.CALLS_FINISH : Liveness.TEARDOWN_FREES_ALL;
-            return new Stall(
-                    broken,
-                    new Difference("next steps" + after(visit), "completed", "aborted by " + Thrown.text(e)),
-                    /* proven= */ true);
+            return aborted(broken, after(visit), e);
         }
+    }
+
+    private static Stall aborted(Liveness broken, String afterSteps, Throwable e) {
+        String outcome = Thrown.ABORTED_BY + Thrown.text(Thrown.caught(e));
+        return new Stall(broken, new Difference("next steps" + afterSteps, "completed", outcome), /* proven= */ true);
     }
 
     /** Best-first search for an idle state. If there is none, returns the first state with the least work left. */

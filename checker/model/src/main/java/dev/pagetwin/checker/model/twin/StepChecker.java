@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.model.twin;
 
-import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.RepError;
 import dev.pagetwin.impl.Snapshot;
@@ -18,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -41,6 +41,12 @@ public final class StepChecker {
     private final MonitorCache monitors = new MonitorCache();
     private List<HardwareEvent> events = List.of();
     private @Nullable LivenessCheck<Snapshot> liveness;
+
+    /** The result code of the last step on a fast path. */
+    private long quickAnswer;
+
+    /** The exception of that step or of a fast check after it. */
+    private @Nullable Throwable quickFailure;
 
     /** Registers as the kernel's hardware event listener. */
     public StepChecker(Kernel kernel, Bounds bounds) {
@@ -145,8 +151,8 @@ public final class StepChecker {
             }
             kernel.checkRep();
             return null;
-        } catch (RuntimeException | AssertionError | LinkageError | StackOverflowError e) {
-            return threw(e, step);
+        } catch (Throwable e) {
+            return threw(Thrown.caught(e), step);
         }
     }
 
@@ -174,10 +180,28 @@ public final class StepChecker {
 
     /** Runs a step on the implementation, and lets the specification follow it as far as {@link Refinement} allows. */
     public Refined refine(Op op, Machine before, long step) {
-        Outcome specified = op.apply(before);
         Binding binding = Binding.of(op);
+        return refine(op, before, step, () -> run(binding, op));
+    }
+
+    /**
+     * Like {@link #refine}, for the step that {@link #quickStep} or {@link #isRejected} has just run. A second run could
+     * hide the failure of a design that is not deterministic.
+     */
+    public Refined refineQuickStep(Op op, Machine before, long step) {
+        return refine(op, before, step, () -> {
+            if (quickFailure != null) {
+                throw Thrown.rethrow(quickFailure);
+            }
+            events = log.decode();
+            return Abstraction.result(quickAnswer);
+        });
+    }
+
+    private Refined refine(Op op, Machine before, long step, Supplier<Result> implementation) {
+        Outcome specified = op.apply(before);
         try {
-            Result answer = run(binding, op);
+            Result answer = implementation.get();
             boolean sameResult = answer.equals(specified.result());
             Outcome allowed = sameResult ? specified : Refinement.outcome(op, before, answer);
             Machine spec = allowed.machine();
@@ -195,13 +219,14 @@ public final class StepChecker {
                     new Outcome(answer, adopted(design.machine())),
                     !sameResult || !design.machine().equals(spec),
                     null);
-        } catch (RuntimeException | AssertionError | LinkageError | StackOverflowError e) {
-            Divergence thrown = threw(e, step);
+        } catch (Throwable e) {
+            Throwable failure = Thrown.caught(e);
+            Divergence thrown = threw(failure, step);
 
             return new Refined(
                     specified,
                     /* differs= */ true,
-                    new Divergence(thrown.failure(), thrown.step(), thrown.differences(), List.of(brokenBy(e))));
+                    new Divergence(thrown.failure(), thrown.step(), thrown.differences(), List.of(brokenBy(failure))));
         }
     }
 
@@ -251,7 +276,8 @@ public final class StepChecker {
             kernel.checkRep();
             return oracle.judge(spec, counted.accounting()).isEmpty()
                     && own.broken(spec).isEmpty();
-        } catch (RuntimeException | AssertionError | LinkageError | StackOverflowError e) {
+        } catch (Throwable e) {
+            quickFailure = Thrown.caught(e);
             return false;
         }
     }
@@ -282,15 +308,32 @@ public final class StepChecker {
      * @return the {@link Oracle#monitorsMet}; or {@link #WRONG}, for which {@link #step} from the same state has the details
      */
     public int quickStep(Binding binding, Op op, Machine before, Result expected) {
-        log.clear();
         try {
-            if (!Objects.equals(Abstraction.result(binding.ask(kernel, op)), expected)) {
+            if (!Objects.equals(Abstraction.result(runQuickly(binding, op)), expected)) {
                 return WRONG;
             }
             return log.isEmpty() ? 0 : monitors.judge(before, log);
-        } catch (RuntimeException | AssertionError | LinkageError | StackOverflowError e) {
+        } catch (Throwable e) {
+            quickFailure = Thrown.caught(e);
             return WRONG;
         }
+    }
+
+    /** {@link #adopted} after a {@link #quickStep}; null if a hook throws. */
+    public @Nullable Machine quickAdopted(Machine spec) {
+        try {
+            return adopted(spec);
+        } catch (Throwable e) {
+            quickFailure = Thrown.caught(e);
+            return null;
+        }
+    }
+
+    private long runQuickly(Binding binding, Op op) {
+        log.clear();
+        quickFailure = null;
+        quickAnswer = binding.ask(kernel, op);
+        return quickAnswer;
     }
 
     /**
@@ -306,7 +349,8 @@ public final class StepChecker {
                 kernel.checkRep();
             }
             return agrees && own.broken(spec).isEmpty();
-        } catch (RuntimeException | AssertionError | LinkageError | StackOverflowError e) {
+        } catch (Throwable e) {
+            quickFailure = Thrown.caught(e);
             return false;
         }
     }
@@ -316,7 +360,8 @@ public final class StepChecker {
         try {
             kernel.checkCounts();
             return true;
-        } catch (RuntimeException | AssertionError | LinkageError | StackOverflowError e) {
+        } catch (Throwable e) {
+            quickFailure = Thrown.caught(e);
             return false;
         }
     }
@@ -327,8 +372,9 @@ public final class StepChecker {
      */
     public boolean isRejected(Op op, Rejection expected) {
         try {
-            return Abstraction.isRejected(Binding.of(op).ask(kernel, op), expected);
-        } catch (RuntimeException | AssertionError | LinkageError | StackOverflowError e) {
+            return Abstraction.isRejected(runQuickly(Binding.of(op), op), expected);
+        } catch (Throwable e) {
+            quickFailure = Thrown.caught(e);
             return false;
         }
     }
@@ -342,7 +388,7 @@ public final class StepChecker {
      * @param reasons receives the ordinal of each rejection, or {@link #ENABLED}; incomplete if the result is false
      */
     public boolean rejectsAlike(Op[] ops, Binding[] bindings, int[] ends, Machine spec, int[] reasons) {
-        HangDetector.begin(kernel.geometry().slots());
+        HangDetector.begin(kernel.geometry());
         try {
             for (int from = 0; from < ops.length; from = ends[from]) {
                 if (!bindings[from].rejectsAlike(kernel, ops, from, ends[from], spec, reasons)) {
@@ -350,7 +396,8 @@ public final class StepChecker {
                 }
             }
             return true;
-        } catch (RuntimeException | AssertionError | LinkageError | StackOverflowError e) {
+        } catch (Throwable e) {
+            quickFailure = Thrown.caught(e);
             return false;
         }
     }
@@ -397,7 +444,6 @@ public final class StepChecker {
     }
 
     private static Divergence threw(Throwable e, long step) {
-        Unsupported.rethrow(e);
         boolean rep = e instanceof RepError;
         Difference difference = rep
                 ? new Difference("representation", "consistent", String.valueOf(e.getMessage()))

@@ -7,6 +7,7 @@ import com.esotericsoftware.kryo.kryo5.io.Input;
 import com.esotericsoftware.kryo.kryo5.io.Output;
 import com.esotericsoftware.kryo.kryo5.objenesis.instantiator.ObjectInstantiator;
 import com.esotericsoftware.kryo.kryo5.objenesis.strategy.StdInstantiatorStrategy;
+import com.esotericsoftware.kryo.kryo5.serializers.ClosureSerializer;
 import com.esotericsoftware.kryo.kryo5.serializers.FieldSerializer;
 import com.esotericsoftware.kryo.kryo5.serializers.JavaSerializer;
 import com.esotericsoftware.kryo.kryo5.util.MapReferenceResolver;
@@ -16,7 +17,6 @@ import java.math.BigInteger;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.BitSet;
-import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -75,7 +75,11 @@ final class ExactKryo extends Kryo {
     private static final Set<Class<?>> COPIED_BY_JAVA =
             Set.of(AtomicInteger.class, AtomicLong.class, AtomicBoolean.class, Random.class, Semaphore.class);
 
-    private final DesignHooks design;
+    private static final Set<Class<?>> UNORDERED =
+            Set.of(HashSet.class, HashMap.class, ConcurrentHashMap.class, IdentityHashMap.class);
+
+    private final EntryOrder order;
+    private final ReadWriteLocks readWriteLocks = new ReadWriteLocks();
     private final TagAccess buffers;
 
     @SuppressWarnings("nullness:method.invocation") // the fields are set first
@@ -86,21 +90,34 @@ final class ExactKryo extends Kryo {
                 return type != String.class && super.useReferences(type);
             }
         });
-        this.design = design;
+        this.order = new EntryOrder(design);
         this.buffers = buffers;
         setRegistrationRequired(false);
         setOptimizedGenerics(false);
         setAutoReset(false);
         setClassLoader(
                 Objects.requireNonNullElse(design.getClass().getClassLoader(), ClassLoader.getSystemClassLoader()));
+        register(ClosureSerializer.Closure.class, new StatelessFunctions(design.getClass()));
         COPIED_BY_KRYO.forEach(this::register);
         List.of(byte[].class, HashMap.class, HashSet.class, LinkedHashMap.class).forEach(this::register);
     }
 
-    /** A lambda is written as a reference to a shared object, or not at all. */
+    /** Kryo gives all such classes the serializer of {@code Closure}. */
     @Override
     public boolean isClosure(Class type) {
-        return false;
+        return StatelessFunctions.covers(type);
+    }
+
+    @Override
+    public void reset() {
+        super.reset();
+        order.reset();
+        readWriteLocks.reset();
+    }
+
+    /** Whether the class is a hash table whose order is not saved. */
+    static boolean isUnordered(Class<?> type) {
+        return UNORDERED.contains(type) || EclipseTable.of(type) != null;
     }
 
     /** A user's constructor could have effects. */
@@ -113,6 +130,9 @@ final class ExactKryo extends Kryo {
 
     @Override
     public Serializer getDefaultSerializer(Class type) {
+        if (isClosure(type)) {
+            return getSerializer(ClosureSerializer.Closure.class);
+        }
         if (type == byte[].class) {
             return serializer(this::writeBytes, this::readBytes);
         }
@@ -122,6 +142,13 @@ final class ExactKryo extends Kryo {
         }
         if (type == HashSet.class) {
             return serializer(this::writeSet, this::readSet);
+        }
+        EclipseTable eclipse = EclipseTable.of(type);
+        if (eclipse != null) {
+            return serializer((out, table) -> writeTable(out, eclipse, table), in -> readTable(in, eclipse));
+        }
+        if (ReadWriteLocks.covers(type)) {
+            return readWriteLocks;
         }
         if (type == ReentrantLock.class) {
             return serializer(
@@ -138,13 +165,13 @@ final class ExactKryo extends Kryo {
                 || type.getName().startsWith("java.util.ImmutableCollections$")) {
             return super.getDefaultSerializer(type);
         }
-        if (!type.isHidden() && hasOnlyOwnFields(type)) {
+        if (hasOnlyOwnFields(type)) {
             FieldSerializer.FieldSerializerConfig config = new FieldSerializer.FieldSerializerConfig();
             config.setSerializeTransient(true);
             config.setIgnoreSyntheticFields(false);
             return new FieldSerializer<>(this, type, config);
         }
-        String description = type.isHidden() ? "a lambda with state" : "a " + type.getName();
+        String description = "a " + type.getName();
         return serializer(
                 (out, object) -> {
                     throw new KryoException(description);
@@ -194,17 +221,36 @@ final class ExactKryo extends Kryo {
     }
 
     private void writeMap(Output out, Map<Object, Object> map) {
-        List<Map.Entry<Object, Object>> entries = new ArrayList<>(map.entrySet());
         if (map instanceof LinkedHashMap<Object, Object> linked) {
             out.writeBoolean(isAccessOrdered(linked));
+            writeEntries(out, TableEntry.of(map));
         } else {
-            entries.sort(Comparator.comparingLong(entry -> order(entry.getKey())));
+            writeEntries(out, order.sorted(map));
         }
+    }
+
+    @SuppressWarnings("nullness:argument") // Kryo writes null too
+    private void writeEntries(Output out, List<TableEntry> entries) {
         out.writeVarInt(entries.size(), true);
-        for (Map.Entry<Object, Object> entry : entries) {
-            writeClassAndObject(out, entry.getKey());
-            writeClassAndObject(out, entry.getValue());
+        for (TableEntry entry : entries) {
+            writeClassAndObject(out, entry.key());
+            writeClassAndObject(out, entry.value());
         }
+    }
+
+    @SuppressWarnings("nullness:argument") // Kryo writes null too
+    private void writeTable(Output out, EclipseTable type, Object table) {
+        writeClassAndObject(out, type.hashingStrategy(table));
+        writeEntries(out, order.sorted(table));
+    }
+
+    private Object readTable(Input in, EclipseTable type) {
+        Object table = type.create(readClassAndObject(in));
+        reference(table);
+        for (int left = in.readVarInt(true); left > 0; left--) {
+            type.add(table, new TableEntry(readClassAndObject(in), readClassAndObject(in)));
+        }
+        return table;
     }
 
     private Map<Object, Object> readMap(Input in, Class<Map<Object, Object>> type) {
@@ -227,11 +273,10 @@ final class ExactKryo extends Kryo {
         return clone.keySet().iterator().next().equals("second");
     }
 
+    @SuppressWarnings("nullness:argument") // Kryo writes null too
     private void writeSet(Output out, Set<Object> set) {
         out.writeVarInt(set.size(), true);
-        set.stream()
-                .sorted(Comparator.comparingLong(this::order))
-                .forEach(element -> writeClassAndObject(out, element));
+        order.sorted(set).forEach(entry -> writeClassAndObject(out, entry.key()));
     }
 
     private Set<Object> readSet(Input in) {
@@ -241,10 +286,6 @@ final class ExactKryo extends Kryo {
             set.add(readClassAndObject(in));
         }
         return set;
-    }
-
-    private long order(Object key) {
-        return key instanceof Number number ? number.longValue() : ObjectGraph.hash(key, design);
     }
 
     private static ReentrantLock readLock(Input in) {

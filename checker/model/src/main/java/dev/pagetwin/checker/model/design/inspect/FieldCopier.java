@@ -4,10 +4,10 @@ import com.esotericsoftware.kryo.kryo5.ReferenceResolver;
 import com.esotericsoftware.kryo.kryo5.io.Input;
 import com.esotericsoftware.kryo.kryo5.io.Output;
 import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.model.twin.Thrown;
 import dev.pagetwin.impl.arch.DesignHooks;
 import dev.pagetwin.impl.path.TagAccess;
 import java.io.Serializable;
-import java.lang.invoke.SerializedLambda;
 import java.lang.reflect.Field;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -80,9 +80,7 @@ final class FieldCopier {
     private boolean capturesNoState(Object comparator) {
         List<Object> parts = new ArrayList<>();
         ObjectGraph.serialize(comparator, parts::add);
-        parts.removeIf(part -> part instanceof SerializedLambda
-                || part.getClass() == Object[].class
-                || part instanceof Comparator && ObjectGraph.isJdk(part.getClass()));
+        parts.removeIf(StatelessFunctions::isStructure);
         return parts.stream().allMatch(part -> isSharedOrValue(part) || isStatelessLambda(part));
     }
 
@@ -95,7 +93,7 @@ final class FieldCopier {
         for (Field field : fields) {
             try {
                 kryo.writeClassAndObject(out, ObjectGraph.read(field, design));
-            } catch (RuntimeException e) {
+            } catch (RuntimeException | Error e) {
                 throw uncopyable(field, e);
             }
         }
@@ -115,15 +113,17 @@ final class FieldCopier {
         for (Field field : fields) {
             try {
                 field.set(design, kryo.readClassAndObject(in));
-            } catch (IllegalAccessException | RuntimeException e) {
+            } catch (IllegalAccessException | RuntimeException | Error e) {
                 throw uncopyable(field, e);
             }
         }
     }
 
-    private static Unsupported uncopyable(Field field, Exception e) {
+    private static Unsupported uncopyable(Field field, Throwable e) {
+        Throwable failure = Thrown.caught(e);
+        String found = failure instanceof Error ? Thrown.describe(failure) : String.valueOf(failure.getMessage());
         return new Unsupported(field.getDeclaringClass().getName() + "." + field.getName() + ": found "
-                + String.valueOf(e.getMessage()).lines().findFirst().orElse("")
+                + found.lines().findFirst().orElse("")
                 + ", expected state that can be copied; implement canSave, save and load, or test at random");
     }
 }

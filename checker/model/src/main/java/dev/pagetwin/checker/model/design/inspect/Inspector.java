@@ -2,7 +2,9 @@ package dev.pagetwin.checker.model.design.inspect;
 
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.model.twin.HangDetector;
 import dev.pagetwin.checker.model.twin.OwnProperties;
+import dev.pagetwin.checker.model.twin.Thrown;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.arch.Always;
 import dev.pagetwin.impl.arch.ArchHooks;
@@ -19,6 +21,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -37,6 +40,7 @@ public final class Inspector {
     private final PropertyMethods always;
     private final PropertyMethods sometimes;
     private final @Nullable LeakRule leaks;
+    private final Set<String> workloadFailures = new CopyOnWriteArraySet<>();
 
     /** The fields that the design's own {@code save} does not cover. */
     private final List<Field> copiedFields;
@@ -57,7 +61,9 @@ public final class Inspector {
         this.always = new PropertyMethods(sample.getClass(), Always.class);
         this.sometimes = new PropertyMethods(sample.getClass(), Sometimes.class);
         this.copiedFields = copiedFields(sample);
-        this.leaks = sample instanceof ArchHooks ? LeakRule.learn(() -> (ArchHooks) designs.get()) : null;
+        this.leaks = sample instanceof ArchHooks
+                ? LeakRule.learn(() -> (ArchHooks) designs.get(), workloadFailures::add)
+                : null;
         statics.check();
         this.classes = loadedClasses.stream()
                 .sorted(Comparator.comparing(Class::getName))
@@ -96,6 +102,11 @@ public final class Inspector {
         return notes;
     }
 
+    /** A line for each inspection so far in which the design threw. A search that does not find the same is no PASS. */
+    public List<String> workloadFailures() {
+        return List.copyOf(workloadFailures);
+    }
+
     /** The name of a copied field that never repeats while one page is swapped again and again, such as a counter; else null. */
     public @Nullable String endlessField() {
         if (!(designs.get() instanceof ArchHooks design)) {
@@ -116,8 +127,9 @@ public final class Inspector {
                             .add(ObjectGraph.hash(ObjectGraph.read(field, design), design));
                 }
             }
-        } catch (RuntimeException | AssertionError | LinkageError | StackOverflowError e) {
-            // The search finds this too, and has the steps.
+        } catch (Throwable e) {
+            workloadFailures.add("within " + ROUNDS + " swap-outs of one page the design fails, "
+                    + Thrown.describe(Thrown.caught(e)));
             return null;
         }
         return values.entrySet().stream()
@@ -180,9 +192,20 @@ public final class Inspector {
                     .toList();
         }
 
+        /** @throws Unsupported if a method does not return */
         @Override
         public Map<String, Boolean> reached(Machine machine) {
-            return sometimes.evaluate(design, machine);
+            try {
+                return sometimes.evaluate(design, machine);
+            } catch (Throwable e) {
+                throw failedOutsideStep("a @Sometimes method", e);
+            }
+        }
+
+        /** No step replays such a failure, so it has no counterexample. */
+        private Unsupported failedOutsideStep(String method, Throwable e) {
+            return new Unsupported(
+                    design.getClass().getName() + ": " + method + " fails, " + Thrown.describe(Thrown.caught(e)));
         }
 
         /** False until the first {@link #save}, which an exhaustive search calls at boot. Random tests thus never need a copy. */
@@ -210,13 +233,18 @@ public final class Inspector {
          */
         @Override
         public long[] save() {
+            HangDetector.begin(kernel.geometry());
             LongArrayList words = new LongArrayList();
-            for (DesignHooks part : parts) {
-                if (part.canSave()) {
-                    long[] saved = part.save();
-                    words.add(saved.length);
-                    words.addAll(saved);
+            try {
+                for (DesignHooks part : parts) {
+                    if (part.canSave()) {
+                        long[] saved = part.save();
+                        words.add(saved.length);
+                        words.addAll(saved);
+                    }
                 }
+            } catch (Throwable e) {
+                throw failedOutsideStep("save", e);
             }
             words.addAll(copier().save());
             return words.toArray();
@@ -225,13 +253,18 @@ public final class Inspector {
         /** @throws Unsupported if the design has state that cannot be copied, such as a superclass from the JDK */
         @Override
         public void load(long[] words) {
+            HangDetector.begin(kernel.geometry());
             int at = 0;
-            for (DesignHooks part : parts) {
-                if (part.canSave()) {
-                    int end = at + 1 + (int) words[at];
-                    part.load(Arrays.copyOfRange(words, at + 1, end));
-                    at = end;
+            try {
+                for (DesignHooks part : parts) {
+                    if (part.canSave()) {
+                        int end = at + 1 + (int) words[at];
+                        part.load(Arrays.copyOfRange(words, at + 1, end));
+                        at = end;
+                    }
                 }
+            } catch (Throwable e) {
+                throw failedOutsideStep("load", e);
             }
             copier().load(Arrays.copyOfRange(words, at, words.length));
         }

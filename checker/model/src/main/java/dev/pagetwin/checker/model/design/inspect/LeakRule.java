@@ -119,8 +119,8 @@ final class LeakRule {
 
     private LeakRule() {}
 
-    /** Runs the workloads on new instances of a design. */
-    static LeakRule learn(Supplier<ArchHooks> designs) {
+    /** Runs the workloads on new instances of a design. If it throws, {@code failures} gets a line on that. */
+    static LeakRule learn(Supplier<ArchHooks> designs, Consumer<String> failures) {
         LeakRule rule = new LeakRule();
         try {
             List<Trial> trials = Variant.all().stream()
@@ -150,9 +150,9 @@ final class LeakRule {
                                                         && holdsTags(
                                                                 place.field(), trial, withOtherTags.apply(trial))))));
             }
-        } catch (RuntimeException | AssertionError | LinkageError | StackOverflowError e) {
-            rule.whyNothingIsJudged = "with " + 2 * PAGES + " slots the design throws, "
-                    + Objects.requireNonNullElse(Thrown.place(e), e.toString());
+        } catch (Throwable e) {
+            rule.whyNothingIsJudged = "the design fails with many pages in swap";
+            failures.accept("with " + 2 * PAGES + " slots the design fails, " + Thrown.describe(Thrown.caught(e)));
         }
         return rule;
     }

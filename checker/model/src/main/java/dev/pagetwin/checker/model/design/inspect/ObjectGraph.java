@@ -40,6 +40,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
+import org.eclipse.collections.api.PrimitiveIterable;
 import org.eclipse.collections.api.RichIterable;
 
 /**
@@ -84,7 +85,7 @@ final class ObjectGraph {
     }
 
     /** Whether the object is the design itself or belongs to the kernel. */
-    private static boolean isOutside(Object object, @Nullable Object design) {
+    static boolean isOutside(Object object, @Nullable Object design) {
         return object == design
                 || object instanceof ArchEnv
                 || object instanceof PageTableEnv
@@ -156,7 +157,7 @@ final class ObjectGraph {
         return new Node(child, parent.path() + "." + label, parent);
     }
 
-    private static void children(Object object, BiConsumer<String, @Nullable Object> visitor) {
+    static void children(Object object, BiConsumer<String, @Nullable Object> visitor) {
         if (object instanceof Map<?, ?> map) {
             map.forEach((key, value) -> {
                 visitor.accept("key", key);
@@ -164,6 +165,12 @@ final class ObjectGraph {
             });
         } else if (object instanceof Collection || object instanceof RichIterable) {
             ((Iterable<?>) object).forEach(element -> visitor.accept("element", element));
+        } else if (object instanceof PrimitiveIterable && EclipseTable.hasObjectKeys(object.getClass())) {
+            // The table's arrays also hold markers for removed keys.
+            for (TableEntry entry : TableEntry.of(object)) {
+                visitor.accept("key", entry.key());
+                visitor.accept("value", entry.value());
+            }
         } else if (object instanceof Object[] array) {
             for (Object element : array) {
                 visitor.accept("element", element);

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.model.design.inspect;
 
 import dev.pagetwin.checker.common.result.BadInput;
-import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.model.twin.Thrown;
 import dev.pagetwin.impl.arch.Always;
 import dev.pagetwin.impl.arch.Sometimes;
 import dev.pagetwin.spec.Machine;
@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 
 /** The methods of a design's class that have one of the annotations {@link Always} and {@link Sometimes}. */
@@ -61,7 +62,7 @@ final class PropertyMethods {
         return List.copyOf(methods.keySet());
     }
 
-    /** Whether each property holds, in the order of {@link #names}. One whose assertion fails does not. */
+    /** Whether each property holds, in the order of {@link #names}. Throws whatever a method throws. */
     Map<String, Boolean> evaluate(Object design, Machine machine) {
         Map<String, Boolean> results = new LinkedHashMap<>();
         methods.forEach((name, method) -> results.put(name, holds(method, design, machine)));
@@ -73,11 +74,7 @@ final class PropertyMethods {
             return Boolean.TRUE.equals(
                     method.getParameterCount() == 0 ? method.invoke(design) : method.invoke(design, machine));
         } catch (ReflectiveOperationException e) {
-            if (e.getCause() instanceof AssertionError) {
-                return false;
-            }
-            throw new Unsupported(design.getClass().getName() + "." + method.getName() + ": found that it throws "
-                    + e.getCause() + ", expected true or false");
+            throw Thrown.rethrow(Objects.requireNonNullElse(e.getCause(), e));
         }
     }
 }

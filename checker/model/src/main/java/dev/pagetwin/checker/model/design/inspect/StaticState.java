@@ -11,6 +11,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.StampedLock;
 import java.util.stream.Stream;
 
 /** Refuses a design whose static fields change. Every run and every explored state would share them. Thread-safe. */
@@ -40,11 +43,21 @@ final class StaticState {
     synchronized void check() {
         for (Class<?> type : loadedClasses) {
             if (watchedClasses.add(type)) {
+                fields(type).forEach(StaticState::refuseSharedLocks);
                 fields(type).forEach(field -> initialHashes.put(field, hash(field)));
             }
         }
         initialHashes.forEach((field, initial) -> {
             if (hash(field) != initial) {
+                throw changed(field);
+            }
+        });
+    }
+
+    /** These locks do not tell their owner, so a wait for another thread of the search would look like a deadlock. */
+    private static void refuseSharedLocks(Field field) {
+        ObjectGraph.walk(field.getDeclaringClass(), field, (place, object) -> {
+            if (object instanceof Semaphore || object instanceof ReadWriteLock || object instanceof StampedLock) {
                 throw changed(field);
             }
         });

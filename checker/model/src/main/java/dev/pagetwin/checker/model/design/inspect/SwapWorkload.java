@@ -92,7 +92,7 @@ final class SwapWorkload {
         this.random = new SplittableRandom(seed);
         Geometry geometry = new Geometry(
                 1, 3 * pages, 1, 2 * pages, variant.granules(), variant.shmem() ? 3 * pages : 0, 0, 1, 1, List.of());
-        HangDetector.begin(geometry.slots());
+        HangDetector.begin(geometry);
         this.kernel = new Kernel(
                 geometry,
                 new Tuning(/* slotCache= */ false, /* syncDevice= */ true),
@@ -122,7 +122,7 @@ final class SwapWorkload {
         Census swapped = census();
         Census resident = swapped;
         for (int i = 0; i < pages; i++) {
-            HangDetector.begin(kernel.geometry().slots());
+            HangDetector.begin(kernel.geometry());
             if (variant.swapsIn()) {
                 swapIn(firstVa + i);
             }
@@ -140,7 +140,7 @@ final class SwapWorkload {
 
     /** If the design refuses to save, the kernel rejects the later steps, and the page is freed. */
     private boolean swapOut(int va, int slot) {
-        HangDetector.begin(kernel.geometry().slots());
+        HangDetector.begin(kernel.geometry());
         if (variant.shmem()) {
             kernel.shmem.mmap(MM, va, 1, va, Prot.RW, /* mte= */ true);
             kernel.shmem.add(va, FRAME);

@@ -5,6 +5,8 @@ import dev.pagetwin.checker.model.engine.Options;
 import dev.pagetwin.checker.model.engine.Search;
 import dev.pagetwin.checker.model.engine.SearchResult;
 import dev.pagetwin.checker.model.engine.ShortestTrace;
+import dev.pagetwin.checker.model.engine.TraceNotRepeated;
+import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.spec.op.Op;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
@@ -48,7 +50,13 @@ public final class Exploration {
             max.accumulateAndGet(progress.memory(), Math::max);
             options.observer().at(progress);
         });
-        SearchResult outcome = searcher.search(model, watched);
+        SearchResult outcome;
+        try {
+            outcome = searcher.search(model, watched);
+        } catch (TraceNotRepeated e) {
+            Design design = question.design();
+            throw design == null ? e : design.notRepeated();
+        }
         return new ExplorationResult(
                 question, outcome, failing(model, outcome), max.get(), System.nanoTime() - startNanos);
     }

@@ -28,6 +28,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * rejects run on the implementation as one batch, followed by a single check that nothing changed.
  */
 final class PairExpander extends MachineExpander {
+    private final Design design;
     private final Kernel kernel;
     private final StepChecker judge;
     private final Snapshot boot;
@@ -47,9 +48,13 @@ final class PairExpander extends MachineExpander {
     /** Whether every step so far was an observation or left the loaded state unchanged. */
     private boolean stuck;
 
+    /** The state after the current step, if the fast checks have not accepted it. */
+    private @Nullable Machine doubted;
+
     PairExpander(Question question, ActionTable moves, Design design, CheckedStateCache judged) {
         super(question, moves, judged);
         Bounds bounds = question.preset().bounds();
+        this.design = design;
         this.kernel = design.boot(bounds);
         this.judge = new StepChecker(kernel, bounds);
         this.boot = kernel.snapshot();
@@ -136,13 +141,18 @@ final class PairExpander extends MachineExpander {
 
     /** Finds the rejected operations to which the implementation answers otherwise, or which change its state. */
     private void checkEachRejection(Sink sink) {
+        boolean found = false;
         for (int action = 0; action < reasons.length; action++) {
             kernel.restore(snapshot);
             Rejection rejection = moves.op(action).guard(machine);
             reasons[action] = rejection == null ? StepChecker.ENABLED : rejection.ordinal();
             if (rejection != null && (!judge.isRejected(moves.op(action), rejection) || !kernel.isAt(snapshot))) {
+                found = true;
                 disagree(action, sink);
             }
+        }
+        if (!found) {
+            throw design.notRepeated();
         }
         kernel.restore(snapshot);
     }
@@ -166,7 +176,10 @@ final class PairExpander extends MachineExpander {
 
     /** Emits the step's resulting state; returns false if the two sides differ. */
     private boolean arrives(int action, Machine spec, Sink sink) {
-        Machine next = judge.adopted(spec);
+        Machine next = judge.quickAdopted(spec);
+        if (next == null) {
+            return false;
+        }
         Snapshot after = kernel.snapshot(snapshot);
         if (next != spec && !judge.isConsistent(spec)) {
             return false;
@@ -186,26 +199,32 @@ final class PairExpander extends MachineExpander {
         }
     }
 
-    /** Repeats a step that the fast checks did not accept. Reports a failure if it matches the filter. */
+    /** Judges a step that the fast checks did not accept. Reports a failure if it matches the filter. */
     private void disagree(int action, Sink sink) {
-        kernel.restore(snapshot);
+        Machine doubtedState = doubted;
+        doubted = null;
         Op op = moves.op(action);
         Divergence divergence;
         if (refines) {
-            StepChecker.Refined refined = judge.refine(op, machine, depth + 1);
+            StepChecker.Refined refined = judge.refineQuickStep(op, machine, depth + 1);
             divergence = refined.divergence();
             if (divergence == null) {
                 countMonitors(judge.oracle().monitorsMet(), sink);
                 descent.see(machine, action, refined.outcome().machine());
                 emitRefined(action, refined, sink);
+                if (doubtedState != null && isCorrect(doubtedState)) {
+                    // A method such as expectedTags has given two answers in one state.
+                    throw design.notRepeated();
+                }
                 kernel.restore(snapshot);
                 return;
             }
         } else {
+            kernel.restore(snapshot);
             divergence = judge.step(op, machine, op.apply(machine), depth + 1, Compare.STATE);
         }
         if (divergence == null) {
-            throw new IllegalStateException("cannot reproduce the divergence of " + moves.op(action));
+            throw design.notRepeated();
         }
         if (question.wanted().test(divergence)) {
             sink.broken(action, divergence.failure().verdict());
@@ -223,6 +242,7 @@ final class PairExpander extends MachineExpander {
         boolean known = judged.has(print);
         // A mismatch at boot is reported by the first step.
         if (depth >= 0 && !(known ? judge.isCounted() : isCorrect(after))) {
+            doubted = known ? null : after;
             return false;
         }
         if (!known) {
@@ -278,8 +298,8 @@ final class PairExpander extends MachineExpander {
      */
     private HiddenState hiddenState() {
         HiddenState hiddenState = judge.hiddenState();
-        int design = kernel.designState().save().length - bootDesignWords;
-        if (design != recordWords * hiddenState.savedTagsCount()) {
+        int designWords = kernel.designState().save().length - bootDesignWords;
+        if (designWords != recordWords * hiddenState.savedTagsCount()) {
             throw new IllegalStateException(
                     "the design keeps more than one set of saved tags per swap slot: switch symmetry off");
         }

@@ -1,0 +1,93 @@
+package dev.pagetwin.checker.model.design;
+
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Output;
+import java.io.ByteArrayOutputStream;
+import java.io.File;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
+import java.nio.file.FileVisitOption;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.ProviderNotFoundException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipOutputStream;
+
+/** The class path of a user's design. */
+public final class ClassPath {
+    private ClassPath() {}
+
+    /**
+     * Reads a class path as {@code java} does: {@code dir/*} is the jars in a directory, an empty entry is the working
+     * directory, and missing entries are ignored. If all are missing they are kept, so that loading names the first.
+     *
+     * @throws BadInput if a directory cannot be listed
+     */
+    public static List<Path> parse(String text) {
+        List<Path> entries = new ArrayList<>();
+        for (String entry : text.split(File.pathSeparator, -1)) {
+            Path path = Path.of(entry.isEmpty() ? "." : entry);
+            List<Path> jars = path.endsWith("*") ? jarsIn(path.resolveSibling("")) : List.of();
+            entries.addAll(jars.isEmpty() ? List.of(path) : jars);
+        }
+        List<Path> existing = entries.stream().filter(Files::exists).toList();
+        return existing.isEmpty() ? entries : existing;
+    }
+
+    private static List<Path> jarsIn(Path directory) {
+        if (!Files.isDirectory(directory)) {
+            return List.of();
+        }
+        try (Stream<Path> files = Files.list(directory)) {
+            return files.filter(file -> file.toString().matches(".*\\.(jar|JAR)"))
+                    .sorted()
+                    .toList();
+        } catch (IOException e) {
+            throw new BadInput("class path " + directory + ": " + Output.reason(e));
+        }
+    }
+
+    /**
+     * Packs the contents of the jars and the class files of the directories into one jar. A directory may be the user's
+     * home, so its other files stay here.
+     *
+     * @throws BadInput if an entry cannot be read
+     */
+    public static byte[] pack(List<Path> entries) {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        Set<String> packed = new HashSet<>();
+        try (ZipOutputStream jar = new ZipOutputStream(bytes)) {
+            for (Path entry : entries) {
+                if (Files.isDirectory(entry)) {
+                    copy(entry, ".class", jar, packed);
+                } else {
+                    try (FileSystem contents = FileSystems.newFileSystem(entry)) {
+                        copy(contents.getPath("/"), "", jar, packed);
+                    }
+                }
+            }
+        } catch (IOException | UncheckedIOException | ProviderNotFoundException e) {
+            throw new BadInput("class path " + entries + ": cannot be sent to the workers, " + e.getMessage());
+        }
+        return bytes.toByteArray();
+    }
+
+    private static void copy(Path root, String ending, ZipOutputStream jar, Set<String> packed) throws IOException {
+        try (Stream<Path> files = Files.walk(root, FileVisitOption.FOLLOW_LINKS)) {
+            for (Path file : files.filter(Files::isRegularFile).toList()) {
+                String name = root.relativize(file).toString();
+                if (name.endsWith(ending) && !DesignLoader.isShared(name.replace('/', '.')) && packed.add(name)) {
+                    jar.putNextEntry(new ZipEntry(name));
+                    Files.copy(file, jar);
+                }
+            }
+        }
+    }
+}
