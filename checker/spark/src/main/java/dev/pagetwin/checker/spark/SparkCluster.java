@@ -40,11 +40,13 @@ final class SparkCluster implements SearchCluster {
     private final @Nullable Path directory;
     private final int shards;
     private final int partitions;
+    private final RefusedTasks refusedTasks = new RefusedTasks();
 
     /** @param directory a private checkpoint directory, deleted on close; or null */
     SparkCluster(JavaSparkContext spark, ClusterOptions terms, boolean local, @Nullable Path directory)
             throws ClusterException {
         this.spark = spark;
+        spark.sc().addSparkListener(refusedTasks);
         Duration checkpointInterval = terms.checkpointInterval();
         this.safety = new SparkSearch.Safety(
                 directory != null, checkpointInterval == null ? Duration.ZERO : checkpointInterval);
@@ -74,7 +76,9 @@ final class SparkCluster implements SearchCluster {
     public SearchResult explore(ModelSource source, ProgressListener observer) throws IOException {
         try {
             Workers.Order order = new Workers.Order(UUID.randomUUID(), source, partitions, shards);
-            return new SparkSearch(spark, order, safety).run(observer);
+            SearchResult result = new SparkSearch(spark, order, safety).run(observer);
+            refusedTasks.check(spark);
+            return result;
         } catch (Exception e) {
             throw thrown(e);
         }
@@ -99,6 +103,7 @@ final class SparkCluster implements SearchCluster {
                 T result = (T) object(answer);
                 results.add(result);
             }
+            refusedTasks.check(spark);
             return results;
         } catch (Exception e) {
             throw thrown(e);

@@ -10,8 +10,13 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.URISyntaxException;
 import java.security.CodeSource;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.hadoop.fs.FileSystem;
@@ -29,6 +34,7 @@ public final class SparkEngine implements ClusterProvider {
     private static final String LOG_FILE = "log4j2.configurationFile";
     private static final Pattern STANDALONE = Pattern.compile("spark://([^:,/]+):(\\d{1,5})");
     private static final int WAIT_MILLIS = 5000;
+    private static final String EXECUTOR_WAIT = "spark.scheduler.maxRegisteredResourcesWaitingTime";
 
     /** Default Spark settings; the user can override them. */
     private static final Map<String, String> SETTINGS = Map.of(
@@ -51,7 +57,7 @@ public final class SparkEngine implements ClusterProvider {
     }
 
     /**
-     * @throws ClusterException if the master cannot be used, there are too many shards, or a needed checkpoint
+     * @throws ClusterException if the master cannot be used, no executor starts, there are too many shards, or a needed checkpoint
      *     directory is missing or unusable
      */
     @Override
@@ -71,6 +77,9 @@ public final class SparkEngine implements ClusterProvider {
         JavaSparkContext spark = open(conf, master);
         boolean opened = false;
         try {
+            if (!isLocal(master)) {
+                checkExecutors(spark, master);
+            }
             SparkCluster cluster = new SparkCluster(spark, terms, isLocal(master), directory(spark, terms));
             opened = true;
             return cluster;
@@ -132,6 +141,25 @@ public final class SparkEngine implements ClusterProvider {
                     WAIT_MILLIS);
         } catch (IOException | IllegalArgumentException e) {
             throw new ClusterException("--master " + master + ": found no server (" + line(e) + "), expected a master");
+        }
+    }
+
+    /** Runs one task of pagetwin's. Spark would wait for ever, in silence, for executors that cannot start. */
+    private static void checkExecutors(JavaSparkContext spark, String master) throws ClusterException {
+        long seconds = spark.getConf().getTimeAsSeconds(EXECUTOR_WAIT, "30s");
+        try {
+            spark.parallelize(List.of(0), 1).foreachAsync(unused -> {}).get(seconds, TimeUnit.SECONDS);
+        } catch (TimeoutException e) {
+            throw new ClusterException("--master " + master + ": found no executor after " + seconds
+                    + " s, expected one; see the workers' logs and their free cores and memory, or raise "
+                    + EXECUTOR_WAIT);
+        } catch (ExecutionException | IllegalStateException e) {
+            throw new ClusterException("--master " + master + ": found executors that cannot start ("
+                    + line(Objects.requireNonNullElse(e.getCause(), e))
+                    + "), expected one that runs; see the workers' logs");
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new ClusterException("--master " + master + ": interrupted while waiting for an executor");
         }
     }
 

@@ -1,9 +1,12 @@
 package dev.pagetwin.checker.spark;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.pagetwin.checker.common.cluster.Cluster;
+import dev.pagetwin.checker.common.cluster.ClusterException;
 import dev.pagetwin.checker.common.cluster.ClusterOptions;
+import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.engine.ModelSource;
 import dev.pagetwin.checker.model.engine.Options;
@@ -14,19 +17,25 @@ import dev.pagetwin.checker.model.search.DesignName;
 import dev.pagetwin.checker.model.search.cluster.SearchCluster;
 import dev.pagetwin.checker.model.search.pair.PairModelSource;
 import dev.pagetwin.checker.model.search.pair.Question;
+import dev.pagetwin.checker.model.twin.Compare;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
+import javax.tools.ToolProvider;
+import org.apache.spark.TaskContext;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Two workers, each a process: the same outcome, though executors are killed. */
 class TwoWorkersTest {
@@ -92,6 +101,50 @@ class TwoWorkersTest {
         try (Stream<Path> left = Files.list(saved())) {
             assertThat(left).as("checkpoints").isEmpty();
         }
+    }
+
+    @Test
+    void workersGetADesignThatTheyCannotRead() throws IOException {
+        Path classes = Files.createDirectory(temp.resolve("classes"));
+        Path source = Path.of(System.getProperty("pagetwin.root"), "checker/example/src/main/java/example/BySlot.java");
+        ToolProvider.getSystemJavaCompiler()
+                .run(null, null, null, "-proc:none", "-d", classes.toString(), source.toString());
+        try (SearchCluster cluster = connect(Duration.ofHours(1))) {
+            DesignName design = new DesignName(null, "example.BySlot", List.of(classes.toString()), Compare.REFINEMENT)
+                    .shippedTo(cluster);
+            Files.delete(classes.resolve("example/BySlot.class"));
+            PairModelSource recipe =
+                    new PairModelSource("swap+zap", design, design, /* symmetry= */ false, 6, Long.MAX_VALUE, null);
+            assertThat(cluster.explore(recipe, ProgressListener.NONE)).hasToString(searchLocally(recipe));
+            Cluster.Job<Boolean> loadsOnce = () -> design.design() == design.design();
+            assertThat(cluster.run(List.of(loadsOnce))).containsExactly(true);
+
+            Cluster.Job<Integer> passesOnRetry = () -> {
+                if (TaskContext.get().attemptNumber() == 0) {
+                    throw new Unsupported("not deterministic");
+                }
+                return 0;
+            };
+            assertThatThrownBy(() -> cluster.run(List.of(passesOnRetry)))
+                    .isInstanceOf(Unsupported.class)
+                    .hasMessage("not deterministic");
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"spark.executor.memory, 64g", "spark.executor.extraJavaOptions, -XX:+NoSuchOption"})
+    void executorsThatCannotStartAreAnError(String setting, String value) {
+        Map<String, String> conf = Map.of(
+                setting,
+                value,
+                "spark.driver.host",
+                "127.0.0.1",
+                "spark.scheduler.maxRegisteredResourcesWaitingTime",
+                "5s");
+        assertThatThrownBy(() ->
+                        new SparkEngine().connect(new ClusterOptions(standalone.master(), SHARDS, null, null, conf)))
+                .isInstanceOf(ClusterException.class)
+                .hasMessageContaining("see the workers' logs");
     }
 
     @Test
