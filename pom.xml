@@ -41,6 +41,7 @@
     <!-- The compiler has no newer one, and all three must be of one version. -->
     <endive.version>1.0.0</endive.version>
     <gson.version>2.15.0</gson.version>
+    <jacoco.version>0.8.16</jacoco.version>
     <jazzer.version>0.30.0</jazzer.version>
     <jmh.version>1.37</jmh.version>
     <jmustache.version>1.16</jmustache.version>
@@ -221,8 +222,15 @@
       </dependency>
       <dependency>
         <groupId>org.ow2.asm</groupId>
-        <artifactId>asm</artifactId>
+        <artifactId>asm-bom</artifactId>
         <version>${asm.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>org.jacoco</groupId>
+        <artifactId>org.jacoco.core</artifactId>
+        <version>${jacoco.version}</version>
       </dependency>
       <dependency>
         <groupId>run.endive</groupId>

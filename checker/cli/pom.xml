@@ -185,6 +185,7 @@
                 <includedLicense>BSD</includedLicense>
                 <includedLicense>Eclipse Distribution License - v 1.0</includedLicense>
                 <includedLicense>Eclipse Public License - v 1.0</includedLicense>
+                <includedLicense>EPL-2.0</includedLicense>
                 <includedLicense>MIT</includedLicense>
               </includedLicenses>
             </configuration>

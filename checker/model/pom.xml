@@ -40,6 +40,15 @@
       <artifactId>asm</artifactId>
     </dependency>
     <dependency>
+      <groupId>org.ow2.asm</groupId>
+      <artifactId>asm-tree</artifactId>
+    </dependency>
+    <dependency>
+      <!-- Finds the lines of a design that never ran. -->
+      <groupId>org.jacoco</groupId>
+      <artifactId>org.jacoco.core</artifactId>
+    </dependency>
+    <dependency>
       <!-- Copies a design's state. This artifact has its own package names, so it can run beside Spark's Kryo. -->
       <groupId>com.esotericsoftware.kryo</groupId>
       <artifactId>kryo5</artifactId>

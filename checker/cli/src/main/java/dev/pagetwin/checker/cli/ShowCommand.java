@@ -18,6 +18,7 @@ import dev.pagetwin.checker.linux.translate.Untranslatable;
 import dev.pagetwin.checker.model.cex.CexFile;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.ReplayCost;
+import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.html.CexPage;
 import dev.pagetwin.checker.model.html.CexReportData;
 import dev.pagetwin.checker.model.html.StateGraph;
@@ -121,7 +122,7 @@ final class ShowCommand extends Command {
             printJson(CexJson.of(cex));
             return ExitCode.PASS;
         }
-        CexFiles.check(read, ReplayCost.tooLargeToShow(cex));
+        CexFiles.check(read, itf == null ? null : ReplayCost.tooLargeToExport(cex));
         String source = program == null ? "" : source(read);
         reject("in show, since the file says how it was judged", "--strict");
         Design design = DesignTarget.designOf(cex, choice.selected());
@@ -131,7 +132,7 @@ final class ShowCommand extends Command {
             DesignOutput.show(cex.bounds(), design, cex.compare(), cex.ops());
         }
         write(html, () -> CexPage.of(CexReportData.of(cex, recording)));
-        write(itf, () -> Json.text(Itf.of(cex, recording)) + "\n");
+        write(itf, () -> Json.text(Itf.of(cex, withAllStates(cex, design, recording))) + "\n");
         write(dot, () -> StateGraph.of(cex, recording).dot());
         write(program, () -> source);
         if (json) {
@@ -146,6 +147,15 @@ final class ShowCommand extends Command {
             }
         }
         return ExitCode.PASS;
+    }
+
+    private static RecordedRun withAllStates(Counterexample cex, @Nullable Design design, RecordedRun recording) {
+        if (recording.firstStep() == 0) {
+            return recording;
+        }
+        RecordedRun whole =
+                RecordedRun.of(cex.bounds(), design == null ? Designs.reference() : design, cex.compare(), cex.ops());
+        return design == null ? whole.withDivergence(cex.divergence()) : whole;
     }
 
     private static String source(CexFile file) {

@@ -88,6 +88,38 @@ class ExampleTest {
     }
 
     @Test
+    void runAndReplayShowTheHooksAndOneHeadline(@TempDir Path temp) throws IOException {
+        Path steps = Files.writeString(
+                temp.resolve("leak.steps"),
+                "profile device=sync slotcache=off\nmmap mte=yes\nfault\nreclaim.add-to-swap\nreclaim.unmap\nlazy-free.mark\nreclaim.writeback\n");
+        Path file = temp.resolve("by-address-leak-steps.cex");
+        List<CliRun> reports = List.of(
+                CliRun.of("run", steps, "--design", "example.ByAddress", "--classpath", classes, "--out", temp),
+                CliRun.of("replay", file, "--design", "example.ByAddress", "--classpath", classes));
+        assertThat(reports)
+                .allSatisfy(report -> assertThat(report.words())
+                        .containsOnlyOnce("at step 6")
+                        .contains("ByAddress.java:", "oldPte=[swap s0 exclusive]) not implemented"));
+    }
+
+    @Test
+    void checkCountsTheLinesThatRan() {
+        CliRun result = CliRun.of(
+                "check",
+                "--design",
+                "example.CountedBlocks",
+                "--classpath",
+                classes,
+                "--preset",
+                "tiny-storage-large",
+                "--steps",
+                500,
+                "--threads",
+                2);
+        assertThat(result.words()).containsPattern("(\\d+) of \\1 lines of the design ran");
+    }
+
+    @Test
     void correctDesignPasses(@TempDir Path temp) {
         assertThat(Jqwik.run(Correct.class, "randomRunsAgree", temp).failure()).isNull();
         assertThat(Jqwik.run(Correct.class, "everyStateAgrees", temp).failure()).isNull();

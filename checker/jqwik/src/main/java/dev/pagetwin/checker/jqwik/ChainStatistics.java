@@ -1,7 +1,9 @@
 package dev.pagetwin.checker.jqwik;
 
 import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.model.design.UserDesign;
 import dev.pagetwin.checker.model.search.Coverage;
+import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Observer;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Result;
@@ -35,6 +37,7 @@ final class ChainStatistics implements Observer {
     private final Set<String> operations = new LinkedHashSet<>();
     private final Set<String> notes = new LinkedHashSet<>();
     private final Coverage design = new Coverage();
+    private final Set<UserDesign> userDesigns = new LinkedHashSet<>();
     private boolean drawn;
     private boolean started;
     private @Nullable StatisticsCollector steps;
@@ -43,6 +46,13 @@ final class ChainStatistics implements Observer {
     void require(Operations required) {
         presets.add(required.preset().name());
         required.kinds().forEach(kind -> operations.add(kind.name()));
+    }
+
+    /** Adds a design whose lines that never ran are named at the end. */
+    void addDesign(Design tested) {
+        if (tested instanceof UserDesign users) {
+            userDesigns.add(users);
+        }
     }
 
     void addNotes(List<String> lines) {
@@ -70,6 +80,7 @@ final class ChainStatistics implements Observer {
             lines.add("chooses otherwise than the reference in " + Phrases.first(3, design.differing())
                     + "; see strict()");
         }
+        userDesigns.forEach(users -> lines.addAll(users.lineCoverage().notes()));
         return lines;
     }
 

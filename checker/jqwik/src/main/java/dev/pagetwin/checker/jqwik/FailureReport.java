@@ -1,7 +1,6 @@
 package dev.pagetwin.checker.jqwik;
 
 import dev.pagetwin.checker.common.host.AtomicFile;
-import dev.pagetwin.checker.common.report.Colours;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.cex.Counterexample;
@@ -49,7 +48,7 @@ final class FailureReport {
             lines.add("cannot write to " + directory + ": " + Output.reason(e));
         }
         lines.add("");
-        lines.addAll(CexText.lines(cex, recording, Colours.PLAIN));
+        lines.addAll(CexText.belowHeadline(cex, recording));
         AssertionError error = new AssertionError(String.join(System.lineSeparator(), lines));
         // The stack trace would point here, not at the bug.
         error.setStackTrace(new StackTraceElement[0]);

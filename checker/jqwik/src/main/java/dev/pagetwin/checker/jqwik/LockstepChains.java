@@ -235,6 +235,7 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
         ChainStatistics statistics = ChainStatistics.CURRENT.get();
         if (statistics != null) {
             statistics.addNotes(notes);
+            statistics.addDesign(design);
         }
         if (fullCoverage && statistics != null) {
             operations().forEach(statistics::require);

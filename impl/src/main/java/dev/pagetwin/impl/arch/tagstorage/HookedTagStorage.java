@@ -21,12 +21,13 @@ public final class HookedTagStorage extends TagStorage {
     /** 1 at the first frame of each block that the design has taken. */
     private final byte[] taken;
 
-    /** The caller must attach {@link #newEnv} to the design. */
-    public HookedTagStorage(Geometry geometry, Tuning.Claim policy, Frames frames, TagStorageHooks design) {
+    /** The caller must attach {@link #newEnv} to the design. {@code designClass} tells which hooks it implements. */
+    public HookedTagStorage(
+            Geometry geometry, Tuning.Claim policy, Frames frames, TagStorageHooks design, Class<?> designClass) {
         super(geometry, policy, frames);
         this.geometry = geometry;
         this.design = design;
-        this.reclaims = Stream.of(design.getClass().getMethods())
+        this.reclaims = Stream.of(designClass.getMethods())
                 .anyMatch(method ->
                         method.getName().equals("reclaim") && method.getDeclaringClass() != TagStorageHooks.class);
         this.taken = new byte[geometry.frames()];

@@ -1,15 +1,16 @@
 package dev.pagetwin.checker.cli.run;
 
-import dev.pagetwin.checker.common.report.Colours;
 import dev.pagetwin.checker.common.report.RunPage;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.model.cex.CexFile;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.cex.Texts;
 import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.design.UserDesign;
 import dev.pagetwin.checker.model.html.CexPage;
 import dev.pagetwin.checker.model.html.CexReportData;
 import dev.pagetwin.checker.model.input.CexFiles;
@@ -17,7 +18,9 @@ import dev.pagetwin.checker.model.report.CexText;
 import dev.pagetwin.checker.model.report.Locations;
 import dev.pagetwin.checker.model.report.RecordedRun;
 import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.twin.Thrown;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -45,11 +48,25 @@ public final class Failures {
                 .withLocation(Locations.of(divergence, file.name()));
     }
 
+    /** A replayed file that a user's design failed, with what the design did. */
+    static TestResult replayed(CexFile file, Counterexample failure, Divergence divergence, UserDesign design) {
+        List<String> steps = CexText.stepsBelowHeadline(failure, RecordedRun.of(failure, design));
+        List<String> lines = new ArrayList<>();
+        if (!divergence.differences().isEmpty() && !divergence.broken().isEmpty()) {
+            lines.addAll(Wrap.words("  ", "(breaks " + String.join(", ", divergence.broken()) + ")"));
+        }
+        String where = Thrown.where(divergence);
+        if (where != null) {
+            lines.addAll(Wrap.words("  ", where));
+        }
+        lines.addAll(steps);
+        return replayed(file, divergence).withDetail(String.join("\n", lines));
+    }
+
     /** Writes a new counterexample. If that fails, its text goes into the result instead. */
     static TestResult found(Counterexample cex, RecordedRun run, List<String> notes, RunContext context) {
         Path file = context.out().resolve(cex.id() + Counterexamples.ENDING);
-        String detail =
-                "\n" + String.join("\n", CexText.lines(cex, run, Colours.PLAIN)) + "\n\n" + String.join("\n", notes);
+        String detail = "\n" + String.join("\n", CexText.belowHeadline(cex, run)) + "\n\n" + String.join("\n", notes);
         TestResult test = TestResult.of(cex.id(), Verdict.FAIL, cex.divergence().summary())
                 .withSignature(signature(cex.divergence()))
                 .withHtml(() -> CexPage.of(CexReportData.of(cex, run)));
@@ -60,7 +77,7 @@ public final class Failures {
 
     /** For a target that cannot be run again here: the specification's states and the recorded divergence. */
     public static RecordedRun recorded(Counterexample cex) {
-        return new RecordedRun(RecordedRun.of(cex, Designs.reference()).frames(), cex.divergence());
+        return RecordedRun.of(cex, Designs.reference()).withDivergence(cex.divergence());
     }
 
     /** The link to a counterexample's HTML report, if there is a counterexample. */

@@ -109,7 +109,7 @@ public final class RandomCheck {
                 context.seed(),
                 limit(),
                 replayed,
-                SourceNotes.withCoverage(design, notes(asked, searched), diverged != null),
+                SourceNotes.withLineCoverage(design, notes(asked, searched), diverged != null),
                 searched.rows(),
                 searched.coverage(),
                 diverged,

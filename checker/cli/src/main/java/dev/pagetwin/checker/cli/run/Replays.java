@@ -13,6 +13,7 @@ import dev.pagetwin.checker.model.cex.Replay;
 import dev.pagetwin.checker.model.cex.ReplayCost;
 import dev.pagetwin.checker.model.cex.TargetReplay;
 import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.design.UserDesign;
 import dev.pagetwin.checker.model.input.CexFiles;
 import dev.pagetwin.checker.model.report.Locations;
 import dev.pagetwin.checker.model.report.Replayed;
@@ -116,6 +117,10 @@ final class Replays {
             ranOnTarget.add(file.counterexample());
         }
         Divergence divergence = result.divergence();
+        Counterexample failure = result.failure();
+        if (divergence != null && failure != null && design instanceof UserDesign users) {
+            return Failures.replayed(file, failure, divergence, users);
+        }
         return divergence == null ? passOrSkip(file, result.skipped()) : Failures.replayed(file, divergence);
     }
 

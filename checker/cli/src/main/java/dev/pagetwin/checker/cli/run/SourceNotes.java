@@ -2,12 +2,13 @@ package dev.pagetwin.checker.cli.run;
 
 import dev.pagetwin.checker.csource.SourceDesign;
 import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.design.UserDesign;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.spec.op.Op;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Additions to the report when the design is compiled C. */
+/** Additions to the report about the user's source code. */
 final class SourceNotes {
     private SourceNotes() {}
 
@@ -25,6 +26,15 @@ final class SourceNotes {
         }
         if (!failed && compiled instanceof SourceDesign files) {
             allNotes.addAll(files.coverageNotes());
+        }
+        return allNotes;
+    }
+
+    /** {@link #withCoverage}, and the lines of a Java design that a whole check never ran. */
+    static List<String> withLineCoverage(Design design, List<String> notes, boolean failed) {
+        List<String> allNotes = new ArrayList<>(withCoverage(design, notes, failed));
+        if (!failed && design instanceof UserDesign users) {
+            allNotes.addAll(users.lineCoverage().notes());
         }
         return allNotes;
     }

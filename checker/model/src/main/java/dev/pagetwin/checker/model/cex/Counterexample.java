@@ -167,6 +167,11 @@ public record Counterexample(
                 "");
     }
 
+    /** Whether the title is still the one from the search, which only repeats the failure. */
+    public boolean isUntitled() {
+        return title.startsWith(divergence.failure().verdict() + " at step ");
+    }
+
     private static String title(Divergence divergence) {
         String summary = divergence.summary();
         return summary.length() <= Texts.VALUE

@@ -13,7 +13,7 @@ public final class ReplayCost {
     /** The replay limit, in tag comparisons: about a minute. */
     public static final long MAX_REPLAY = 30_000_000_000L;
 
-    /** The limit on state elements recorded for a report: a few hundred megabytes. */
+    /** The limit on state elements recorded for a trace of all states: a few hundred megabytes. */
     public static final long MAX_RECORDED = 4_000_000;
 
     /** The shrinking limit, in tag comparisons: half an hour at worst, far more than search results need. */
@@ -27,6 +27,14 @@ public final class ReplayCost {
 
     private static final long ENTRY = 200;
     private static final long PAGE = 40;
+
+    /** A report has the states of as many steps as fit into this many {@link #rows}, and of at least {@link #MIN_STATES}. */
+    private static final long REPORT_ROWS = 60_000;
+
+    private static final int MIN_STATES = 16;
+
+    /** Recording this many tags costs about as much as one more row. */
+    private static final int TAGS_PER_ROW = 256;
 
     private ReplayCost() {}
 
@@ -52,6 +60,16 @@ public final class ReplayCost {
         return places(cex.bounds()) * (cex.steps().size() + 1L);
     }
 
+    /** The cost of one state in a report, which has a row for each PTE, page and slot. */
+    private static long rows(Bounds b) {
+        return (long) b.mms() * b.vas() + b.pages() + b.slots() + places(b) / TAGS_PER_ROW;
+    }
+
+    /** The number of final steps whose states a report shows. */
+    public static int stepsWithStates(Counterexample cex) {
+        return (int) Math.min(cex.steps().size(), Math.max(MIN_STATES, REPORT_ROWS / rows(cex.bounds())));
+    }
+
     /** The number of operation and argument combinations. */
     public static long operations(Bounds bounds) {
         return Ops.KINDS.stream().mapToLong(kind -> kind.count(bounds)).sum();
@@ -62,8 +80,8 @@ public final class ReplayCost {
         return tooMuch(replay(cex), "comparisons in its replay", MAX_REPLAY, cex);
     }
 
-    /** An error message if the report would exceed {@link #MAX_RECORDED}, else null. */
-    public static @Nullable String tooLargeToShow(Counterexample cex) {
+    /** An error message if a trace of all states would exceed {@link #MAX_RECORDED}, else null. */
+    public static @Nullable String tooLargeToExport(Counterexample cex) {
         return tooMuch(recording(cex), "state elements to show", MAX_RECORDED, cex);
     }
 

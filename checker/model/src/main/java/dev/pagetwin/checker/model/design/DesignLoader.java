@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.model.design;
 
 import dev.pagetwin.checker.model.design.guard.GuardWriter;
+import dev.pagetwin.checker.model.design.lines.LineCoverage;
 import dev.pagetwin.checker.model.twin.Thrown;
 import java.io.IOException;
 import java.io.InputStream;
@@ -13,7 +14,7 @@ import java.util.concurrent.ConcurrentSkipListSet;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Loads a design's classes with assertions on, rewritten by {@link GuardWriter}. Delegates other classes to pagetwin's loader. */
-final class DesignLoader extends URLClassLoader {
+final class DesignLoader extends URLClassLoader implements LineCoverage.Loader {
     /** The packages whose objects pagetwin must recognise, even if the design's class path has them too. */
     private static final List<String> SHARED = List.of("dev.pagetwin.", "org.eclipse.collections.");
 
@@ -23,11 +24,23 @@ final class DesignLoader extends URLClassLoader {
     /** The lines of those classes that may take an identity hash code. */
     final Set<String> identityHashes = new ConcurrentSkipListSet<>();
 
+    private final LineCoverage lineCoverage = new LineCoverage();
+
     @SuppressWarnings({"nullness:method.invocation", "nullness:argument"}) // the superclass is ready, and takes null
     DesignLoader(URL[] classpath) {
         super(Thrown.DESIGN_LOADER, classpath, DesignLoader.class.getClassLoader());
         clearAssertionStatus();
         setDefaultAssertionStatus(true);
+    }
+
+    @Override
+    public LineCoverage lineCoverage() {
+        return lineCoverage;
+    }
+
+    /** Counts the lines that run in this design and its helpers. Call it before any class is loaded. */
+    void countLinesOf(String design) {
+        lineCoverage.prepare(design, name -> isShared(name) ? null : classFile(name));
     }
 
     static boolean isShared(String className) {
@@ -70,7 +83,7 @@ final class DesignLoader extends URLClassLoader {
             throw new ClassNotFoundException(name);
         }
         try (InputStream in = file.openStream()) {
-            byte[] code = guarded(name, in.readAllBytes());
+            byte[] code = guarded(name, lineCoverage.withProbes(name, in.readAllBytes()));
             Class<?> type = defineClass(name, code, 0, code.length);
             loaded.add(type);
             return type;

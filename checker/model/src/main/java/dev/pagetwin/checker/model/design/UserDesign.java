@@ -5,6 +5,8 @@ import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.design.inspect.Inspector;
 import dev.pagetwin.checker.model.design.inspect.Wiring;
+import dev.pagetwin.checker.model.design.lines.LineCoverage;
+import dev.pagetwin.checker.model.design.trace.HookRecorder;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.DesignOutput;
 import dev.pagetwin.checker.model.twin.HangDetector;
@@ -41,6 +43,7 @@ public final class UserDesign implements Design {
     private final Set<String> identityHashes;
     private final boolean savesAtUnmap;
     private final boolean scrubs;
+    private final LineCoverage lineCoverage;
 
     /** An instance that never runs. It says which hooks the design has, and how they are configured. */
     private final DesignHooks sample;
@@ -54,6 +57,9 @@ public final class UserDesign implements Design {
         this.savesAtUnmap = sample instanceof ArchHooks hooks && hooks.savesAtUnmap();
         this.scrubs = sample instanceof ArchHooks hooks && hooks.scrubs();
         this.inspector = new Inspector(() -> makeAgain(constructor), loader.loaded);
+        this.lineCoverage = loader.lineCoverage();
+        // The inspector's workloads check no tags, so what they ran is not tested.
+        lineCoverage.reset();
     }
 
     /**
@@ -68,6 +74,7 @@ public final class UserDesign implements Design {
     public static UserDesign load(String name, List<Path> classpath) throws DesignException {
         // The loader stays open: the design may load more of its classes at any step.
         DesignLoader loader = new DesignLoader(urls(classpath));
+        loader.countLinesOf(name);
         DesignOutput.intercept();
         Class<?> type;
         try {
@@ -130,6 +137,11 @@ public final class UserDesign implements Design {
     /** Where the class was loaded from. */
     public List<Path> classpath() {
         return classpath;
+    }
+
+    /** The lines of the design that have run since it was loaded. */
+    public LineCoverage lineCoverage() {
+        return lineCoverage;
     }
 
     private static URL[] urls(List<Path> classpath) throws DesignException {
@@ -238,10 +250,20 @@ public final class UserDesign implements Design {
      */
     @Override
     public Kernel boot(Bounds bounds) {
+        return boot(bounds, null);
+    }
+
+    /**
+     * Boots a kernel whose calls of the design go through the recorder, if there is one.
+     *
+     * @throws BadInput if the design's constructor fails, or a hook does while the kernel boots
+     * @throws RuntimeException if pagetwin's own code fails
+     */
+    public Kernel boot(Bounds bounds, @Nullable HookRecorder recorder) {
         DesignHooks design = makeAgain(constructor);
         try {
             HangDetector.begin(Reference.geometry(bounds));
-            return boot(bounds, design);
+            return boot(bounds, design, recorder);
         } catch (Throwable e) {
             Throwable failure = Thrown.caught(e);
             if (Thrown.place(failure) == null) {
@@ -253,11 +275,12 @@ public final class UserDesign implements Design {
         }
     }
 
-    private Kernel boot(Bounds bounds, DesignHooks design) {
+    private Kernel boot(Bounds bounds, DesignHooks design, @Nullable HookRecorder recorder) {
         List<Object> services = new ArrayList<>();
-        Paths paths = Wiring.paths(design, services::add);
+        DesignHooks called = recorder == null ? design : recorder.wrap(design, services::add);
+        Paths paths = Wiring.paths(called, design.getClass(), services::add);
         Kernel kernel = Reference.boot(
-                bounds, design instanceof ArchHooks hooks ? hooks : Reference.hooks(bounds.profile()), paths);
+                bounds, called instanceof ArchHooks hooks ? hooks : Reference.hooks(bounds.profile()), paths);
         services.add(kernel.tagAccess());
         services.add(kernel.geometry());
         inspector.attach(kernel, design, services);

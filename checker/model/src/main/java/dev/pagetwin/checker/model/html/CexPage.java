@@ -2,12 +2,17 @@ package dev.pagetwin.checker.model.html;
 
 import dev.pagetwin.checker.common.report.RunPage;
 import dev.pagetwin.checker.common.report.Templates;
+import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.checker.model.report.CexText;
 import dev.pagetwin.checker.model.report.Lane;
+import dev.pagetwin.checker.model.report.Lanes;
+import dev.pagetwin.checker.model.report.StepsText;
+import dev.pagetwin.checker.model.twin.Difference;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.FailureClass;
+import dev.pagetwin.checker.model.twin.Thrown;
 import dev.pagetwin.spec.op.Ops;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -32,10 +37,14 @@ public final class CexPage {
     private final int last;
     private final int first;
 
+    /** The step of the first recorded state. */
+    private final int statesFrom;
+
     private CexPage(CexReportData report) {
         this.report = report;
         this.last = report.steps();
-        this.first = Math.max(1, last - WINDOW + 1);
+        this.statesFrom = report.recording().firstStep();
+        this.first = Math.max(Math.max(1, Math.min(last, statesFrom + 1)), last - WINDOW + 1);
     }
 
     /**
@@ -60,10 +69,21 @@ public final class CexPage {
     private Map<String, Object> failure(Counterexample cex) {
         Map<String, Object> model = new HashMap<>();
         model.put("failure", true);
-        model.put("title", cex.title());
+        model.put("title", cex.isUntitled() ? "A failure of " + cex.design() : cex.title());
         model.put("id", cex.id());
         model.put("verdict", verdict(cex));
-        model.put("differences", cex.divergence().differences());
+        List<Difference> differences = cex.divergence().differences();
+        int moreDifferences = differences.size() - CexText.DIFFERENCES_SHOWN;
+        model.put(
+                "differences",
+                differences.stream()
+                        .limit(CexText.DIFFERENCES_SHOWN)
+                        .map(Difference::brief)
+                        .toList());
+        model.put("moreDifferences", moreDifferences > 0 ? Phrases.count(moreDifferences, "more difference") : "");
+        model.put("where", Objects.requireNonNullElse(Thrown.where(cex.divergence()), ""));
+        model.put("hasTrace", statesFrom > 0 || !report.recording().calls().isEmpty());
+        model.put("trace", StepsText.lines(cex, report.recording()));
         model.put("why", cex.why());
         model.put("description", paragraphs(cex));
         model.put("again", replayNote(cex));
@@ -79,7 +99,10 @@ public final class CexPage {
         Map<String, Object> model = new HashMap<String, Object>(heading);
         model.put("last", last);
         model.put("first", first);
-        model.put("cut", first > 1);
+        model.put("cut", first > statesFrom + 1);
+        model.put("lanesLeftOut", Lanes.leftOut(report.recording(), report.hiddenLanes()));
+        int moreFields = report.states().leftOut();
+        model.put("moreFields", moreFields > 0 ? Phrases.count(moreFields, "more field") : "");
         model.put(
                 "history",
                 report.history().stream()
@@ -168,8 +191,8 @@ public final class CexPage {
 
     /** The state fields that changed or differ at the last step, or all others. */
     private List<Map<String, Object>> parts(boolean changed) {
-        States.StepState now = report.states().stepStates().get(last);
-        States.StepState before = report.states().stepStates().get(Math.max(0, last - 1));
+        States.StepState now = report.states().stepStates().get(last - statesFrom);
+        States.StepState before = report.states().stepStates().get(Math.max(0, last - statesFrom - 1));
         List<Map<String, Object>> rows = new ArrayList<>();
         for (String path : report.states().paths()) {
             Map<String, String> other = now.impl();
@@ -203,7 +226,7 @@ public final class CexPage {
         List<Map<String, Object>> rows = new ArrayList<>();
         for (Marks row : report.exercised()) {
             List<Map<String, Object>> marks = new ArrayList<>();
-            for (Marks.Mark mark : row.marks().subList(first, last + 1)) {
+            for (Marks.Mark mark : row.marks().subList(first - statesFrom, last - statesFrom + 1)) {
                 marks.add(Map.of("sign", mark.shown, "class", mark.name().toLowerCase(Locale.ROOT)));
             }
             rows.add(Map.of("property", row, "marks", marks));

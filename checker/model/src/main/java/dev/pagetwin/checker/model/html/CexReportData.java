@@ -17,7 +17,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param taken the steps, with the specification's results
  * @param recording its recorded replay
  * @param found the operations before shrinking; empty if unknown
- * @param lanes the timeline of each object that changed
+ * @param lanes the timeline of each object that changed, or of the most relevant
+ * @param hiddenLanes the number of other objects that changed
  * @param history the history of the objects involved in the divergence
  * @param marks the status of each property after each step
  * @param states the specification's and implementation's states, by field
@@ -30,6 +31,7 @@ public record CexReportData(
         RecordedRun recording,
         List<Op> found,
         List<Lane> lanes,
+        int hiddenLanes,
         List<History.Sentence> history,
         List<Marks> marks,
         States states,
@@ -37,6 +39,8 @@ public record CexReportData(
         List<List<EnabledOps>> possible) {
     /** The number of final steps for which enabled operations are computed. */
     private static final int LAST = 60;
+
+    private static final int MAX_LANES = 100;
 
     /** Collects the report data of a replay. */
     public static CexReportData of(Counterexample cex, RecordedRun recording) {
@@ -46,7 +50,14 @@ public record CexReportData(
     /** Collects the report data of a replay, including the operations before shrinking. */
     public static CexReportData of(Counterexample cex, RecordedRun recording, List<Op> found) {
         List<Lane> lanes = Lanes.of(recording);
-        return of(cex, cex.steps(), recording, found, lanes, History.of(cex, lanes), EnabledOps.alphabet(cex));
+        return of(
+                cex,
+                cex.steps(),
+                recording,
+                found,
+                lanes,
+                History.of(cex, shown(lanes, recording)),
+                EnabledOps.alphabet(cex));
     }
 
     static CexReportData of(PassingRun run, List<History.Sentence> history) {
@@ -68,23 +79,28 @@ public record CexReportData(
             List<Lane> lanes,
             List<History.Sentence> history,
             List<List<Op>> alphabet) {
-        int steps = recording.frames().size() - 1;
-        int from = alphabet.isEmpty() ? steps + 1 : Math.max(1, steps - LAST + 1);
+        int steps = recording.lastStep();
+        int from = alphabet.isEmpty() ? steps + 1 : Math.max(recording.firstStep() + 1, steps - LAST + 1);
         List<List<EnabledOps>> possible = new ArrayList<>();
         for (int step = from; step <= steps; step++) {
-            possible.add(EnabledOps.in(recording.frames().get(step - 1).spec().machine(), alphabet));
+            possible.add(EnabledOps.in(recording.after(step - 1).spec().machine(), alphabet));
         }
         return new CexReportData(
                 cex,
                 taken,
                 recording,
                 List.copyOf(found),
-                lanes,
+                shown(lanes, recording),
+                Math.max(0, lanes.size() - MAX_LANES),
                 history,
                 Marks.of(recording),
                 States.of(recording),
                 from,
                 possible);
+    }
+
+    private static List<Lane> shown(List<Lane> lanes, RecordedRun recording) {
+        return Lanes.mostRelevant(lanes, recording.focus(), MAX_LANES);
     }
 
     /** The properties whose precondition was met at least once. */
@@ -99,6 +115,6 @@ public record CexReportData(
 
     /** How many steps were taken. */
     int steps() {
-        return recording.frames().size() - 1;
+        return recording.lastStep();
     }
 }

@@ -34,7 +34,8 @@ final class History {
         verbs.put("holds ", "holds ");
         verbs.put("does ", "does ");
         verbs.put("exists", "exists");
-        for (String prefix : List.of("no ", "tags ", "data ")) {
+        verbs.put("flush ", "is flushed for ");
+        for (String prefix : List.of("no ", "tags ", "data ", "PTE_CONT")) {
             verbs.put(prefix, "has " + prefix);
         }
         verbs.put("none", "holds nothing");

@@ -17,7 +17,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param name the property
  * @param sentence its description
  * @param monitor whether it checks hardware events rather than states
- * @param marks the status at boot, then after each step
+ * @param marks the status in each recorded frame
  */
 record Marks(String name, String sentence, boolean monitor, List<Mark> marks) {
     /** The status of a property after one step. */
@@ -70,7 +70,7 @@ record Marks(String name, String sentence, boolean monitor, List<Mark> marks) {
     /** A violation ends the run, so only the last step can have one. */
     private static List<Mark> watched(int monitor, String name, RecordedRun recording) {
         List<Mark> marks = new ArrayList<>();
-        long before = 0;
+        long before = recording.frames().get(0).monitored().get(monitor);
         for (RecordedRun.Frame frame : recording.frames()) {
             long now = frame.monitored().get(monitor);
             marks.add(now == before ? Mark.SILENT : Mark.HOLDS);

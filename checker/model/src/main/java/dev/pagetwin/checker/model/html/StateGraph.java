@@ -55,8 +55,8 @@ public record StateGraph(List<Node> nodes, List<Edge> edges) {
         }
 
         StateGraph graph() {
-            int last = recording.frames().size() - 1;
-            int first = Math.max(0, last - STEPS);
+            int last = recording.lastStep();
+            int first = Math.max(recording.firstStep(), last - STEPS);
             for (int step = first; step <= last; step++) {
                 names.putIfAbsent(machine(step), "s" + step);
             }
@@ -78,7 +78,7 @@ public record StateGraph(List<Node> nodes, List<Edge> edges) {
         }
 
         private Machine machine(int step) {
-            return recording.frames().get(step).spec().machine();
+            return recording.after(step).spec().machine();
         }
 
         private String name(int step) {
@@ -90,8 +90,8 @@ public record StateGraph(List<Node> nodes, List<Edge> edges) {
         }
 
         private void impl(int last) {
-            RecordedRun.Side impl = recording.frames().get(last).impl();
-            if (recording.divergence() == null || last == 0) {
+            RecordedRun.Side impl = recording.after(last).impl();
+            if (recording.divergence() == null || last == recording.firstStep()) {
                 return;
             }
             List<String> lines = impl == null
@@ -149,9 +149,9 @@ public record StateGraph(List<Node> nodes, List<Edge> edges) {
                 lines.add(title);
             }
             if (before != null) {
-                Map<String, String> old = ValueReader.parts(before);
+                Map<String, String> old = new ValueReader().parts(before);
                 List<String> changed = new ArrayList<>();
-                ValueReader.parts(now).forEach((path, value) -> {
+                new ValueReader().parts(now).forEach((path, value) -> {
                     if (!Objects.equals(old.get(path), value)) {
                         changed.add(path + ": " + value);
                     }

@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.model.report;
 
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.model.twin.RunLengths;
 import dev.pagetwin.checker.model.twin.ValueText;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.FolioLock;
@@ -14,7 +16,6 @@ import dev.pagetwin.spec.state.PinnedPage;
 import dev.pagetwin.spec.state.Pte;
 import dev.pagetwin.spec.state.Slot;
 import dev.pagetwin.spec.state.SlotId;
-import dev.pagetwin.spec.state.Tags;
 import dev.pagetwin.spec.state.Vma;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -26,9 +27,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * user-space stores is omitted.
  */
 final class Cells {
-    /** Tags of more granules than this are run-length encoded. */
-    private static final int GRANULES = 16;
-
     private final Map<String, List<String>> cells = new LinkedHashMap<>();
 
     private Cells() {}
@@ -60,6 +58,11 @@ final class Cells {
             String number = m.bounds().devices() == 1 ? "" : " " + id;
             out.put("swap device" + number, ValueText.text(device));
         });
+        side.accounting()
+                .storageUsers()
+                .forEach((block, users) -> out.put(
+                        block + Lanes.TAG_BLOCK,
+                        users == 0 ? "holds no tags" : "holds the tags of " + Phrases.count(users, "page")));
         out.put("leaked tag storage", ValueText.text(side.accounting().leakedTags()));
         return out.cells;
     }
@@ -179,25 +182,7 @@ final class Cells {
         return switch (page.tagState()) {
             case UNTAGGED -> "untagged";
             case LOCKED -> "tags being written";
-            case TAGGED -> "tags " + digits(page.tags());
+            case TAGGED -> "tags " + RunLengths.ofTags(page.tags().toString());
         };
-    }
-
-    /** One digit per granule, run-length encoded if long: {@code 0*255 a}. */
-    private static String digits(Tags tags) {
-        String text = tags.toString();
-        if (tags.granules() <= GRANULES) {
-            return text;
-        }
-        StringBuilder runs = new StringBuilder();
-        for (int from = 0; from < text.length(); ) {
-            int to = from;
-            while (to < text.length() && text.charAt(to) == text.charAt(from)) {
-                to++;
-            }
-            runs.append(from == 0 ? "" : " ").append(text.charAt(from)).append(to - from == 1 ? "" : "*" + (to - from));
-            from = to;
-        }
-        return runs.toString();
     }
 }

@@ -4,24 +4,25 @@ import dev.pagetwin.checker.common.report.Colours;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.model.cex.Counterexample;
-import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.checker.model.twin.Difference;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.FailureClass;
 import dev.pagetwin.checker.model.twin.Thrown;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
-import dev.pagetwin.spec.op.Ops;
-import dev.pagetwin.spec.state.Id;
+import dev.pagetwin.spec.invariant.Invariants;
+import dev.pagetwin.spec.monitor.Monitors;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Formats a counterexample as text, at most {@value Wrap#WIDTH} characters wide. */
 public final class CexText {
+    /** A report lists this many differences, and counts the others. */
+    public static final int DIFFERENCES_SHOWN = 12;
+
     private final Counterexample cex;
     private final Colours paint;
     private final List<String> lines = new ArrayList<>();
@@ -38,26 +39,42 @@ public final class CexText {
      */
     public static List<String> lines(Counterexample cex, RecordedRun recording, Colours paint) {
         CexText text = new CexText(cex, paint);
-        text.description();
-        text.header();
-        text.heading("Steps");
-        text.steps(cex.steps(), 0);
-        text.legend();
-        text.heading("State changes by step");
-        text.lines.addAll(Lanes.lines(recording));
-        text.disagreement(recording.divergence());
+        if (!cex.isUntitled()) {
+            Wrap.words("", cex.title()).forEach(line -> text.lines.add(paint.strong(line)));
+            text.lines.add("");
+        }
+        text.body(recording);
+        text.verdict();
+        text.ending(recording.divergence());
         return text.lines;
     }
 
-    private void description() {
-        Wrap.words("", cex.title()).forEach(line -> lines.add(paint.strong(line)));
-        lines.add("");
-        cex.description().forEach(line -> lines.addAll(Wrap.words("  ", line)));
-        lines.add("");
+    /** The report of a new failure, to follow its {@link Divergence#summary}, which it does not repeat. */
+    public static List<String> belowHeadline(Counterexample cex, RecordedRun recording) {
+        CexText text = new CexText(cex, Colours.PLAIN);
+        text.body(recording);
+        text.otherDifferences();
+        text.brokenProperties();
+        text.ending(recording.divergence());
+        return text.lines;
     }
 
-    private void header() {
+    /** The short form of {@link #belowHeadline}, for one of many replayed files. */
+    public static List<String> stepsBelowHeadline(Counterexample cex, RecordedRun recording) {
+        CexText text = new CexText(cex, Colours.PLAIN);
+        text.lines.addAll(StepsText.lines(cex, recording));
+        text.otherDifferences();
+        return text.lines;
+    }
+
+    private void body(RecordedRun recording) {
+        cex.description().forEach(line -> lines.addAll(Wrap.words("  ", line)));
+        lines.add("");
         about(cex).forEach(this::field);
+        heading("Steps");
+        lines.addAll(StepsText.lines(cex, recording));
+        heading("State changes by step");
+        lines.addAll(Lanes.lines(recording));
     }
 
     /** The test configuration as ordered fields. */
@@ -120,78 +137,64 @@ public final class CexText {
         return save + ", freed slots " + freed + ", " + device + scrubbed;
     }
 
-    /** Prints steps in columns, numbered from {@code before + 1}. */
-    private void steps(List<Counterexample.Step> steps, int before) {
-        int names = steps.stream().mapToInt(s -> name(s).length()).max().orElse(0);
-        int args =
-                steps.stream().mapToInt(s -> OpText.args(s.op()).length()).max().orElse(0);
-        int digits = String.valueOf(before + steps.size()).length();
-        int number = before;
-        for (Counterexample.Step step : steps) {
-            number++;
-            String prefix = "  " + " ".repeat(digits - String.valueOf(number).length()) + number + "  ";
-            String call = pad(name(step), names) + "  " + pad(OpText.args(step.op()), args);
-            String answer =
-                    "  = " + step.result().text() + (number == cex.steps().size() ? otherAnswer() : "");
-            lines.addAll(Wrap.pieces(prefix, List.of(call + answer), " "));
-        }
-    }
-
-    /** Explains the ids used in the steps. */
-    private void legend() {
-        String steps = cex.ops().stream().map(OpText::args).collect(Collectors.joining(" ", "", " "));
-        Bounds b = cex.bounds();
-        List<String> names = new ArrayList<>();
-        name(names, steps, b.mmIds(), "a process", "processes");
-        name(names, steps, b.vaIds(), "a virtual page", "virtual pages");
-        name(names, steps, b.pfns(), "a page frame", "page frames");
-        name(names, steps, b.slotIds(), "a swap slot", "swap slots");
-        name(names, steps, b.offsetIds(), "a page of the shared file", "pages of the shared file");
-        lines.addAll(Wrap.words("  ", String.join("; ", names)));
-    }
-
-    private static void name(
-            List<String> names, String steps, List<? extends Id> ids, String singular, String several) {
-        List<String> used = ids.stream()
-                .map(Id::symbol)
-                .filter(id -> steps.contains("=" + id + " "))
-                .toList();
-        if (!used.isEmpty()) {
-            names.add(String.join(", ", used) + " " + (used.size() == 1 ? singular : several));
-        }
-    }
-
-    /** The implementation's result of the last step, if it differs. */
-    private String otherAnswer() {
-        String impl = cex.divergence().implResult("");
-        return impl.isEmpty() ? "" : "   (impl " + impl + ")";
-    }
-
-    private static String name(Counterexample.Step step) {
-        return Ops.kindOf(step.op()).name();
-    }
-
-    private void disagreement(@Nullable Divergence found) {
+    private void verdict() {
         Divergence divergence = cex.divergence();
         lines.add("");
         String atStep = divergence.failure() == FailureClass.INVARIANT ? " an invariant at step " : " at step ";
         String breaks = divergence.broken().isEmpty() ? "" : ", and breaks " + String.join(", ", divergence.broken());
         Wrap.words("", "It " + divergence.failure().verdict() + atStep + divergence.step() + breaks)
                 .forEach(line -> lines.add(paint.bad(line)));
-        for (Difference difference : divergence.differences()) {
-            Difference d = difference.brief();
-            lines.addAll(Wrap.words("  ", d.path() + ":  spec " + d.spec() + "  |  impl " + d.impl()));
-        }
+        differences(divergence.differences());
         String where = Thrown.where(divergence);
         if (where != null) {
             lines.addAll(Wrap.words("  ", where));
         }
+    }
+
+    /** Prints the differences after the first, which is in the headline. */
+    private void otherDifferences() {
+        List<Difference> differences = cex.divergence().differences();
+        if (differences.size() > 1) {
+            heading("Other differences");
+            differences(differences.subList(1, differences.size()));
+        }
+    }
+
+    /** Explains the broken properties, if no differing value does. */
+    private void brokenProperties() {
+        if (!cex.divergence().differences().isEmpty()) {
+            return;
+        }
+        Map<String, String> sentences = new LinkedHashMap<>();
+        Invariants.ALL.forEach(invariant -> sentences.put(invariant.name(), invariant.sentence()));
+        Monitors.ALL.forEach(monitor -> sentences.put(monitor.name(), monitor.sentence()));
+        sentences.keySet().retainAll(cex.divergence().broken());
+        if (!sentences.isEmpty()) {
+            heading("What should hold");
+            sentences.values().forEach(sentence -> lines.addAll(Wrap.words("  ", sentence)));
+        }
+    }
+
+    private void differences(List<Difference> differences) {
+        differences.stream()
+                .limit(DIFFERENCES_SHOWN)
+                .map(Difference::brief)
+                .forEach(d ->
+                        lines.addAll(Wrap.words("  ", d.path() + ":  spec " + d.spec() + "  |  impl " + d.impl())));
+        if (differences.size() > DIFFERENCES_SHOWN) {
+            lines.add("  ... " + Phrases.count(differences.size() - DIFFERENCES_SHOWN, "more difference"));
+        }
+    }
+
+    private void ending(@Nullable Divergence found) {
+        Divergence divergence = cex.divergence();
         if (found == null || found.step() != divergence.step() || found.failure() != divergence.failure()) {
             String now = found == null ? "the implementation matches the specification" : "it " + found.summary();
             Wrap.words("  ", "On replay, " + now + ".").forEach(line -> lines.add(paint.bad(line)));
         }
         Counterexample.End end = cex.end();
-        if (end != null) {
+        // A drafted description ends with the effect.
+        if (end != null && !(end.steps().isEmpty() && cex.isUntitled())) {
             harm(end);
         }
         if (!cex.why().isEmpty()) {
@@ -206,7 +209,7 @@ public final class CexText {
         String where = "";
         if (!end.steps().isEmpty()) {
             heading("User-visible effect");
-            steps(end.steps(), cause);
+            lines.addAll(StepsText.plain(end.steps(), cause));
             where = "Cause at step " + cause + ", effect at step "
                     + (cause + end.steps().size()) + ": ";
         }
@@ -223,7 +226,7 @@ public final class CexText {
         lines.addAll(Wrap.words(pad(name, 10), value));
     }
 
-    private static String pad(String text, int width) {
+    static String pad(String text, int width) {
         return text + " ".repeat(Math.max(0, width - text.length()));
     }
 }

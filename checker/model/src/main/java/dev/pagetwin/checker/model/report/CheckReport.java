@@ -86,7 +86,8 @@ public record CheckReport(
         if (divergence != null) {
             Counterexample cex = divergence.counterexample();
             String where = design + " in " + divergence.preset();
-            reasons.add(where + " " + cex.divergence().summary() + "; see " + divergence.file());
+            reasons.add(where + " " + cex.divergence().brief() + " in "
+                    + Phrases.count(cex.steps().size(), "step") + "; see " + divergence.file());
         }
         if (!replayed.findings().isEmpty()) {
             int lost = replayed.files() - replayed.held();

@@ -123,7 +123,7 @@ public record ExploreReport(
         String steps = Phrases.count(ops == null ? 0 : ops.size(), "step");
         String where = last.question().preset().name() + " in " + steps;
         Counterexample cex = found;
-        return where + (cex == null ? "" : ", " + cex.divergence().summary()) + (file == null ? "" : "; see " + file);
+        return where + (cex == null ? "" : ", " + cex.divergence().brief()) + (file == null ? "" : "; see " + file);
     }
 
     private static String limit(ExplorationResult row) {

@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.model.report;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -12,6 +13,20 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param changes its changes in step order; at least one
  */
 public record Lane(LaneKind kind, String name, List<Change> changes) {
+    /** Whether the implementation ever differs from the specification. */
+    boolean differs() {
+        return changes.stream()
+                .flatMap(change -> change.attributes().stream())
+                .anyMatch(attribute -> attribute.impl() != null);
+    }
+
+    /** The timeline of these steps alone, if the object changes in any. */
+    Optional<Lane> during(List<Integer> steps) {
+        List<Change> kept =
+                changes.stream().filter(change -> steps.contains(change.step())).toList();
+        return kept.isEmpty() ? Optional.empty() : Optional.of(new Lane(kind, name, kept));
+    }
+
     /** The attributes that changed at a step. */
     public record Change(int step, List<Attribute> attributes) {
         /** The change as one line. */

@@ -21,6 +21,9 @@ public record LaneKind(String id, String words, BiPredicate<Bounds, String> matc
             new LaneKind("page", "page frame", (b, lane) -> isOne(b.pfns(), lane)),
             new LaneKind("slot", "swap slot", (b, lane) -> isOne(b.slotIds(), lane)),
             new LaneKind("saved-tags", "saved tags", (b, lane) -> lane.endsWith(Lanes.SAVED_TAGS)),
+            new LaneKind("tag-block", "block of tag storage", (b, lane) -> lane.endsWith(Lanes.TAG_BLOCK)),
+            new LaneKind("contpte", "contpte block", (b, lane) -> lane.endsWith(ContpteLanes.BLOCK)),
+            new LaneKind("tlb", "TLB flushes", (b, lane) -> lane.equals(ContpteLanes.TLB)),
             new LaneKind("offset", "page of the shared file", (b, lane) -> isOne(b.offsetIds(), lane)),
             new LaneKind("device", "swap device", (b, lane) -> lane.startsWith("swap device")),
             new LaneKind("leaked-tags", "leaked tag storage", (b, lane) -> lane.equals("leaked tag storage")),
@@ -32,6 +35,11 @@ public record LaneKind(String id, String words, BiPredicate<Bounds, String> matc
                 .filter(kind -> kind.matches().test(bounds, lane))
                 .findFirst()
                 .orElseThrow();
+    }
+
+    /** Whether one timeline of this type covers many pages. */
+    boolean isSummary() {
+        return List.of("tag-block", "contpte", "tlb").contains(id);
     }
 
     private static boolean isOne(List<? extends Id> ids, String lane) {

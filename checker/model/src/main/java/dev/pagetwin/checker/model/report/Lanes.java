@@ -1,19 +1,28 @@
 package dev.pagetwin.checker.model.report;
 
+import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.model.report.Lane.Attribute;
 import dev.pagetwin.checker.model.report.Lane.Change;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Builds a timeline for each object that changed during a run. */
 public final class Lanes {
     /** The name suffix of a swap slot's saved tags. */
     static final String SAVED_TAGS = " tag buffer";
+
+    /** The name suffix of a block of tag storage. */
+    static final String TAG_BLOCK = " tag block";
+
+    private static final int LANES_IN_TEXT = 24;
 
     private final List<RecordedRun.Frame> frames;
     private final List<Lane> lanes = new ArrayList<>();
@@ -39,13 +48,44 @@ public final class Lanes {
         Lanes lanes = new Lanes(recording);
         lanes.follow(frame -> held(frame, Cells::of), /* onlySplit= */ false);
         lanes.follow(Lanes::savedTags, /* onlySplit= */ false);
+        lanes.follow(Lanes::contpteBlocks, /* onlySplit= */ false);
+        lanes.lanes.addAll(ContpteLanes.flushes(recording));
         lanes.follow(frame -> held(frame, Cells::counters), /* onlySplit= */ true);
         return List.copyOf(lanes.lanes);
     }
 
-    /** The timelines as lines of at most {@value Wrap#WIDTH} characters. */
+    /** At most this many timelines, in their order. Those that differ or are about the failure are kept first, then those that changed last. */
+    public static List<Lane> mostRelevant(List<Lane> lanes, Focus focus, int limit) {
+        Set<Lane> kept = lanes.stream()
+                .sorted(Comparator.comparing((Lane lane) -> !focus.isAbout(lane.name()))
+                        .thenComparing(lane -> !lane.differs())
+                        .thenComparing(lane -> !lane.kind().isSummary())
+                        .thenComparingInt(lane ->
+                                -lane.changes().get(lane.changes().size() - 1).step()))
+                .limit(limit)
+                .collect(Collectors.toSet());
+        return lanes.stream().filter(kept::contains).toList();
+    }
+
+    /** A sentence on the states and timelines that a report leaves out; empty if there are none. */
+    public static String leftOut(RecordedRun recording, int hiddenLanes) {
+        List<String> parts = new ArrayList<>();
+        if (recording.firstStep() > 0) {
+            parts.add("the changes before step " + (recording.firstStep() + 1));
+        }
+        if (hiddenLanes > 0) {
+            parts.add(Phrases.count(hiddenLanes, "more object") + " that changed");
+        }
+        return parts.isEmpty() ? "" : "Left out: " + String.join(", and ", parts) + ".";
+    }
+
+    /** The changes in the steps that matter, as lines of at most {@value Wrap#WIDTH} characters. */
     static List<String> lines(RecordedRun recording) {
-        List<Lane> lanes = of(recording);
+        List<Lane> changed = of(recording);
+        List<Lane> inFocus = changed.stream()
+                .flatMap(lane -> lane.during(recording.focus().steps()).stream())
+                .toList();
+        List<Lane> lanes = mostRelevant(inFocus, recording.focus(), LANES_IN_TEXT);
         int width = lanes.stream().mapToInt(lane -> lane.name().length()).max().orElse(0);
         List<String> lines = new ArrayList<>();
         for (Lane lane : lanes) {
@@ -54,6 +94,10 @@ public final class Lanes {
                     .map(change -> change.step() + ": " + change.text())
                     .toList();
             lines.addAll(Wrap.pieces(prefix, changes, "   "));
+        }
+        String leftOut = leftOut(recording, changed.size() - lanes.size());
+        if (!leftOut.isEmpty()) {
+            lines.addAll(Wrap.words("  ", leftOut));
         }
         return lines;
     }
@@ -85,7 +129,7 @@ public final class Lanes {
             RecordedRun.Frame frame, Function<RecordedRun.Side, Map<String, List<String>>> view) {
         RecordedRun.Side other = frame.impl();
         Map<String, List<String>> spec = view.apply(frame.spec());
-        Map<String, List<String>> impl = other == null ? Map.of() : view.apply(other);
+        Map<String, List<String>> impl = other == null || other == frame.spec() ? Map.of() : view.apply(other);
         Map<String, Held> held = new LinkedHashMap<>();
         spec.forEach((lane, attributes) -> held.put(lane, new Held(attributes, impl.get(lane))));
         return held;
@@ -100,6 +144,12 @@ public final class Lanes {
             String tags = savedTags.get(slot);
             held.put(name, new Held(List.of(tags.isEmpty() ? "none" : "present, tags " + tags), null));
         }
+        return held;
+    }
+
+    private static Map<String, Held> contpteBlocks(RecordedRun.Frame frame) {
+        Map<String, Held> held = new LinkedHashMap<>();
+        ContpteLanes.blocks(frame).forEach((block, bits) -> held.put(block, new Held(List.of(bits), null)));
         return held;
     }
 

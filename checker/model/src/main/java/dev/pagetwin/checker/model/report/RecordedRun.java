@@ -1,31 +1,47 @@
 package dev.pagetwin.checker.model.report;
 
 import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.cex.ReplayCost;
+import dev.pagetwin.checker.model.design.trace.HookRecorder;
+import dev.pagetwin.checker.model.design.trace.TracedStep;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.HiddenState;
-import dev.pagetwin.checker.model.twin.Observer;
-import dev.pagetwin.checker.model.twin.Thrown;
+import dev.pagetwin.checker.model.twin.RunLengths;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.spec.Accounting;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.monitor.HardwareEvent;
 import dev.pagetwin.spec.monitor.Monitor;
 import dev.pagetwin.spec.monitor.Monitors;
 import dev.pagetwin.spec.op.Op;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A replay that records the specification's and implementation's states after each step.
+ * A replay that records the specification's and implementation's states, and what a user's design does.
  *
- * @param frames the states at boot, then after each step
+ * @param frames the states at boot, then after each step; for a large run, only after the last steps
  * @param divergence the failure, or null if the replay passed
+ * @param focus the steps and objects that matter
+ * @param calls the design's part in each step of the focus that calls it, by step number
+ * @param progressCheck the further steps in which the progress check found a user's design stuck or leaking
  */
-public record RecordedRun(List<Frame> frames, @Nullable Divergence divergence) {
+public record RecordedRun(
+        List<Frame> frames,
+        @Nullable Divergence divergence,
+        Focus focus,
+        Map<Integer, TracedStep> calls,
+        List<LaterStep> progressCheck) {
+    /** A step after the end of the counterexample. */
+    public record LaterStep(Op op, TracedStep calls) {}
+
     /**
      * The states after one step.
      *
@@ -34,8 +50,15 @@ public record RecordedRun(List<Frame> frames, @Nullable Divergence divergence) {
      * @param impl the implementation's state, or null if unreadable
      * @param implOnly implementation-only state; empty if unreadable
      * @param monitored how often each {@link Monitor}'s precondition was met so far
+     * @param events the hardware events of the step
      */
-    public record Frame(int step, Side spec, @Nullable Side impl, ImplOnlyState implOnly, List<Long> monitored) {}
+    public record Frame(
+            int step,
+            Side spec,
+            @Nullable Side impl,
+            ImplOnlyState implOnly,
+            List<Long> monitored,
+            List<HardwareEvent> events) {}
 
     /** A state and its reference counts. */
     public record Side(Machine machine, Accounting accounting) {}
@@ -43,67 +66,101 @@ public record RecordedRun(List<Frame> frames, @Nullable Divergence divergence) {
     /**
      * Implementation-only state.
      *
-     * @param savedTags each swap slot's saved tags as hexadecimal digits; empty if it has none
+     * @param savedTags each swap slot's saved tags as text; empty if it has none
      * @param words the raw non-empty PTEs, keyed by mm and virtual page
      */
     public record ImplOnlyState(List<String> savedTags, Map<String, Long> words) {}
 
-    /** Replays the counterexample on the design. */
+    /** Replays the counterexample on the design, and records as much as a report shows. */
     public static RecordedRun of(Counterexample cex, Design design) {
-        return of(cex.bounds(), design, cex.compare(), cex.ops());
+        List<Op> ops = cex.ops();
+        Focus focus = Focus.of(cex.bounds(), design, ops, cex.divergence());
+        return replay(
+                new TracedTwin(cex.bounds(), design, cex.compare()),
+                ops,
+                focus,
+                ops.size() - ReplayCost.stepsWithStates(cex));
     }
 
-    /** Runs the operations on the design, up to the first divergence. */
+    /** Runs the operations on the design, up to the first divergence, and records every state. */
     public static RecordedRun of(Bounds bounds, Design design, Compare compare, List<Op> ops) {
-        Twin twin = new Twin(bounds, design, compare, Observer.NONE);
+        return replay(new TracedTwin(bounds, design, compare), ops, Focus.whole(ops.size()), 0);
+    }
+
+    /** The first step whose state is recorded; 0 is boot. */
+    public int firstStep() {
+        return frames.get(0).step();
+    }
+
+    /** The number of steps that were taken. */
+    public int lastStep() {
+        return firstStep() + frames.size() - 1;
+    }
+
+    /** The states after a step from {@link #firstStep} to {@link #lastStep}. */
+    public Frame after(int step) {
+        return frames.get(step - firstStep());
+    }
+
+    /** A copy with another failure. */
+    public RecordedRun withDivergence(Divergence other) {
+        return new RecordedRun(frames, other, focus, calls, progressCheck);
+    }
+
+    private static RecordedRun replay(TracedTwin traced, List<Op> ops, Focus focus, int firstFrame) {
         List<Frame> frames = new ArrayList<>();
-        frames.add(frame(twin, 0));
-        for (Op op : ops) {
-            Divergence divergence = twin.step(op);
-            frames.add(frame(twin, frames.size()));
-            if (divergence != null) {
-                return new RecordedRun(List.copyOf(frames), divergence);
+        Map<Integer, TracedStep> calls = new HashMap<>();
+        int step = 0;
+        while (step < ops.size() && traced.divergence() == null) {
+            if (step >= firstFrame) {
+                frames.add(frame(traced, step));
+            }
+            Op op = ops.get(step++);
+            HookRecorder.Level level =
+                    focus.steps().contains(step) ? HookRecorder.Level.DETAILS : HookRecorder.Level.NOTHING;
+            TracedStep stepCalls = traced.step(op, step == ops.size() ? HookRecorder.Level.QUERIES : level);
+            if (!stepCalls.equals(TracedStep.EMPTY)) {
+                calls.put(step, stepCalls);
             }
         }
-        return new RecordedRun(List.copyOf(frames), null);
+        frames.add(frame(traced, step));
+        return new RecordedRun(List.copyOf(frames), traced.divergence(), focus, calls, traced.repeatProgressCheck());
     }
 
-    private static Frame frame(Twin twin, int step) {
+    private static Frame frame(TracedTwin traced, int step) {
+        Twin twin = traced.twin();
         Machine spec = twin.machine();
         List<Long> monitored = new ArrayList<>();
         for (int i = 0; i < Monitors.ALL.size(); i++) {
             monitored.add(twin.checker().oracle().monitored(i));
         }
-        return new Frame(step, new Side(spec, Accounting.of(spec)), impl(twin), implOnly(twin, spec), monitored);
+        Side specSide = new Side(spec, Accounting.of(spec));
+        Side impl = traced.unlessItThrows(
+                () -> new Side(twin.implMachine(), twin.checker().implAccounting(spec)));
+        List<String> savedTags =
+                traced.unlessItThrows(() -> savedTags(twin.checker().hiddenState(), spec.bounds()));
+        Map<String, Long> words = traced.unlessItThrows(() -> twin.checker().words(spec));
+        ImplOnlyState implOnly =
+                new ImplOnlyState(savedTags == null ? List.of() : savedTags, words == null ? Map.of() : words);
+        // The specification's states share what has not changed, and so need far less memory.
+        return new Frame(
+                step,
+                specSide,
+                Objects.equals(specSide, impl) ? specSide : impl,
+                implOnly,
+                monitored,
+                twin.checker().events());
     }
 
-    /** The state may be unreadable after a crash. */
-    private static @Nullable Side impl(Twin twin) {
-        try {
-            return new Side(twin.implMachine(), twin.checker().implAccounting(twin.machine()));
-        } catch (Throwable e) {
-            Thrown.caught(e);
-            return null;
-        }
-    }
-
-    private static ImplOnlyState implOnly(Twin twin, Machine spec) {
-        try {
-            HiddenState hiddenState = twin.checker().hiddenState();
-            List<String> savedTags = new ArrayList<>();
-            for (int slot = 0; slot < spec.bounds().slots(); slot++) {
-                StringBuilder tags = new StringBuilder();
-                for (int granule = 0;
-                        hiddenState.kept(slot) && granule < spec.bounds().granules();
-                        granule++) {
-                    tags.append(Integer.toHexString(hiddenState.savedTag(slot, granule)));
-                }
-                savedTags.add(tags.toString());
+    private static List<String> savedTags(HiddenState hiddenState, Bounds bounds) {
+        List<String> savedTags = new ArrayList<>();
+        for (int slot = 0; slot < bounds.slots(); slot++) {
+            StringBuilder tags = new StringBuilder();
+            for (int granule = 0; hiddenState.kept(slot) && granule < bounds.granules(); granule++) {
+                tags.append(Character.forDigit(hiddenState.savedTag(slot, granule) & 0xf, 16));
             }
-            return new ImplOnlyState(List.copyOf(savedTags), twin.checker().words(spec));
-        } catch (Throwable e) {
-            Thrown.caught(e);
-            return new ImplOnlyState(List.of(), Map.of());
+            savedTags.add(RunLengths.ofTags(tags.toString()));
         }
+        return List.copyOf(savedTags);
     }
 }

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.search;
 
+import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.model.cex.Counterexample.End;
 import dev.pagetwin.checker.model.cex.Counterexample.Step;
@@ -17,11 +18,21 @@ final class DescriptionDraft {
     /** Maximum line width. */
     private static final int WIDTH = 96;
 
+    /** A longer run is described by its {@link #LAST_STEPS} alone. */
+    private static final int MAX_STEPS = 40;
+
+    private static final int LAST_STEPS = 8;
+
     private DescriptionDraft() {}
 
     /** Describes a diverging run and its continuation. The last line states the user-visible effect. */
     static List<String> of(List<Step> steps, @Nullable End end) {
-        List<String> lines = new ArrayList<>(of(steps));
+        List<String> lines = new ArrayList<>();
+        int skipped = steps.size() > MAX_STEPS ? steps.size() - LAST_STEPS : 0;
+        if (skipped > 0) {
+            lines.add("After " + Phrases.count(skipped, "step") + ":");
+        }
+        lines.addAll(of(steps.subList(skipped, steps.size())));
         if (end != null) {
             lines.addAll(end.steps().isEmpty() ? List.of() : of(end.steps()));
             lines.add("");

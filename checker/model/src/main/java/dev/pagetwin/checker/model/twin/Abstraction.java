@@ -591,7 +591,7 @@ final class Abstraction {
         Map<String, Long> words = new LinkedHashMap<>();
         for (MmId mm : spec.bounds().mmIds()) {
             for (Va va : spec.bounds().vaIds()) {
-                long word = view.alive(mm.index()) ? view.pte(mm.index(), va.index()) : PteCodec.NONE;
+                long word = view.alive(mm.index()) ? view.rawPte(mm.index(), va.index()) : PteCodec.NONE;
                 if (word != PteCodec.NONE) {
                     words.put(mm + " " + va, word);
                 }

@@ -63,6 +63,11 @@ public record Divergence(FailureClass failure, int step, List<Difference> differ
                 .orElse(same);
     }
 
+    /** The broken properties or else the kind of failure: for a last line, below the {@link #summary}. */
+    public String brief() {
+        return broken.isEmpty() ? failure.verdict() : "breaks " + String.join(", ", broken);
+    }
+
     /** A one-line summary. */
     public String summary() {
         Difference first = differences.isEmpty() ? null : differences.get(0).brief();

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.Set;
+import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -37,6 +38,9 @@ public final class LivenessCheck<S extends Object> {
 
     /** Idle states whose teardown has succeeded. */
     private final Set<S> cleared = new HashSet<>();
+
+    /** The steps up to and including the one that was tried last, in case it throws. */
+    private Supplier<List<Op>> lastAttempt = List::of;
 
     LivenessCheck(Stepper<S> stepper, Bounds bounds) {
         this.stepper = stepper;
@@ -70,6 +74,7 @@ public final class LivenessCheck<S extends Object> {
 
     /** The reason why the state fails the check, or null if it passes. */
     public @Nullable Stall check(S start) {
+        lastAttempt = List::of;
         if (cleared.contains(start)) {
             return null;
         }
@@ -109,7 +114,7 @@ public final class LivenessCheck<S extends Object> {
                     return leaks(visit, next);
                 }
                 remaining = Remaining.total(visit.machine);
-                S after = stepper.step(visit.state, next).state();
+                S after = attempt(visit, next).state();
                 visit = new Visit<>(after, stepper.machine(after), visit, next);
             }
         } catch (Throwable e) {
@@ -118,9 +123,13 @@ public final class LivenessCheck<S extends Object> {
         }
     }
 
-    private static Stall aborted(Liveness broken, String afterSteps, Throwable e) {
+    private Stall aborted(Liveness broken, String afterSteps, Throwable e) {
         String outcome = Thrown.ABORTED_BY + Thrown.text(Thrown.caught(e));
-        return new Stall(broken, new Difference("next steps" + afterSteps, "completed", outcome), /* proven= */ true);
+        return new Stall(
+                broken,
+                new Difference("next steps" + afterSteps, "completed", outcome),
+                /* proven= */ true,
+                lastAttempt.get());
     }
 
     /** Best-first search for an idle state. If there is none, returns the first state with the least work left. */
@@ -136,7 +145,7 @@ public final class LivenessCheck<S extends Object> {
                 open.remove();
                 continue;
             }
-            S after = stepper.step(visit.state, step).state();
+            S after = attempt(visit, step).state();
             if (seen.add(after)) {
                 Visit<S> next = new Visit<>(after, stepper.machine(after), visit, step);
                 open.add(next);
@@ -163,7 +172,7 @@ public final class LivenessCheck<S extends Object> {
         boolean runs = false;
         visit.tried = 0;
         for (Op step = nextStep(visit); step != null; step = nextStep(visit)) {
-            Result result = stepper.step(visit.state, step).result();
+            Result result = attempt(visit, step).result();
             runs |= !(result instanceof Result.Rejected);
             attempts.add(Ops.kindOf(step).name() + " " + result.text());
         }
@@ -173,7 +182,8 @@ public final class LivenessCheck<S extends Object> {
                 Liveness.CALLS_FINISH,
                 new Difference(
                         work + after(visit), "finished", (runs ? "retried forever (" : "deadlocked (") + cause + ")"),
-                proven);
+                proven,
+                stepsTo(visit, null));
     }
 
     /** @param futile the step of teardown that freed nothing, or null if all steps are taken */
@@ -188,17 +198,33 @@ public final class LivenessCheck<S extends Object> {
                 : new Stall(
                         Liveness.TEARDOWN_FREES_ALL,
                         new Difference("memory in use" + after(visit), "none", String.join(", ", left)),
-                        /* proven= */ true);
+                        /* proven= */ true,
+                        stepsTo(visit, null));
     }
 
     /** The steps from the checked state to this one, as in " after munmap, zap". */
     private String after(Visit<S> end) {
-        Deque<String> names = new ArrayDeque<>();
+        List<String> names =
+                stepsTo(end, null).stream().map(step -> Ops.kindOf(step).name()).toList();
+        return names.isEmpty() ? "" : " after " + String.join(", ", names);
+    }
+
+    private Stepper.Stepped<S> attempt(Visit<S> visit, Op step) {
+        lastAttempt = () -> stepsTo(visit, step);
+        return stepper.step(visit.state, step);
+    }
+
+    /** The steps from the checked state to this one, and then {@code next} if there is one. */
+    private List<Op> stepsTo(Visit<S> end, @Nullable Op next) {
+        Deque<Op> steps = new ArrayDeque<>();
         for (Visit<S> visit = end; visit != null; visit = visit.parent) {
             if (visit.step != null) {
-                names.addFirst(Ops.kindOf(visit.step).name());
+                steps.addFirst(visit.step);
             }
         }
-        return names.isEmpty() ? "" : " after " + String.join(", ", names);
+        if (next != null) {
+            steps.addLast(next);
+        }
+        return List.copyOf(steps);
     }
 }

@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.model.twin;
 
 import dev.pagetwin.spec.invariant.Liveness;
+import dev.pagetwin.spec.op.Op;
 import java.util.List;
 
 /**
@@ -8,8 +9,9 @@ import java.util.List;
  *
  * @param difference what should have happened, and what did
  * @param proven false if the check gave up at its limit, which is no failure of the design
+ * @param steps the steps from the checked state to the problem
  */
-public record Stall(Liveness property, Difference difference, boolean proven) {
+public record Stall(Liveness property, Difference difference, boolean proven, List<Op> steps) {
     /** The failure of a run that reaches the state with this step, counted from 1. */
     public Divergence at(int step) {
         return new Divergence(FailureClass.PROGRESS, step, List.of(difference), List.of(property.property()));

@@ -40,6 +40,7 @@ public final class StepChecker {
     private final EventLog log;
     private final MonitorCache monitors = new MonitorCache();
     private List<HardwareEvent> events = List.of();
+    private StepListener stepListener = StepListener.NONE;
     private @Nullable LivenessCheck<Snapshot> liveness;
 
     /** The result code of the last step on a fast path. */
@@ -85,6 +86,11 @@ public final class StepChecker {
         return abstraction.words(spec);
     }
 
+    /** Sets the listener for the steps of a run. The trials of the fast paths and of the progress check are no such steps. */
+    public void setStepListener(StepListener listener) {
+        stepListener = listener;
+    }
+
     /** Runs a step without comparison. Returns its result. */
     public Result alone(Op op) {
         return run(Binding.of(op), op);
@@ -93,7 +99,9 @@ public final class StepChecker {
     private Result run(Binding binding, Op op) {
         log.clear();
         events = List.of();
+        stepListener.stepBegins();
         Result answer = Abstraction.result(binding.ask(kernel, op));
+        stepListener.stepEnds();
         events = log.decode();
         return answer;
     }

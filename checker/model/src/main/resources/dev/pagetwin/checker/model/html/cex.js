@@ -5,10 +5,11 @@
   const text = i => data.texts[i];
   const WINDOW = 80;
   const count = data.steps.length;
+  const first = Math.min(count, data.statesFrom + 1);
   const byId = id => document.getElementById(id);
   const kinds = Object.fromEntries([...document.querySelectorAll("#lanes tbody tr")].map((row, i) =>
     [i, row.querySelector(".kind").textContent]));
-  let from = Math.max(1, count - WINDOW + 1);
+  let from = Math.max(first, count - WINDOW + 1);
   let to = count;
   let at = count;
 
@@ -76,7 +77,7 @@
     const name = make("th", {scope: "row"}, make("span", {title: visible(property.sentence)}, property.name));
     if (property.monitor) name.append(" ", make("span", {class: "kind"}, "monitor"));
     const row = make("tr", {class: property.marks.includes("x") && "broken"}, name);
-    let step = 0;
+    let step = data.statesFrom;
     for (const [, sign, length] of property.marks.matchAll(/(\D)(\d+)/g)) {
       const [style, shown] = SIGNS[sign];
       for (const end = step + Number(length); step < end; step++) {
@@ -105,7 +106,7 @@
   /** Applies the deltas up to step `last`. Each is a key followed by `width` values. */
   function gathered(moments, last, width) {
     const values = new Map();
-    for (let i = 0; i <= last; i++) {
+    for (let i = 0; i <= last - data.statesFrom; i++) {
       const list = moments[i];
       for (let j = 0; j < list.length; j += width + 1) values.set(list[j], list.slice(j + 1, j + 1 + width));
     }
@@ -181,9 +182,9 @@
   }
 
   function show(step) {
-    at = Math.min(Math.max(step, 1), count);
+    at = Math.min(Math.max(step, first), count);
     if (at < from || at > to) {
-      from = Math.max(1, Math.min(at - WINDOW / 2, count - WINDOW + 1));
+      from = Math.max(first, Math.min(at - WINDOW / 2, count - WINDOW + 1));
       to = Math.min(count, from + WINDOW - 1);
       draw();
     }
@@ -193,7 +194,7 @@
     byId("at").textContent = `step ${at} of ${count}`;
     byId("here").href = "#step-" + at;
     document.querySelectorAll("[data-step]").forEach(e => { e.textContent = at; });
-    document.querySelectorAll("[data-go=first],[data-go=back]").forEach(b => { b.disabled = at === 1; });
+    document.querySelectorAll("[data-go=first],[data-go=back]").forEach(b => { b.disabled = at === first; });
     document.querySelectorAll("[data-go=last],[data-go=on]").forEach(b => { b.disabled = at === count; });
     filter();
   }
@@ -237,7 +238,7 @@
     const words = query();
     for (let i = 1; words && i <= count; i++) {
       const step = (at - 1 + i) % count + 1;
-      if (has(step, words)) return go(step);
+      if (step >= first && has(step, words)) return go(step);
     }
     return undefined;
   }

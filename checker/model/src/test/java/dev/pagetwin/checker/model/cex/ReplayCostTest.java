@@ -50,11 +50,11 @@ class ReplayCostTest {
     }
 
     @Test
-    void boundsTheCostOfShow() throws CexException {
+    void boundsTheCostOfATraceOfAllStates() throws CexException {
         Bounds wide = bounds(25, 1_000, 1);
         assertThat(ReplayCost.places(wide)).isEqualTo(25_004);
-        assertThat(ReplayCost.tooLargeToShow(cex(wide, 158))).isNull();
-        assertThat(ReplayCost.tooLargeToShow(cex(wide, 159)))
+        assertThat(ReplayCost.tooLargeToExport(cex(wide, 158))).isNull();
+        assertThat(ReplayCost.tooLargeToExport(cex(wide, 159)))
                 .isEqualTo(
                         "found 4000640 state elements to show (steps 159, state elements 25004), expected at most 4000000");
     }
@@ -66,7 +66,7 @@ class ReplayCostTest {
         assertThat(ReplayCost.tooLongToReplay(cex))
                 .startsWith("found 1805239705920000 ")
                 .endsWith("(steps 10000, state elements 8418304), expected at most 30000000000");
-        assertThat(ReplayCost.tooLargeToShow(cex)).isNotNull();
+        assertThat(ReplayCost.tooLargeToExport(cex)).isNotNull();
         assertThat(ReplayCost.tooManyOperations(cex)).isNotNull();
         assertThat(ReplayCost.shrinking(largest, Texts.STEPS)).isEqualTo(new ShrinkBudget(5));
     }

@@ -163,7 +163,7 @@ public final class Inspector {
             this.kernel = kernel;
             this.design = design;
             this.services = services;
-            this.parts = kernel.designState() == design ? List.of(design) : List.of(design, kernel.designState());
+            this.parts = design instanceof ArchHooks ? List.of(design) : List.of(design, kernel.designState());
         }
 
         /** As in kmemleak, a buffer is lost if nothing refers to it. While tags have an owner, an opaque object might. */

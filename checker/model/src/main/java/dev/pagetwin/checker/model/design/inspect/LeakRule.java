@@ -259,12 +259,14 @@ final class LeakRule {
         for (Field field : judged) {
             Map<Place, Integer> objects = new HashMap<>();
             ObjectGraph.walk(design, field, (place, object) -> objects.merge(place, 1, Integer::sum));
-            boolean leaks = limits.entrySet().stream()
-                    .anyMatch(limit -> objects.getOrDefault(limit.getKey(), 0)
+            List<Place> leaking = limits.entrySet().stream()
+                    .filter(limit -> objects.getOrDefault(limit.getKey(), 0)
                                     > pools * limit.getValue().objects()
-                            && !(anyResident && limit.getValue().whileResident()));
-            if (leaks) {
-                report.accept("entries of the field " + field.getName());
+                            && !(anyResident && limit.getValue().whileResident()))
+                    .<Place>map(Map.Entry::getKey)
+                    .toList();
+            if (!leaking.isEmpty()) {
+                report.accept(FieldPaths.entriesAt(design, field, leaking));
             }
         }
     }

@@ -18,6 +18,11 @@ public final class Wiring {
 
     /** The code paths for a design. While the kernel boots, {@code services} gets what is attached to the design. */
     public static Paths paths(DesignHooks design, Consumer<Object> services) {
+        return paths(design, design.getClass(), services);
+    }
+
+    /** The code paths for hooks that may be a proxy for a design of this class. */
+    public static Paths paths(DesignHooks design, Class<?> designClass, Consumer<Object> services) {
         Paths paths = Paths.REFERENCE;
         if (design instanceof PageTableHooks hooks) {
             paths = paths.with(PageTables.class, k -> {
@@ -33,7 +38,8 @@ public final class Wiring {
         }
         if (design instanceof TagStorageHooks hooks) {
             paths = paths.with(TagStorage.class, k -> {
-                HookedTagStorage storage = new HookedTagStorage(k.geometry, k.tuning.claim(), k.frames, hooks);
+                HookedTagStorage storage =
+                        new HookedTagStorage(k.geometry, k.tuning.claim(), k.frames, hooks, designClass);
                 TagStorageEnv env = storage.newEnv();
                 services.accept(env);
                 hooks.attach(env);

@@ -1,0 +1,176 @@
+package dev.pagetwin.checker.model.design.trace;
+
+import dev.pagetwin.checker.model.design.inspect.FieldValues;
+import dev.pagetwin.checker.model.twin.StepListener;
+import dev.pagetwin.impl.arch.ArchHooks;
+import dev.pagetwin.impl.arch.DesignHooks;
+import dev.pagetwin.impl.arch.PageTableHooks;
+import dev.pagetwin.impl.arch.TagStorageHooks;
+import dev.pagetwin.spec.Bounds;
+import java.lang.reflect.Method;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/**
+ * Records the calls between one kernel and its design, through proxies. Only the replay of a failure boots with a
+ * recorder, so a search pays nothing.
+ */
+public final class HookRecorder implements StepListener {
+    /** A hook in an endless loop may call a million services. */
+    private static final int MAX_SERVICES = 10_000;
+
+    private static final Set<String> QUERIES = Set.of("get", "expectedTags", "expectedFileTags");
+
+    /** These return constants. */
+    private static final Set<String> SETTINGS = Set.of("savesAtUnmap", "scrubs", "geometry", "contPtes");
+
+    /** How much of a step is recorded. Each level includes those before it. */
+    public enum Level {
+        NOTHING,
+        /** Hooks and services, with their arguments and results. */
+        CALLS,
+        /** The lines of service calls, and the fields that change. This copies the fields around each hook. */
+        DETAILS,
+        /** The checker's queries after the step. */
+        QUERIES
+    }
+
+    private final CallText text;
+    private final Map<Method, CodePlace> hookPlaces = new HashMap<>();
+    private final List<TracedCall> hooks = new ArrayList<>();
+    private final Set<TracedCall> queries = new LinkedHashSet<>();
+
+    /** The services that the running hook has called. */
+    private final List<TracedCall> services = new ArrayList<>();
+
+    private int unrecorded;
+    private Level level = Level.NOTHING;
+    private boolean inStep;
+    private boolean inHook;
+
+    /** A recorder for a kernel of this size. */
+    public HookRecorder(Bounds bounds) {
+        this.text = new CallText(bounds);
+    }
+
+    /** Starts to record the next step. */
+    public void start(Level wanted) {
+        level = wanted;
+        hooks.clear();
+        queries.clear();
+    }
+
+    /** Stops recording, and returns the calls since {@link #start}. */
+    public TracedStep stop() {
+        level = Level.NOTHING;
+        inStep = false;
+        return new TracedStep(List.copyOf(hooks), List.copyOf(queries));
+    }
+
+    @Override
+    public void stepBegins() {
+        inStep = true;
+        queries.clear();
+    }
+
+    @Override
+    public void stepEnds() {
+        inStep = false;
+    }
+
+    /**
+     * Returns the hooks that the kernel must call in place of the design's.
+     *
+     * @param attached gets each service object that the design receives
+     */
+    public DesignHooks wrap(DesignHooks design, Consumer<Object> attached) {
+        Class<?>[] kinds = Stream.of(ArchHooks.class, PageTableHooks.class, TagStorageHooks.class)
+                .filter(kind -> kind.isInstance(design))
+                .toArray(Class<?>[]::new);
+        return (DesignHooks) Invocation.proxy(kinds, call -> {
+            if (call.name().equals("attach") && call.arguments()[0] != null) {
+                Object env = call.arguments()[0];
+                Object recordedEnv = Invocation.proxy(
+                        call.method().getParameterTypes(), service -> callService(design, env, service));
+                attached.accept(recordedEnv);
+                call.arguments()[0] = recordedEnv;
+            }
+            return isRecorded(call) ? callHook(design, call) : call.on(design);
+        });
+    }
+
+    private boolean isRecorded(Invocation hook) {
+        if (level == Level.NOTHING || inHook || SETTINGS.contains(hook.name())) {
+            return false;
+        }
+        return inStep || level == Level.QUERIES && QUERIES.contains(hook.name());
+    }
+
+    private Invocation.Ending callHook(DesignHooks design, Invocation call) {
+        CodePlace place = hookPlaces.computeIfAbsent(call.method(), hook -> CodePlace.ofHook(design.getClass(), hook));
+        if (place.equals(CodePlace.NOT_IMPLEMENTED) && call.method().isDefault()) {
+            return callDefault(call);
+        }
+        FieldValues before = inStep && level != Level.CALLS ? FieldValues.of(design) : null;
+        services.clear();
+        unrecorded = 0;
+        inHook = true;
+        Invocation.Ending ending = call.on(design);
+        inHook = false;
+        List<String> changes =
+                before == null ? List.of() : FieldValues.of(design).changesSince(before);
+        (inStep ? hooks : queries)
+                .add(new TracedCall(
+                        call.name(),
+                        text.of(call, ending),
+                        place.text(),
+                        place.byUser(),
+                        ending.threw(),
+                        List.copyOf(services),
+                        unrecorded,
+                        changes));
+        return ending;
+    }
+
+    /** A default that calls other hooks, as that of {@code clearAll} does, is not missing. Only those are recorded. */
+    private Invocation.Ending callDefault(Invocation call) {
+        int hooksBefore = hooks.size();
+        Invocation.Ending ending = call.onDefault();
+        if (inStep && hooks.size() == hooksBefore) {
+            hooks.add(plainCall(call, ending, CodePlace.NOT_IMPLEMENTED));
+        }
+        return ending;
+    }
+
+    private Invocation.Ending callService(DesignHooks design, Object env, Invocation call) {
+        Invocation.Ending ending = call.on(env);
+        if (!inHook || SETTINGS.contains(call.name())) {
+            return ending;
+        }
+        if (services.size() < MAX_SERVICES) {
+            services.add(plainCall(
+                    call, ending, level == Level.CALLS ? CodePlace.UNKNOWN : CodePlace.ofCaller(design.getClass())));
+        } else {
+            unrecorded++;
+        }
+        return ending;
+    }
+
+    private TracedCall plainCall(Invocation call, Invocation.Ending ending, CodePlace place) {
+        return new TracedCall(
+                call.name(),
+                text.of(call, ending),
+                place.text(),
+                place.byUser(),
+                ending.threw(),
+                List.of(),
+                0,
+                List.of());
+    }
+}

@@ -1,0 +1,25 @@
+package dev.pagetwin.checker.model.design.trace;
+
+import java.util.List;
+
+/**
+ * A call of a hook by core mm or the checker, or of a service by a hook.
+ *
+ * @param name the method
+ * @param text the call with its arguments and result, such as {@code tagged(pfn=p0) = true}
+ * @param place the file and line of the hook, or of the call of the service; else why there is none
+ * @param byUser whether that place is in the user's code
+ * @param threw whether the call ended in an exception
+ * @param services the services that a hook called
+ * @param unrecorded the number of further service calls, as in an endless loop
+ * @param changes the fields that a hook changed
+ */
+public record TracedCall(
+        String name,
+        String text,
+        String place,
+        boolean byUser,
+        boolean threw,
+        List<TracedCall> services,
+        int unrecorded,
+        List<String> changes) {}

@@ -1,0 +1,101 @@
+package dev.pagetwin.checker.model.report;
+
+import dev.pagetwin.checker.model.cex.OpText;
+import dev.pagetwin.checker.model.design.UserDesign;
+import dev.pagetwin.checker.model.design.trace.HookRecorder;
+import dev.pagetwin.checker.model.design.trace.TracedCall;
+import dev.pagetwin.checker.model.design.trace.TracedStep;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.Difference;
+import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Profile;
+import dev.pagetwin.spec.op.Op;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/**
+ * The part of a run that a report shows.
+ *
+ * @param ids the pages, addresses and slots that the failure is about, such as {@code s4095}
+ * @param steps the numbers of the steps that matter, in order: all of a short run
+ */
+public record Focus(List<String> ids, List<Integer> steps) {
+    private static final int SHORT_RUN = 40;
+    private static final int LAST_STEPS = 4;
+    private static final int STEPS_PER_ID = 7;
+    private static final int MAX_IDS = 4;
+    private static final Pattern ID = Pattern.compile("\\b[opsv][0-9]+\\b");
+
+    /** A number in the key of a leaked entry, as in {@code saved[37]} or {@code Entry(slot=37)}. */
+    private static final Pattern KEY = Pattern.compile("(?<=[\\[{=:,])[0-9]+\\b");
+
+    /** All steps of a run. */
+    static Focus whole(int steps) {
+        return new Focus(List.of(), IntStream.rangeClosed(1, steps).boxed().toList());
+    }
+
+    /** Chooses the last steps, and the last few that have to do with each object of the failure. */
+    static Focus of(Bounds bounds, Design design, List<Op> ops, Divergence failure) {
+        Set<String> suspects = new LinkedHashSet<>();
+        for (Difference difference : failure.differences()) {
+            suspects.addAll(idsIn(difference.path() + " " + difference.impl()));
+            // A design keeps tags by slot or by address, depending on when it saves them.
+            String kind = bounds.profile().save() == Profile.SaveAt.UNMAP ? "v" : "s";
+            KEY.matcher(difference.impl()).results().forEach(key -> suspects.add(kind + key.group()));
+        }
+        if (ops.size() <= SHORT_RUN) {
+            return new Focus(
+                    suspects.stream().limit(MAX_IDS).toList(), whole(ops.size()).steps());
+        }
+        List<Set<String>> idsByStep = idsByStep(bounds, design, ops);
+        suspects.addAll(idsByStep.get(ops.size() - 1));
+        List<String> ids = suspects.stream().limit(MAX_IDS).toList();
+        Set<Integer> steps = new TreeSet<>();
+        backwards(ops.size()).limit(LAST_STEPS).forEach(steps::add);
+        for (String id : ids) {
+            backwards(ops.size())
+                    .filter(step -> idsByStep.get(step - 1).contains(id))
+                    .limit(STEPS_PER_ID)
+                    .forEach(steps::add);
+        }
+        return new Focus(ids, List.copyOf(steps));
+    }
+
+    private static IntStream backwards(int lastStep) {
+        return IntStream.iterate(lastStep, step -> step > 0, step -> step - 1);
+    }
+
+    /** A step such as {@code reclaim.writeback} does not name its slot, but its hooks do. */
+    private static List<Set<String>> idsByStep(Bounds bounds, Design design, List<Op> ops) {
+        TracedTwin twin = design instanceof UserDesign ? new TracedTwin(bounds, design, Compare.RESULTS) : null;
+        List<Set<String>> idsByStep = new ArrayList<>();
+        for (Op op : ops) {
+            Set<String> ids = idsIn(OpText.args(op));
+            TracedStep calls = twin == null ? TracedStep.EMPTY : twin.stepUnchecked(op, HookRecorder.Level.CALLS);
+            for (TracedCall hook : calls.hooks()) {
+                ids.addAll(idsIn(hook.text()));
+                hook.services().forEach(service -> ids.addAll(idsIn(service.text())));
+            }
+            idsByStep.add(ids);
+        }
+        return idsByStep;
+    }
+
+    private static Set<String> idsIn(String text) {
+        return ID.matcher(text).results().map(MatchResult::group).collect(Collectors.toCollection(LinkedHashSet::new));
+    }
+
+    /** Whether the text names an object of the failure. */
+    public boolean isAbout(String text) {
+        return idsIn(text).stream().anyMatch(ids::contains);
+    }
+}

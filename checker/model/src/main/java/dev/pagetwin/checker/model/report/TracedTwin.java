@@ -1,0 +1,91 @@
+package dev.pagetwin.checker.model.report;
+
+import dev.pagetwin.checker.model.design.UserDesign;
+import dev.pagetwin.checker.model.design.trace.HookRecorder;
+import dev.pagetwin.checker.model.design.trace.TracedStep;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.twin.FailureClass;
+import dev.pagetwin.checker.model.twin.HangDetector;
+import dev.pagetwin.checker.model.twin.Observer;
+import dev.pagetwin.checker.model.twin.Stall;
+import dev.pagetwin.checker.model.twin.Thrown;
+import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.impl.Geometry;
+import dev.pagetwin.impl.Kernel;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.op.Op;
+import java.util.List;
+import java.util.function.Supplier;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** A twin that records what a user's design does in each step. For any other design, it records no calls. */
+final class TracedTwin {
+    private final HookRecorder recorder;
+    private final Twin twin;
+    private final Geometry geometry;
+    private final boolean recordsCalls;
+    private @Nullable Divergence divergence;
+
+    TracedTwin(Bounds bounds, Design design, Compare compare) {
+        recorder = new HookRecorder(bounds);
+        recordsCalls = design instanceof UserDesign;
+        Kernel kernel = design instanceof UserDesign users ? users.boot(bounds, recorder) : design.boot(bounds);
+        geometry = kernel.geometry();
+        twin = new Twin(bounds, kernel, compare, Observer.NONE);
+        twin.checker().setStepListener(recorder);
+    }
+
+    Twin twin() {
+        return twin;
+    }
+
+    /** The failure of the last checked step, or null. */
+    @Nullable
+    Divergence divergence() {
+        return divergence;
+    }
+
+    /** Runs and checks a step. */
+    TracedStep step(Op op, HookRecorder.Level level) {
+        recorder.start(level);
+        divergence = twin.step(op);
+        TracedStep calls = recorder.stop();
+        // The progress check has asked about other states too.
+        return stalled() ? new TracedStep(calls.hooks(), List.of()) : calls;
+    }
+
+    private boolean stalled() {
+        return divergence != null && divergence.failure() == FailureClass.PROGRESS;
+    }
+
+    /** If a user's design has failed the progress check, takes the steps that lead to the problem. */
+    List<RecordedRun.LaterStep> repeatProgressCheck() {
+        Stall stall = recordsCalls && stalled() ? twin.checker().stall() : null;
+        if (stall == null) {
+            return List.of();
+        }
+        return stall.steps().stream()
+                .map(op -> new RecordedRun.LaterStep(op, stepUnchecked(op, HookRecorder.Level.DETAILS)))
+                .toList();
+    }
+
+    /** Runs a step on the implementation alone. The step is part of a failure that is already known, and may throw. */
+    TracedStep stepUnchecked(Op op, HookRecorder.Level level) {
+        recorder.start(level);
+        unlessItThrows(() -> twin.checker().alone(op));
+        return recorder.stop();
+    }
+
+    /** Runs code of a failed design for the report. Returns null if it throws, since the verdict stands either way. */
+    <T extends Object> @Nullable T unlessItThrows(Supplier<T> code) {
+        HangDetector.begin(geometry);
+        try {
+            return code.get();
+        } catch (Throwable e) {
+            Thrown.caught(e);
+            return null;
+        }
+    }
+}

@@ -1,0 +1,13 @@
+package dev.pagetwin.checker.model.twin;
+
+/** Tells the implementation's work in a step from the checker's reading of its state. Both call a design's hooks. */
+public interface StepListener {
+    /** Ignores the steps. */
+    StepListener NONE = new StepListener() {};
+
+    /** The implementation is about to run a step. */
+    default void stepBegins() {}
+
+    /** The implementation has returned from the step. Not called if it throws. */
+    default void stepEnds() {}
+}

@@ -1,0 +1,63 @@
+package dev.pagetwin.checker.model.design;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.checker.model.cex.CexException;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.cex.Minimal;
+import dev.pagetwin.checker.model.cex.StepFile;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.Observer;
+import dev.pagetwin.checker.model.twin.Run;
+import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.spec.Bounds;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import javax.tools.ToolProvider;
+
+/** Compiles designs for tests that depend on their line numbers, and runs steps on them. */
+public final class CompiledDesigns {
+    /** Swaps one tagged page out. */
+    public static final String SWAP_OUT =
+            "profile device=sync slotcache=off; mmap mte=yes; fault; stg tag=7; reclaim.add-to-swap; reclaim.unmap; reclaim.writeback; reclaim.drop";
+
+    private static final Path EXAMPLES =
+            Path.of(System.getProperty("pagetwin.root"), "checker/example/src/main/java/example");
+
+    private CompiledDesigns() {}
+
+    /** The source of one of the manual's examples. */
+    public static String example(String name) throws IOException {
+        return Files.readString(EXAMPLES.resolve(name + ".java"));
+    }
+
+    /** Compiles sources, by the name of their public class, for the running JDK. */
+    public static void compile(Path directory, Map<String, String> sources, String... options) throws IOException {
+        List<String> arguments = new ArrayList<>(List.of(options));
+        arguments.addAll(
+                List.of("-proc:none", "-d", directory.toString(), "-cp", System.getProperty("java.class.path")));
+        for (Map.Entry<String, String> source : sources.entrySet()) {
+            arguments.add(Files.writeString(directory.resolve(source.getKey() + ".java"), source.getValue())
+                    .toString());
+        }
+        assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, arguments.toArray(String[]::new)))
+                .isZero();
+    }
+
+    /** Runs steps that semicolons separate. Returns their failure, not shrunk, or null. */
+    public static Counterexample run(Design design, Compare compare, String steps) throws CexException {
+        StepFile file = StepFile.parse("test.steps", steps.replace("; ", "\n").getBytes(StandardCharsets.UTF_8));
+        Bounds bounds = file.bounds(design);
+        Run run = file.run(new Twin(bounds, design, compare, Observer.NONE));
+        Minimal unshrunk = new Minimal(run.ops().size(), null, Minimal.Claim.UNFINISHED);
+        return run.divergence() == null
+                ? null
+                : Counterexample.found("test", "test", "test", bounds, compare, run, unshrunk, "a test");
+    }
+}
