@@ -89,7 +89,8 @@ public class LargeSwapIn extends KernelPath {
         int first = slot - before(slot, order);
         Rejection rejection = null;
         for (int i = 0; rejection == null && i < 1 << order; i++) {
-            rejection = k.guards.canReadSlot(Ids.slot(first + i));
+            boolean exists = first + i < k.geometry.slots();
+            rejection = exists ? k.guards.canReadSlot(Ids.slot(first + i)) : Rejection.SLOT_UNUSED;
         }
         for (int i = 0; rejection == null && bypass && i < 1 << order; i++) {
             rejection = swapIn.bypassesSwapCache(Ids.slot(first + i)) ? null : Rejection.NO_BYPASS;
