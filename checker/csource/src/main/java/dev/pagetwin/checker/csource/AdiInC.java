@@ -217,9 +217,8 @@ final class AdiInC extends Adi {
             return false;
         }
         asking = true;
-        sandbox().inspect(() -> call("restore", mm, va, SCRATCH));
+        heap().rollBack(() -> sandbox().inspect(() -> call("restore", mm, va, SCRATCH)));
         asking = false;
-        heap().load(state);
         for (int i = 0; i < out.length; i++) {
             out[i] = (byte) (ghost[i >> 1] >> 4 * (i & 1) & 15);
         }

@@ -118,6 +118,24 @@ final class Heap {
         return at < 0 || at >= size.length * GRAIN ? -1 : at / GRAIN;
     }
 
+    /**
+     * Runs C, and undoes what it has written. A snapshot would not do: dense tags can look like a pointer, which
+     * {@link #load} would change.
+     */
+    void rollBack(Runnable calls) {
+        byte[] globals = memory.readBytes(from, boot.length);
+        byte[] contents = memory.readBytes(BASE, grains * GRAIN);
+        int[] sizes = Arrays.copyOf(size, grains);
+        int allocations = used;
+        calls.run();
+        memory.write(from, globals, 0, globals.length);
+        memory.write(BASE, contents, 0, contents.length);
+        Arrays.fill(size, sizes.length, grains, 0);
+        System.arraycopy(sizes, 0, size, 0, sizes.length);
+        grains = sizes.length;
+        used = allocations;
+    }
+
     // ---- snapshots: the count, offsets and values of changed globals, then each allocation's size and contents
 
     /** Takes a snapshot. Throws {@link Trap} if an allocation is unreachable. */

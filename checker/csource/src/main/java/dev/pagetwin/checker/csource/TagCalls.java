@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
+import run.endive.runtime.Memory;
 
 /**
  * Calls the user's MTE functions and implements the kernel functions that they call back.
@@ -38,8 +39,8 @@ final class TagCalls {
 
     private static final long[] START = {0};
     private static final List<PageFlag> FLAGS = List.of(PageFlag.values());
-    private static final int PAGES = 4;
-    private static final int HEAP = 0x8000;
+    /** Heap bytes for whatever the C allocates besides saved tags. */
+    private static final int SPARE_HEAP = 0x8000;
 
     /** The size of {@code struct page} and the offset of {@code folio->swap}, in 64-bit words. */
     private static final int PAGE_WORDS = 8;
@@ -124,6 +125,11 @@ final class TagCalls {
         return defines(tagBytes(geometry));
     }
 
+    /** Room for each slot's tags, and as much again for an index. */
+    private static int heapBytes(Geometry geometry) {
+        return SPARE_HEAP + 2 * geometry.slots() * tagBytes(geometry);
+    }
+
     private static int tagBytes(Geometry geometry) {
         return Math.max(MIN_TAG_BYTES, geometry.tagBytes());
     }
@@ -167,10 +173,15 @@ final class TagCalls {
             env.copyTags(Ids.pfn((int) a[0]), Ids.pfn((int) a[1]));
             return 0;
         });
-        this.sandbox =
-                compiler.sandbox(defines(env.geometry()), PAGES, answers, limits -> new TableMemory(limits, memMap()));
+        int wasmPages = (Heap.BASE + heapBytes(env.geometry())) / Memory.PAGE_SIZE + 1;
+        this.sandbox = compiler.sandbox(
+                defines(env.geometry()), wasmPages, answers, limits -> new TableMemory(limits, memMap()));
         this.heap = new Heap(
-                sandbox.memory(), sandbox.address("__global_base"), sandbox.variablesEnd(), HEAP, Heap.Links.ANYWHERE);
+                sandbox.memory(),
+                sandbox.address("__global_base"),
+                sandbox.variablesEnd(),
+                heapBytes(env.geometry()),
+                Heap.Links.ANYWHERE);
     }
 
     private MemMap memMap() {
@@ -201,7 +212,7 @@ final class TagCalls {
         }
         int address = heap.alloc(bytes);
         if (address == 0) {
-            throw new Unsupported("out of memory: the C code holds more than " + HEAP + " bytes");
+            throw new Unsupported("out of memory: the C code holds more than " + heapBytes(env.geometry()) + " bytes");
         }
         return address;
     }
@@ -415,8 +426,7 @@ final class TagCalls {
     /** Reads the slot's saved tags, or null, without changing the C state. */
     byte @Nullable [] peekSavedTags(@SlotNo int at) {
         ghostHas = false;
-        sandbox.inspect(() -> restore(at, SCRATCH, 1));
-        heap.load(state);
+        heap.rollBack(() -> sandbox.inspect(() -> restore(at, SCRATCH, 1)));
         head = 0;
         return ghostHas ? ghost.clone() : null;
     }

@@ -79,4 +79,21 @@ class HeapTest {
         assertThat(movedBuffer).isNotEqualTo(buffer);
         assertThat(memory.readInt(movedBuffer)).isEqualTo(tags);
     }
+
+    @Test
+    void aRollbackKeepsTagsThatLookLikeAPointer() {
+        Heap heap = heap(Heap.Links.ANYWHERE);
+        int gap = heap.alloc(16);
+        int tags = heap.alloc(16);
+        heap.free(gap);
+        memory.writeI32(GLOBAL, tags);
+        memory.writeI32(tags, tags + 3);
+        long[] before = heap.save();
+        heap.rollBack(() -> {
+            heap.free(tags);
+            memory.writeI32(GLOBAL, heap.alloc(64));
+        });
+        assertThat(memory.readInt(memory.readInt(GLOBAL))).isEqualTo(tags + 3);
+        assertThat(heap.save()).isEqualTo(before);
+    }
 }
