@@ -13,6 +13,11 @@
   <name>pagetwin model</name>
   <description>Lockstep execution, search, shrinking, counterexamples, designs, seeded bugs and reviews.</description>
 
+  <properties>
+    <!-- The factories of Eclipse Collections have annotations whose classes are not on the class path. -->
+    <lint>-Xlint:all,-processing,-options,-classfile</lint>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>dev.pagetwin</groupId>

@@ -17,6 +17,6 @@ class ByAddressPropertyTest {
 
     @Provide
     Arbitrary<ActionChain<Twin>> chains() {
-        return LockstepChains.of(ByAddress.class, "swap+fork");
+        return LockstepChains.of(ByAddress.class);
     }
 }

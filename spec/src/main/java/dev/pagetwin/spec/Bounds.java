@@ -5,6 +5,7 @@ import dev.pagetwin.spec.state.Offset;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.SwapDeviceId;
+import dev.pagetwin.spec.state.Tags;
 import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.tagstorage.Region;
 import java.util.List;
@@ -13,9 +14,9 @@ import java.util.List;
  * The size of the modelled machine. Counts are at least 1 unless stated otherwise.
  *
  * @param mms address spaces, at most 26
- * @param vas virtual pages of each address space, at most 1024
- * @param pages page frames, at most 1024
- * @param slots swap slots, at most 1024
+ * @param vas virtual pages of each address space, at most {@link Va#MAX}
+ * @param pages page frames, at most {@link Pfn#MAX}
+ * @param slots swap slots, at most {@link SlotId#MAX}
  * @param granules tag granules per page, at most 4096
  * @param tags tag values in use, from 0, at most 16
  * @param data data values in use, from 0, at most 16
@@ -57,10 +58,10 @@ public record Bounds(
      */
     public Bounds {
         check("mms", mms, MAX_MMS);
-        check("vas", vas, 1024);
-        check("pages", pages, 1024);
-        check("slots", slots, 1024);
-        check("granules", granules, 4096);
+        check("vas", vas, Va.MAX);
+        check("pages", pages, Pfn.MAX);
+        check("slots", slots, SlotId.MAX);
+        check("granules", granules, Tags.MAX_GRANULES);
         check("tags", tags, 16);
         check("data", data, 16);
         if (offsets != 0) {
@@ -139,6 +140,17 @@ public record Bounds(
 
     public Bounds withProfile(Profile value) {
         return new Bounds(mms, vas, pages, slots, granules, tags, data, value, offsets, order, devices, cont, regions);
+    }
+
+    /** These bounds with other numbers of address spaces, virtual pages and swap slots. */
+    public Bounds withSizes(int newMms, int newVas, int newSlots) {
+        return new Bounds(
+                newMms, newVas, pages, newSlots, granules, tags, data, profile, offsets, order, devices, cont, regions);
+    }
+
+    public Bounds withPages(int value) {
+        return new Bounds(
+                mms, vas, value, slots, granules, tags, data, profile, offsets, order, devices, cont, regions);
     }
 
     public Bounds withGranules(int value) {

@@ -1,11 +1,8 @@
 package dev.pagetwin.spec;
 
-import dev.pagetwin.spec.id.SlotState;
-import dev.pagetwin.spec.id.SwapDeviceState;
 import dev.pagetwin.spec.state.Call;
 import dev.pagetwin.spec.state.Content;
 import dev.pagetwin.spec.state.Folio;
-import dev.pagetwin.spec.state.IdMap;
 import dev.pagetwin.spec.state.Mm;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Offset;
@@ -13,9 +10,7 @@ import dev.pagetwin.spec.state.Page;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Pte;
 import dev.pagetwin.spec.state.SharedFile;
-import dev.pagetwin.spec.state.Slot;
 import dev.pagetwin.spec.state.SlotId;
-import dev.pagetwin.spec.state.SwapDeviceId;
 import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.state.Vma;
 import java.util.List;
@@ -24,15 +19,9 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Queries on the state in {@link Machine}: PTEs, calls in progress, folios and the shmem file. */
-public interface Derived extends TagStorageQueries {
+public interface Derived extends TagStorageQueries, SwapDeviceQueries {
     /** The shmem file. */
     SharedFile file();
-
-    /** The slots of all swap devices. */
-    IdMap<SlotId, Slot> slots();
-
-    /** The swap devices. */
-    IdMap<SwapDeviceId, SwapDeviceState> devices();
 
     /** The address space with this id, which must exist. */
     Mm mm(MmId mm);
@@ -142,6 +131,23 @@ public interface Derived extends TagStorageQueries {
         return entries(pte -> pte instanceof Pte.Present p && p.page().equals(page));
     }
 
+    /** How many PTEs map a page of the page's folio. */
+    default int mappingsOfFolio(Pfn page) {
+        Predicate<Pfn> inFolio = isInFolioOf(page);
+        return entries(pte -> pte instanceof Pte.Present p && inFolio.test(p.page()));
+    }
+
+    /** How many pins are on the pages of the page's folio. */
+    default int pinsOfFolio(Pfn page) {
+        Predicate<Pfn> inFolio = isInFolioOf(page);
+        return mms().sum(mm -> mm.pins().count(pin -> inFolio.test(pin.page())));
+    }
+
+    private Predicate<Pfn> isInFolioOf(Pfn page) {
+        int order = free(page) ? 0 : folio(page).order();
+        return other -> other.index() >> order == page.index() >> order;
+    }
+
     /** How many pins are on the page. */
     default int pins(Pfn page) {
         return mms().sum(mm -> mm.pins().count(pin -> pin.page().equals(page)));
@@ -169,9 +175,9 @@ public interface Derived extends TagStorageQueries {
      * and a PMD mapping each count once.
      */
     default int references(Pfn page) {
-        int held = kept(page) - mappingsWithoutRef(page);
+        int held = kept(page) + mappingsOfFolio(page) - mappingsWithoutRef(page) + pinsOfFolio(page);
         for (Pfn subpage : pagesOf(page)) {
-            held += mappings(subpage) + pins(subpage) + mms().sum(mm -> mm.holds(subpage));
+            held += mms().sum(mm -> mm.holds(subpage));
         }
         return held;
     }
@@ -229,21 +235,5 @@ public interface Derived extends TagStorageQueries {
         Offset offset = offset(id, va);
         Content ghost = offset == null ? mm(id).ghost().get(va) : file().ghost().at(offset);
         return ghost == null ? zeroContent() : ghost;
-    }
-
-    /** The state of the slot's swap device. */
-    default SwapDeviceState deviceStateOf(SlotId slot) {
-        return devices().at(bounds().swapDeviceOf(slot));
-    }
-
-    /** Whether a swapoff is running, which disables the swap slot cache for all devices. */
-    default boolean swapoffRunning() {
-        return devices().any(state -> state == SwapDeviceState.IN_SWAPOFF);
-    }
-
-    /** Whether any slot of the swap device is in use or in the swap slot cache. */
-    default boolean anySlotInUse(SwapDeviceId device) {
-        return bounds().slotsOf(device).stream()
-                .anyMatch(slot -> slots().at(slot).state() != SlotState.FREE);
     }
 }

@@ -11,7 +11,6 @@ import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Vma;
 import dev.pagetwin.spec.tagstorage.Region;
 import java.util.List;
-import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -105,9 +104,12 @@ public interface TagStorageQueries {
 
     /** The frames of a block. */
     default List<Pfn> frames(Pfn block) {
-        return bounds().pfns().stream()
-                .filter(frame -> Objects.equals(block, blockAround(frame)))
-                .toList();
+        for (Region region : bounds().regions()) {
+            if (region.stores(block.index()) && region.block(block.index()) == block.index()) {
+                return bounds().pfns().subList(block.index(), block.index() + region.blockPages());
+            }
+        }
+        return List.of();
     }
 
     /** The pages that have reserved this tag storage block. */

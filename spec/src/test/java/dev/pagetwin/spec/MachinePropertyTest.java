@@ -25,6 +25,7 @@ import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Ops;
 import dev.pagetwin.spec.op.Stg;
 import dev.pagetwin.spec.op.SwapIn;
+import dev.pagetwin.spec.op.TagHeap;
 import dev.pagetwin.spec.op.Zap;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
@@ -161,6 +162,10 @@ class MachinePropertyTest {
     }
 
     private static void assertCommutes(Renaming other, Machine m, Op op) {
+        if (op instanceof TagHeap) {
+            // Its argument is a bound on the tags, and no tag that could be renamed.
+            return;
+        }
         Outcome original = op.apply(m);
         Outcome renamed = other.op(op).apply(other.machine(m));
         assertThat(renamed.result()).as("%s of %s in %s", other, op, m).isEqualTo(other.result(op, original.result()));

@@ -21,8 +21,13 @@ public final class NibbleTags {
 
     /** Unpacks the tags to one byte per granule. */
     public static void unpack(byte[] packed, byte[] out) {
-        for (int granule = 0; granule < out.length; granule++) {
-            out[granule] = (byte) get(packed, 0, granule);
+        int pairs = out.length / 2;
+        for (int i = 0; i < pairs; i++) {
+            out[2 * i] = (byte) (packed[i] & 0xf);
+            out[2 * i + 1] = (byte) (packed[i] >>> 4 & 0xf);
+        }
+        if (out.length % 2 == 1) {
+            out[2 * pairs] = (byte) (packed[pairs] & 0xf);
         }
     }
 

@@ -62,6 +62,7 @@ public class KernelPaths {
     public final MadviseFork madviseFork;
     public final LargeSwapIn largeSwapIn;
     public final TagRange tagRange;
+    public final TagHeap tagHeap;
     public final SwapInFree swapInFree;
     public final MigrateAlloc migrateAlloc;
     public final TaggedAlloc taggedAlloc;
@@ -121,6 +122,7 @@ public class KernelPaths {
         madviseFork = paths.make(MadviseFork.class, core, MadviseFork::new);
         largeSwapIn = paths.make(LargeSwapIn.class, core, LargeSwapIn::new);
         tagRange = paths.make(TagRange.class, core, TagRange::new);
+        tagHeap = paths.make(TagHeap.class, core, TagHeap::new);
         swapInFree = paths.make(SwapInFree.class, core, k -> new SwapInFree(k, swapIn));
         migrateAlloc = paths.make(MigrateAlloc.class, core, k -> new MigrateAlloc(k, migrate));
         taggedAlloc = paths.make(TaggedAlloc.class, core, TaggedAlloc::new);

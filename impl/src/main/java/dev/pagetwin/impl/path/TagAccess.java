@@ -19,7 +19,6 @@ import java.util.IdentityHashMap;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
-import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Implements the kernel services available to the arch hooks. */
@@ -234,13 +233,27 @@ public final class TagAccess implements ArchEnv {
 
     /** Whether any frame is allocated. */
     public boolean anyResident() {
-        return IntStream.range(0, geometry.frames()).anyMatch(pfn -> !frames.free(Ids.pfn(pfn)));
+        for (int pfn = 0; pfn < geometry.frames(); pfn++) {
+            if (!frames.free(Ids.pfn(pfn))) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Whether saved tags can have an owner: a slot is in use, or a folio is isolated. */
     public boolean anyNonPresent() {
-        return IntStream.range(0, geometry.slots()).anyMatch(slot -> !swap.free(Ids.slot(slot)))
-                || IntStream.range(0, geometry.frames()).anyMatch(pfn -> frames.locked(Ids.pfn(pfn)));
+        for (int slot = 0; slot < geometry.slots(); slot++) {
+            if (!swap.free(Ids.slot(slot))) {
+                return true;
+            }
+        }
+        for (int pfn = 0; pfn < geometry.frames(); pfn++) {
+            if (frames.locked(Ids.pfn(pfn))) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Saves the number of outstanding tag buffers, capped at 127. The arch hooks save their contents. */

@@ -22,7 +22,10 @@ final class ModelTlbs {
     /** The breaches of a rule, for any {@link Agent}. {@code block} is the number of PTEs in a contpte block. */
     static List<Breach> breaches(MmuRule rule, List<HardwareEvent> step, int block) {
         List<Breach> breaches = new ArrayList<>();
-        for (Agent agent : Agent.values()) {
+        boolean agentsDiffer = step.stream()
+                .anyMatch(event ->
+                        event instanceof Flushed flush && flush.agents().size() < Agent.values().length);
+        for (Agent agent : agentsDiffer ? List.of(Agent.values()) : List.of(Agent.CPU)) {
             List<MmuEvent> events = seenBy(agent, step, block);
             if (!events.isEmpty()) {
                 events.add(new Returned(0, 0));

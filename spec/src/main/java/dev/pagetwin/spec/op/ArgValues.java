@@ -37,6 +37,7 @@ final class ArgValues {
                         .toList();
             case "at" -> IntStream.range(1, 1 << b.order()).boxed().toList();
             case "granule" -> IntStream.range(0, b.granules()).boxed().toList();
+            case "objects" -> IntStream.rangeClosed(1, b.granules()).boxed().toList();
             case "tag" -> IntStream.range(0, b.tags()).boxed().toList();
             case "data" -> IntStream.range(0, b.data()).boxed().toList();
             default -> throw new IllegalStateException("no domain for " + name);

@@ -22,12 +22,12 @@ final class Folios {
 
     /** The folio's mappings, counting a PMD mapping once ({@code folio_mapcount}). */
     static int mappings(Machine m, Pfn page) {
-        return sum(m, page, m::mappings) - m.mappingsWithoutRef(page);
+        return m.mappingsOfFolio(page) - m.mappingsWithoutRef(page);
     }
 
     /** How many pins the folio's pages have. */
     static int pins(Machine m, Pfn page) {
-        return sum(m, page, m::pins);
+        return m.pinsOfFolio(page);
     }
 
     /** How many migration entries refer to a page of the folio. */
@@ -112,9 +112,9 @@ final class Folios {
 
     /** Whether a swap device of higher priority than this slot's has room ({@code get_swap_pages}). */
     static boolean higherPriorityHasRoom(Machine m, SlotId slot, int order) {
-        for (SlotId before : m.bounds().slotIds().subList(0, slot.index())) {
-            boolean other = !m.bounds().swapDeviceOf(before).equals(m.bounds().swapDeviceOf(slot));
-            if (other && m.deviceStateOf(before) == SwapDeviceState.ON && canAllocate(m, before, order) == null) {
+        SlotId firstOfDevice = m.bounds().slotsOf(m.bounds().swapDeviceOf(slot)).get(0);
+        for (SlotId before : m.bounds().slotIds().subList(0, firstOfDevice.index())) {
+            if (m.deviceStateOf(before) == SwapDeviceState.ON && canAllocate(m, before, order) == null) {
                 return true;
             }
         }

@@ -134,7 +134,8 @@ public sealed interface Op
                 TaggedAlloc.Large,
                 TagInit,
                 WritableSwapIn,
-                LargeReuse {
+                LargeReuse,
+                TagHeap {
 
     /** The first failed precondition, or null if the step is enabled. Arguments must be within the bounds. */
     @Nullable

@@ -20,6 +20,7 @@ public final class OpKind {
 
     private final Class<? extends Op> type;
     private final String name;
+    private final String path;
     private final List<Arg> args;
 
     // Loaded lazily: show needs only a few kinds, and start-up dominates its run time.
@@ -28,8 +29,9 @@ public final class OpKind {
 
     OpKind(Class<? extends Op> type) {
         this.type = type;
-        Class<?> path = type.getEnclosingClass();
-        this.name = (path == null ? "" : kebab(path.getSimpleName()) + ".") + kebab(type.getSimpleName());
+        Class<?> outer = type.getEnclosingClass();
+        this.path = kebab((outer == null ? type : outer).getSimpleName());
+        this.name = outer == null ? path : path + "." + kebab(type.getSimpleName());
         this.args = Arrays.stream(type.getRecordComponents()).map(Arg::new).toList();
     }
 
@@ -45,8 +47,7 @@ public final class OpKind {
 
     /** The kernel path that it is a step of: the name's part before the dot. */
     public String path() {
-        int dot = name.indexOf('.');
-        return dot < 0 ? name : name.substring(0, dot);
+        return path;
     }
 
     public Class<? extends Op> type() {

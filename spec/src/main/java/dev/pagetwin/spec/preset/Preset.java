@@ -5,6 +5,7 @@ import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Ops;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
@@ -69,10 +70,31 @@ public record Preset(String name, String theme, Bounds bounds, Set<String> paths
     public List<List<Op>> alphabet() {
         List<List<Op>> kinds = new ArrayList<>();
         for (OpKind kind : Ops.KINDS) {
-            boolean off = frozen.contains(kind.name()) || !isOn(kind.path());
-            kinds.add(off ? List.of() : kind.all(bounds, (arg, value) -> !frozen.contains(text(kind, arg, value))));
+            kinds.add(enables(kind) ? kind.all(bounds, (arg, value) -> enables(kind, arg, value)) : List.of());
         }
         return kinds;
+    }
+
+    /** Whether a kind of operation is enabled; some values of its arguments may still be disabled. */
+    public boolean enables(OpKind kind) {
+        return !frozen.contains(kind.name()) && isOn(kind.path());
+    }
+
+    /** The arguments of which some values are disabled, such as {@code mmap len}. */
+    public Set<String> restrictedArguments() {
+        Set<String> arguments = new HashSet<>();
+        for (String entry : frozen) {
+            int equals = entry.indexOf('=');
+            if (equals >= 0) {
+                arguments.add(entry.substring(0, equals));
+            }
+        }
+        return arguments;
+    }
+
+    /** Whether an argument may have this value. */
+    public boolean enables(OpKind kind, OpKind.Arg arg, @Nullable Object value) {
+        return frozen.isEmpty() || !frozen.contains(text(kind, arg, value));
     }
 
     /** Whether a kernel path is enabled; some of its operations may still be disabled. */
@@ -122,9 +144,11 @@ public record Preset(String name, String theme, Bounds bounds, Set<String> paths
 
     /** The names of the enabled operations. */
     public List<String> operations() {
-        return alphabet().stream()
-                .filter(ops -> !ops.isEmpty())
-                .map(ops -> Ops.kindOf(ops.get(0)).name())
+        return Ops.KINDS.stream()
+                .filter(this::enables)
+                .filter(kind -> kind.args().stream()
+                        .allMatch(arg -> arg.domain(bounds).stream().anyMatch(value -> enables(kind, arg, value))))
+                .map(OpKind::name)
                 .toList();
     }
 }

@@ -115,18 +115,18 @@ public final class Refinement {
                 specified.bounds().pfns(),
                 pfn -> withTagsOf(design.page(pfn), specified.page(pfn))
                         .withReserved(design.page(pfn).reserved()));
+        IdMap<SlotId, Slot> slots = IdMap.of(specified.bounds().slotIds(), id -> {
+            Slot slot = specified.slot(id);
+            return slot.withExpected(withTagsOf(design.slot(id).expected(), slot.expected()));
+        });
         Machine out = new Machine(
                 specified.bounds(),
                 specified.mms(),
                 specified.file(),
                 specified.folios(),
                 pages,
-                specified.slots(),
+                slots,
                 specified.devices());
-        for (SlotId id : specified.bounds().slotIds()) {
-            Slot slot = specified.slot(id);
-            out = out.withSlot(id, slot.withExpected(withTagsOf(design.slot(id).expected(), slot.expected())));
-        }
         for (MmId mm : specified.mms().keys()) {
             for (Va va : specified.mm(mm).ptes().keys()) {
                 Pte.Present entry = specified.mm(mm).present(va);
@@ -144,7 +144,8 @@ public final class Refinement {
         return out;
     }
 
-    private static Page withTagsOf(Page chosen, Page page) {
+    /** The page with the tags and tag flags that a design has chosen. */
+    public static Page withTagsOf(Page chosen, Page page) {
         return chosen.tagged() ? page.withTags(chosen.tags()) : page.withoutTags(chosen.tagState());
     }
 
@@ -152,7 +153,7 @@ public final class Refinement {
     public static Machine withoutFreeTags(Machine design) {
         Machine out = design;
         for (Pfn pfn : design.bounds().pfns()) {
-            if (design.free(pfn)) {
+            if (design.free(pfn) && design.page(pfn).tagState() != TagState.UNTAGGED) {
                 out = out.withPage(pfn, design.page(pfn).withoutTags(TagState.UNTAGGED));
             }
         }
@@ -178,13 +179,14 @@ public final class Refinement {
      *
      * @param property the name of what is violated
      * @param after the design's state after the step
+     * @param counters the design's counters after the step
      * @param events the step's hardware events
      */
-    public static boolean permits(String property, Machine after, List<HardwareEvent> events) {
+    public static boolean permits(String property, Machine after, Accounting counters, List<HardwareEvent> events) {
         return switch (property) {
             case "ClearingPrecedesFlag" -> true;
             case "FlagAfterTags" -> !writesTagsAfterFlag(events);
-            case "NoLostTags" -> holds(property, withoutPagesInTransit(after));
+            case "NoLostTags" -> holds(property, withoutPagesInTransit(after), counters);
             default -> false;
         };
     }
@@ -196,11 +198,11 @@ public final class Refinement {
                         && events.indexOf(new HardwareEvent.TagsWritten(flag.page())) > events.indexOf(flag));
     }
 
-    private static boolean holds(String name, Machine m) {
+    private static boolean holds(String name, Machine m, Accounting counters) {
         Checks checks = new Checks();
         Invariants.ALL.stream()
                 .filter(invariant -> invariant.name().equals(name))
-                .forEach(invariant -> invariant.judge(m, Accounting.of(m), checks));
+                .forEach(invariant -> invariant.judge(m, counters, checks));
         return checks.broken().isEmpty();
     }
 

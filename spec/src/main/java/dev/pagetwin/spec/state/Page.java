@@ -1,6 +1,7 @@
 package dev.pagetwin.spec.state;
 
 import dev.pagetwin.spec.id.TagState;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The content of a page frame or swap slot. Invalid tags are stored as zero, so equivalent pages are equal.
@@ -12,6 +13,9 @@ import dev.pagetwin.spec.id.TagState;
  * @param reserved whether dynamic tag storage is reserved for the frame; stays set until the frame is freed
  */
 public record Page(int data, Tags tags, TagState tagState, boolean exclusive, boolean reserved) {
+    /** The results of {@link #blank}. Sharing them makes thousands of free slots cheap to compare. */
+    private static final @Nullable Page[] BLANKS = new Page[Tags.MAX_GRANULES + 1];
+
     /** A page for which no tag storage is reserved. */
     public Page(int data, Tags tags, TagState tagState, boolean exclusive) {
         this(data, tags, tagState, exclusive, /* reserved= */ false);
@@ -24,7 +28,12 @@ public record Page(int data, Tags tags, TagState tagState, boolean exclusive, bo
 
     /** Nothing stored, no tags. */
     public static Page blank(int granules) {
-        return new Page(0, Tags.zero(granules), TagState.UNTAGGED);
+        Page blank = BLANKS[granules];
+        if (blank == null) {
+            blank = new Page(0, Tags.zero(granules), TagState.UNTAGGED);
+            BLANKS[granules] = blank;
+        }
+        return blank;
     }
 
     public boolean tagged() {

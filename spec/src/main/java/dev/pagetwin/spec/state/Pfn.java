@@ -1,10 +1,14 @@
 package dev.pagetwin.spec.state;
 
 import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** A page frame number. */
 public record Pfn(int index) implements Id {
-    private static final Universe<Pfn> ALL = new Universe<>(1024, Pfn::new);
+    /** The most page frames. */
+    public static final int MAX = 4096;
+
+    private static final Universe<Pfn> ALL = new Universe<>(MAX, Pfn::new);
 
     /** The id with this number. */
     public static Pfn of(int index) {
@@ -24,5 +28,16 @@ public record Pfn(int index) implements Id {
     @Override
     public String toString() {
         return "p" + index;
+    }
+
+    /** Written out, because scans of page tables call it for each PTE, and a record's own is slow until it is fully compiled. */
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof Pfn id && id.index == index;
+    }
+
+    @Override
+    public int hashCode() {
+        return index;
     }
 }

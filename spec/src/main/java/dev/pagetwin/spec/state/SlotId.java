@@ -1,10 +1,14 @@
 package dev.pagetwin.spec.state;
 
 import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** A swap slot: the offset of a swap entry. */
 public record SlotId(int index) implements Id {
-    private static final Universe<SlotId> ALL = new Universe<>(1024, SlotId::new);
+    /** The most swap slots. Their numbers do not fit in 16 bits. */
+    public static final int MAX = 1 << 17;
+
+    private static final Universe<SlotId> ALL = new Universe<>(MAX, SlotId::new);
 
     /** The id with this number. */
     public static SlotId of(int index) {
@@ -24,5 +28,16 @@ public record SlotId(int index) implements Id {
     @Override
     public String toString() {
         return "s" + index;
+    }
+
+    /** Written out, because scans of page tables call it for each PTE, and a record's own is slow until it is fully compiled. */
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof SlotId id && id.index == index;
+    }
+
+    @Override
+    public int hashCode() {
+        return index;
     }
 }

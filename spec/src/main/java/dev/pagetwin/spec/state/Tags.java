@@ -5,7 +5,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The memory tags of one page: 1 to 4096 granules of 4 bits, granule 0 first. */
 public final class Tags {
+    /** The granules of a 64K page. */
+    public static final int MAX_GRANULES = 4096;
+
     private static final String DIGITS = "0123456789abcdef";
+
+    /** The results of {@link #zero}, which every free page and slot shares. */
+    private static final @Nullable Tags[] ZEROS = new Tags[MAX_GRANULES + 1];
 
     private final byte[] granules;
 
@@ -15,7 +21,12 @@ public final class Tags {
 
     /** All granules 0. */
     public static Tags zero(int granules) {
-        return new Tags(new byte[granules]);
+        Tags zero = ZEROS[granules];
+        if (zero == null) {
+            zero = new Tags(new byte[granules]);
+            ZEROS[granules] = zero;
+        }
+        return zero;
     }
 
     /**
@@ -71,12 +82,7 @@ public final class Tags {
     }
 
     public boolean isZero() {
-        for (byte tag : granules) {
-            if (tag != 0) {
-                return false;
-            }
-        }
-        return true;
+        return equals(zero(granules.length));
     }
 
     @Override

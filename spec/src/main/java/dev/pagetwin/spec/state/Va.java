@@ -4,7 +4,10 @@ import java.util.List;
 
 /** A virtual page number within an address space. The order of the numbers is the order of the addresses. */
 public record Va(int index) implements Id {
-    private static final Universe<Va> ALL = new Universe<>(1024, Va::new);
+    /** The most virtual pages of an address space. */
+    public static final int MAX = 4096;
+
+    private static final Universe<Va> ALL = new Universe<>(MAX, Va::new);
 
     /** The id with this number. */
     public static Va of(int index) {

@@ -14,6 +14,7 @@ import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.Scenario;
+import dev.pagetwin.spec.id.HeapTags;
 import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.id.TagSpan;
@@ -27,6 +28,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** store, stg, load, ldg: what hardware does without a lock. */
@@ -122,7 +124,10 @@ class AccessTest extends PathTest {
         List<Row> rows = new ArrayList<>();
         List<Function<MmId, Op>> data = List.of(mm -> new Load(mm, V0), mm -> new Store(mm, V0, 3));
         List<Function<MmId, Op>> tags = List.of(
-                mm -> new Ldg(mm, V0, 0), mm -> new Stg(mm, V0, 0, 3), mm -> new TagRange(mm, V0, TagSpan.ALL, 3));
+                mm -> new Ldg(mm, V0, 0),
+                mm -> new Stg(mm, V0, 0, 3),
+                mm -> new TagRange(mm, V0, TagSpan.ALL, 3),
+                mm -> new TagHeap(mm, V0, 1, 3));
         data.forEach(access -> rows.addAll(inaccessibleRows(access)));
         tags.forEach(access -> rows.addAll(inaccessibleRows(access)));
         tags.forEach(access -> rows.addAll(untagged(access.apply(A))));
@@ -169,5 +174,23 @@ class AccessTest extends PathTest {
                 row(new Store(B, V0, 1), "shared after fork", shared, Rejection.NOT_ACCESSIBLE),
                 row(stg, "shared after fork", shared, Rejection.NOT_ACCESSIBLE),
                 row(stg, "shared after fork, and untagged", plain, Rejection.NOT_ACCESSIBLE));
+    }
+
+    @Test
+    void aHeapHasOneRunOfTagsForEachObject() {
+        Machine real = Machine.boot(Scenario.BOUNDS.withGranules(256));
+        for (int objects : List.of(1, 7, 256)) {
+            Machine m = Scenario.from(real)
+                    .tagged(A, V0, P0)
+                    .then(new TagHeap(A, V0, objects, 15))
+                    .machine();
+            Tags tags = m.page(P0).tags();
+            assertThat(IntStream.range(1, 256).filter(granule -> tags.get(granule) != tags.get(granule - 1)))
+                    .hasSize(objects - 1);
+            assertThat(m.stored(A, V0).tags()).isEqualTo(tags);
+        }
+        assertThat(Tags.of(HeapTags.of(8, 8, 1)).toString()).isIn("01010101", "10101010");
+        assertThat(Tags.of(HeapTags.of(256, 256, 15)).toString().chars().distinct())
+                .hasSize(16);
     }
 }

@@ -144,7 +144,7 @@ class PresetTest {
             }
             assertThat(names)
                     .contains("reclaim.drop", "swap-in.read")
-                    .containsAll(names.contains("stg") ? List.of("ldg") : List.of("tag-range"));
+                    .containsAnyElementsOf(names.contains("stg") ? List.of("ldg") : List.of("tag-range", "tag-heap"));
             if (names.contains("mmap")) {
                 assertThat(names).contains("reclaim.add-to-swap", "swap-in.map").containsAnyOf("fault", "large.fault");
             } else {

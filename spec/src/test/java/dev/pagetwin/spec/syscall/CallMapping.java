@@ -1,6 +1,7 @@
 package dev.pagetwin.spec.syscall;
 
 import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.id.HeapTags;
 import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.op.Batch;
 import dev.pagetwin.spec.op.Dma;
@@ -24,6 +25,7 @@ import dev.pagetwin.spec.op.Shmem;
 import dev.pagetwin.spec.op.Smmu;
 import dev.pagetwin.spec.op.Stg;
 import dev.pagetwin.spec.op.Store;
+import dev.pagetwin.spec.op.TagHeap;
 import dev.pagetwin.spec.op.TagRange;
 import dev.pagetwin.spec.state.Call.Forking;
 import dev.pagetwin.spec.state.Call.Moving;
@@ -63,6 +65,14 @@ final class CallMapping {
                             .with(Arg.TAG, o.tag()));
         } else if (op instanceof TagRange o) {
             return write(m, tagRange(o, m.bounds().granules()));
+        } else if (op instanceof TagHeap o) {
+            byte[] tags = HeapTags.of(m.bounds().granules(), o.objects(), o.tag());
+            return IntStream.range(0, tags.length)
+                    .mapToObj(granule -> call(CallType.STG, o.mm(), o.va())
+                            .with(Arg.GRANULE, granule)
+                            .with(Arg.TAG, tags[granule]))
+                    .flatMap(stg -> write(m, stg).stream())
+                    .toList();
         } else if (op instanceof Dma o) {
             return dma(o, m);
         }

@@ -29,8 +29,8 @@ import picocli.CommandLine.Option;
         description = "Runs random memory management operations on the target and compares it with the "
                 + "specification. A failure is shrunk and written as a counterexample (.cex) file. Select "
                 + "the target with --design, --source, --linux or --kernel; the default is the reference "
-                + "implementation. The committed counterexamples are replayed too. Designs and C files may "
-                + "run past --for to complete coverage. With --linux, the search is directed at the "
+                + "implementation. The committed counterexamples are replayed too. For designs and C files, "
+                + "the default budget is a number of steps, so the result repeats. With --linux, the search is directed at the "
                 + "changed lines, and reports how the patch changes behaviour and costs.",
         footer = {
             "",
@@ -70,7 +70,7 @@ final class CheckCommand extends Command {
     @Option(
             names = "--counterexamples",
             paramLabel = "DIR",
-            description = "Counterexamples to replay. Default: the committed ones.")
+            description = "Counterexamples to replay. Default: the committed ones, which a design always gets.")
     private @Nullable Path counterexamples;
 
     @Option(
@@ -118,7 +118,7 @@ final class CheckCommand extends Command {
         long seed =
                 seedOptions.seedOr(campaign ? new SplittableRandom().nextInt(1_000_000) : SearchSettings.DEFAULT_SEED);
         return reports.run(this, budgetOptions.budget(), seed, threads, out, context -> {
-            try (@Nullable SearchCluster cluster = kernel ? engine.connect() : engine.connect(budgetOptions)) {
+            try (@Nullable SearchCluster cluster = engine.connect()) {
                 RandomCheck.Settings settings = new RandomCheck.Settings(
                         presets.names(), counterexamples, resume, verbose, races, target.on(cluster));
                 return kernel

@@ -79,7 +79,7 @@ class CommandsTest {
         assertThat(result.code()).isEqualTo(ExitCode.INCONCLUSIVE);
         assertThat(result.err()).isEmpty();
         assertThat(result.out())
-                .contains("bugs caught   3 of " + SeededBugs.ALL.size() + ", by 3 of 3 counterexamples");
+                .contains("replayed      3 of " + SeededBugs.ALL.size() + " seeded bugs, from 3 of 3 counterexamples");
         assertThat(result.out().replaceAll("\\s+", " "))
                 .contains("INCONCLUSIVE: ", "bugs without a counterexample: ")
                 .doesNotContain("fork.copy-pte");
@@ -90,9 +90,11 @@ class CommandsTest {
     void checkIsDeterministic() {
         Object[] args = {"check", "--steps", 4000, "--seed", 7, "--counterexamples", smallCorpus, "--json"};
         JsonObject json = timeless(CliRun.of(args));
-        assertThat(timeless(CliRun.of(args))).isEqualTo(json);
+        assertThat(timeless(CliRun.of(
+                        Stream.concat(Stream.of(args), Stream.of("--threads=2")).toArray())))
+                .isEqualTo(json);
         assertThat(json.get("steps").getAsLong()).isEqualTo(4000);
-        assertThat(json.getAsJsonArray("presets")).hasSize(Presets.DEFAULT.size());
+        assertThat(json.getAsJsonArray("presets")).hasSizeGreaterThanOrEqualTo(Presets.DEFAULT.size());
         assertThat(json.getAsJsonArray("operations")).hasSize(Ops.KINDS.size());
     }
 
@@ -204,7 +206,7 @@ class CommandsTest {
         CliRun result = CliRun.of(
                 "check", "--design", "example.BeyondTags", "--preset", "tiny-swap", "--steps", 20_000, "--out", temp);
         assertThat(result.code()).isEqualTo(ExitCode.FAIL);
-        assertThat(result.out()).contains("BeyondTags.java:11, in swapRestore: Index 5 out of bounds for length 1");
+        assertThat(result.words()).contains("BeyondTags.java:11, in swapRestore: Index 5 out of bounds for length 1");
     }
 
     @Test

@@ -81,6 +81,14 @@ class DesignErrorsTest {
         assertThat(run.words() + run.err()).contains(texts);
     }
 
+    @Test
+    void checkFailsAnAssertionAndRefusesUnseededRandomNumbers() throws IOException {
+        compile(hook("assert false;"));
+        assertEnds(command("check"), ExitCode.FAIL, "Own.java:2", "HooksReturn");
+        compile("Random random = new Random(); " + hook("if (random.nextInt(20) == 0) return;"));
+        assertEnds(command("check"), ExitCode.INCONCLUSIVE, "Own.java:2", "not deterministic");
+    }
+
     private Divergence divergence() throws Exception {
         Design design = UserDesign.load("Own", List.of(temp));
         StepFile file = StepFile.parse("steps", Files.readAllBytes(STEPS));

@@ -160,7 +160,8 @@ class ExampleTest {
         compileEdited(design, code, edit, temp);
         String name = "--design=example." + design;
         String classpath = "--classpath=" + temp;
-        for (String command : List.of("check", "explore")) {
+        // A medium preset is sized for random tests, and takes minutes to explore.
+        for (String command : preset.startsWith("medium") ? List.of("check") : List.of("check", "explore")) {
             Path out = temp.resolve(command);
             CliRun found = CliRun.of(command, name, classpath, "--preset", preset, "--out", out);
             assertThat(found.code()).as("%s", found).isEqualTo(ExitCode.FAIL);

@@ -151,9 +151,7 @@ class ExportsTest {
                 temp);
         assertThat(result.code()).isEqualTo(ExitCode.FAIL);
         assertThat(names(temp.resolve("pages"))).hasSize(3).contains("index.html");
-        assertThat(temp.resolve("pages/index.html"))
-                .content()
-                .contains("Race coverage", "Properties reached", "Throughput over time");
+        assertThat(temp.resolve("pages/index.html")).content().contains("Race coverage", "Properties reached");
         Element suite = (Element) xml(temp.resolve("junit.xml")).getFirstChild().getNextSibling();
         assertThat(suite.getAttribute("failures"))
                 .as("the random search and the replay")

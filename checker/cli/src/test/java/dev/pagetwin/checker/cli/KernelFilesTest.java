@@ -73,12 +73,7 @@ class KernelFilesTest {
             RandomSearch.Found found = search.run(0, Limit.ofSteps(100_000 / presets.size()), Progress.NONE, wanted);
             if (found != null) {
                 return new Hunt(0, Stop.NEVER)
-                        .design(
-                                design,
-                                Compare.STATE,
-                                preset,
-                                found,
-                                search.coverage().steps())
+                        .design(design, Compare.STATE, found)
                         .divergence()
                         .summary();
             }

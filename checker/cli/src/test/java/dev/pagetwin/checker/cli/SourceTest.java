@@ -73,7 +73,7 @@ class SourceTest {
         CliRun result = check(store("kfree\\(tags\\);", ""));
         assertThat(result.code()).isEqualTo(ExitCode.FAIL);
         assertThat(result.out()).containsPattern("tagstore.c:[0-9]+: a block of 128 bytes is leaked");
-        Path file = temp.resolve("tagstore-c-fork-swapoff-seed1.cex");
+        Path file = temp.resolve(result.words().replaceFirst(".*; see ", ""));
         assertThat(Files.readString(file)).contains("tagstore.c:");
         assertThat(CliRun.of("replay", file, "--source", temp.resolve("tagstore.c"))
                         .code())
@@ -89,7 +89,7 @@ class SourceTest {
         assertThat(replay.out()).contains("FAIL: ", "step 10");
         CliRun check = CliRun.of("check", "--source", broken, "--preset", "fork+swapoff", "--steps", 1, "--out", temp);
         assertThat(check.code()).isEqualTo(ExitCode.FAIL);
-        assertThat(check.words()).containsPattern("tagstore.c fails \\d+ replayed counterexamples");
+        assertThat(check.words()).containsPattern("counterexamples replayed, 1 failed");
     }
 
     @Test

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.pagetwin.checker.cli.options.Interrupt;
 import dev.pagetwin.checker.cli.options.Pagetwin;
 import dev.pagetwin.checker.common.result.ExitCode;
+import dev.pagetwin.checker.model.cex.Counterexamples;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.Writer;
@@ -116,14 +117,29 @@ class TargetOptionsTest {
     void checkFindsByReplayWhatTheRandomSearchMisses() throws IOException {
         CliRun.committed(temp, UNUSE, "fork-keeps-write");
         CliRun result = CliRun.of(
-                "check", "--design", ForgetfulDesign.class.getName(), "--steps", 1, "--counterexamples", temp);
+                "check",
+                "--design",
+                ForgetfulDesign.class.getName(),
+                "--steps",
+                1,
+                "--counterexamples",
+                temp,
+                "--out",
+                temp);
         assertThat(result.code()).isEqualTo(ExitCode.FAIL);
-        assertThat(result.words()).contains("2 counterexamples replayed, 1 failed, 0 skipped");
+        assertThat(result.words()).contains("fails 1 replayed counterexample", "0 random steps");
     }
 
     @Test
     void checkSaysWhyFilesWereSkipped() {
-        assertThat(CliRun.of("check", "--design", OwnDesign.class.getName(), "--steps", 1)
+        assertThat(CliRun.of(
+                                "check",
+                                "--design",
+                                OwnDesign.class.getName(),
+                                "--steps",
+                                1,
+                                "--counterexamples",
+                                Counterexamples.directory())
                         .words())
                 .containsPattern("replayed, 0 failed, \\d+ skipped \\(\\d+: the steps need a swap profile")
                 .containsPattern("\\(\\d+: a program of system calls needs --kernel or --linux\\)");
@@ -135,6 +151,6 @@ class TargetOptionsTest {
     void aSlowMachineDoesNotMakeCheckIncomplete() {
         CliRun result = CliRun.of("check", "--for", "1ms", "--seed", 1);
         assertThat(result.code()).as(result.out()).isEqualTo(ExitCode.PASS);
-        assertThat(result.words()).contains("steps past the time limit");
+        assertThat(result.words()).contains("steps past the budget");
     }
 }

@@ -32,6 +32,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** An implementation built from kernel C files. Their functions replace the matching parts of the Java reference. */
 public final class SourceDesign implements Design {
+    /** The sandbox walks its whole heap after each call, and asks the C about each slot. */
+    private static final int MAX_SLOTS = 4096;
+
+    private static final int MAX_PAGES_IN_SWAP = 300;
+
     private final String name;
     private final @Nullable SourceCompiler tags;
     private final @Nullable SourceCompiler tables;
@@ -185,10 +190,30 @@ public final class SourceDesign implements Design {
 
     @Override
     public @Nullable String skipReason(Bounds bounds) {
+        // Each page size needs a compilation.
+        if (bounds.granules() > 2 * TagCalls.MIN_TAG_BYTES && Integer.bitCount(bounds.granules()) > 1) {
+            return "no kernel has pages of this size";
+        }
+        boolean keepsTags = adi != null || tags != null && StoreInC.isIn(tags);
+        if (keepsTags
+                && (bounds.slots() > MAX_SLOTS
+                        || Math.min(bounds.slots(), bounds.mms() * bounds.vas()) > MAX_PAGES_IN_SWAP)) {
+            return "swap is too large for a store in C";
+        }
         if (adi != null) {
             return AdiDesign.POSTED.skipReason(bounds);
         }
         return tags != null || bounds.cont() > 1 ? null : "there are no contpte blocks";
+    }
+
+    @Override
+    public int stepCost() {
+        return 10;
+    }
+
+    @Override
+    public boolean hasOnlyHooks() {
+        return true;
     }
 
     @Override

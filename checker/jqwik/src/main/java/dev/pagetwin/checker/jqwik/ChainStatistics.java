@@ -3,16 +3,20 @@ package dev.pagetwin.checker.jqwik;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.design.UserDesign;
 import dev.pagetwin.checker.model.search.Coverage;
+import dev.pagetwin.checker.model.search.RunSchedule;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Observer;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Ops;
 import dev.pagetwin.spec.preset.Preset;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import net.jqwik.api.statistics.Statistics;
 import net.jqwik.api.statistics.StatisticsCollector;
@@ -37,26 +41,27 @@ final class ChainStatistics implements Observer {
     private final Set<String> operations = new LinkedHashSet<>();
     private final Set<String> notes = new LinkedHashSet<>();
     private final Coverage design = new Coverage();
-    private final Set<UserDesign> userDesigns = new LinkedHashSet<>();
-    private boolean drawn;
+    private final Map<List<Object>, Tries> tries = new LinkedHashMap<>();
     private boolean started;
     private @Nullable StatisticsCollector steps;
 
-    /** Requires a chain in the preset, and an effect of each of its operations. */
-    void require(Operations required) {
-        presets.add(required.preset().name());
-        required.kinds().forEach(kind -> operations.add(kind.name()));
+    /** Requires a chain in each preset, and an effect of each kind of operation. */
+    void require(List<Preset> requiredPresets, List<OpKind> kinds) {
+        requiredPresets.forEach(preset -> presets.add(preset.name()));
+        kinds.forEach(kind -> operations.add(kind.name()));
     }
 
-    /** Adds a design whose lines that never ran are named at the end. */
-    void addDesign(Design tested) {
-        if (tested instanceof UserDesign users) {
-            userDesigns.add(users);
-        }
+    /** The property's tries of a design in these presets. A provider may load the design anew for each try, so its name identifies it. */
+    Tries triesOf(Design tested, List<Preset> asked, RunSchedule schedule) {
+        String name = tested instanceof UserDesign own ? own.className() : tested.name();
+        Tries ofDesign = tries.computeIfAbsent(
+                List.of(name, asked.stream().map(Preset::name).toList()), key -> new Tries(tested, asked, schedule));
+        ofDesign.addLoaded(tested);
+        return ofDesign;
     }
 
-    void addNotes(List<String> lines) {
-        notes.addAll(lines);
+    void addNote(String line) {
+        notes.add(line);
     }
 
     @Override
@@ -69,28 +74,33 @@ final class ChainStatistics implements Observer {
         design.sometimes(condition, holds);
     }
 
+    /** Why the designs cannot pass, though no chain has failed. */
+    List<String> untested() {
+        return tries.values().stream()
+                .flatMap(ofDesign -> ofDesign.design().untested().stream())
+                .toList();
+    }
+
     List<String> conditionsNeverMet() {
         return design.conditionsNeverMet();
     }
 
     /** The notes on the design that a passing property prints. */
     List<String> notes() {
-        List<String> lines = new ArrayList<>(notes);
+        List<String> lines = new ArrayList<>();
+        tries.values().forEach(ofDesign -> lines.addAll(ofDesign.notes()));
+        lines.addAll(notes);
         if (!design.differing().isEmpty()) {
             lines.add("chooses otherwise than the reference in " + Phrases.first(3, design.differing())
                     + "; see strict()");
         }
-        userDesigns.forEach(users -> lines.addAll(users.lineCoverage().notes()));
-        return lines;
-    }
 
-    void chainDrawn() {
-        drawn = true;
+        return lines;
     }
 
     /** Whether the property got chains and ran none. */
     boolean ranNoChain() {
-        return drawn && !started;
+        return !started && tries.values().stream().anyMatch(ofDesign -> ofDesign.drawn() > 0);
     }
 
     /** Counts a chain, and returns the observer that counts its steps. */

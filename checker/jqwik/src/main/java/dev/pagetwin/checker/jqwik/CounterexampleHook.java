@@ -2,6 +2,7 @@ package dev.pagetwin.checker.jqwik;
 
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.design.DesignException;
+import dev.pagetwin.checker.model.design.ReferenceBug;
 import dev.pagetwin.checker.model.design.UserDesign;
 import dev.pagetwin.checker.model.search.Hunt;
 import dev.pagetwin.checker.model.search.RandomSearch;
@@ -40,6 +41,9 @@ public final class CounterexampleHook implements AroundPropertyHook {
                 return result.mapToFailed(
                         "no chain met @Sometimes " + String.join(", ", statistics.conditionsNeverMet()));
             }
+            if (!statistics.untested().isEmpty()) {
+                return result.mapToFailed("INCONCLUSIVE: " + String.join("; ", statistics.untested()));
+            }
             statistics.notes().forEach(note -> System.out.println("pagetwin: " + note));
         }
         Throwable thrown = result.throwable().orElse(null);
@@ -77,9 +81,11 @@ public final class CounterexampleHook implements AroundPropertyHook {
             Heartbeat progress = Heartbeat.start("minimising the failure of " + name);
             RandomSearch.Found found = new RandomSearch.Found(s.preset(), error.ops, error.divergence);
             Counterexample cex = new Hunt(seed, progress).chain(s.design(), s.compare(), found, s.allowed());
-            return repeats(s, cex.ops(), failure)
+            return repeats(s.in(s.preset().withBounds(cex.bounds())), cex.ops(), FailureIdentity.of(cex.divergence()))
                     ? FailureReport.write(cex, s.design(), s.reports(), name)
                     : notRepeated(error);
+        } catch (ReferenceBug e) {
+            return new AssertionError(e.getMessage(), e);
         } catch (DesignException | RuntimeException e) {
             // The divergence matters more than its file.
             return new AssertionError(error.getMessage() + "; no counterexample was written: " + e, e);

@@ -1,15 +1,14 @@
 package dev.pagetwin.checker.jqwik;
 
 import dev.pagetwin.checker.common.result.BadInput;
-import dev.pagetwin.checker.model.bug.SeededBugs;
-import dev.pagetwin.checker.model.cex.Counterexample;
-import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.design.DesignException;
-import dev.pagetwin.checker.model.design.DesignPresets;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.design.PresetSelection;
 import dev.pagetwin.checker.model.design.UserDesign;
-import dev.pagetwin.checker.model.input.CexFiles;
+import dev.pagetwin.checker.model.search.KnownScenario;
+import dev.pagetwin.checker.model.search.PlannedRun;
+import dev.pagetwin.checker.model.search.RunSchedule;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Twin;
@@ -20,18 +19,13 @@ import dev.pagetwin.spec.op.Ops;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
-import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.EdgeCases;
 import net.jqwik.api.RandomGenerator;
-import net.jqwik.api.Shrinkable;
 import net.jqwik.api.state.ActionChain;
 import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -47,6 +41,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * &#64;Provide
  * Arbitrary&lt;ActionChain&lt;Twin&gt;&gt; chains() { return LockstepChains.of(MyTags.class); }
  * </pre>
+ *
+ * <p>The tries are the runs of {@code pagetwin check}, in its order. jqwik gives each its seed, and says how many there are.
  *
  * <p>jqwik shrinks a divergence and pagetwin minimises the result. The property's failure names a counterexample file
  * and the command that replays it. That includes the failure of an {@code @Always} method of the design. {@link ActionChain#withInvariant} works
@@ -64,17 +60,15 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
 
     private final Design design;
     private final List<Preset> presets;
-    private final List<String> notes;
+
     private Predicate<Op> allowed = op -> true;
     private Compare compare;
     private Path reports = FailureReport.DEFAULT_DIRECTORY;
-    private int maxSteps = 150;
+    private int maxSteps = Integer.MAX_VALUE;
     private boolean fullCoverage;
-    private boolean knownScenarios;
-    private @Nullable List<Operations> operations;
+    private @Nullable RunSchedule schedule;
 
-    private LockstepChains(Design design, List<Preset> presets, List<String> notes) {
-        this.notes = notes;
+    private LockstepChains(Design design, List<Preset> presets) {
         this.compare = Designs.compare(design);
         this.design = design;
         this.presets = presets;
@@ -85,7 +79,7 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
      *
      * @param design a public class with a public constructor without arguments
      * @param presets combinations of features such as {@code swapoff+mremap}, or names from {@code pagetwin list presets};
-     *     none for those of {@code pagetwin check}
+     *     none for the whole search of {@code pagetwin check}, with its scenarios and real sizes
      * @throws BadInput if the design cannot be created, or a preset is unknown, or none applies
      */
     public static LockstepChains of(Class<? extends DesignHooks> design, String... presets) {
@@ -108,31 +102,20 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     }
 
     /**
-     * Chains for any design, which is compared strictly. Each chain runs in one of the presets, which jqwik chooses.
+     * Chains for any design, which is compared strictly.
      *
      * @throws BadInput if there is no preset
      */
     @API(status = API.Status.INTERNAL)
     public static LockstepChains of(Design design, List<Preset> presets) {
         requireSome(presets);
-        return new LockstepChains(
-                        design,
-                        presets.stream()
-                                .map(preset -> DesignPresets.fitting(preset, design))
-                                .toList(),
-                        List.of())
-                .strict();
+        return new LockstepChains(design, presets).strict();
     }
 
     private static LockstepChains applying(Design design, String... names) {
-        List<Preset> asked = PresetSelection.of("preset", List.of(names));
-        List<Preset> variants = DesignPresets.applying(asked, design).stream()
-                .flatMap(preset -> DesignPresets.forRandomRuns(preset, design).stream())
-                .toList();
-        List<String> notes = new ArrayList<>(DesignPresets.notes(asked, design));
-        notes.addAll(design.notes());
-        LockstepChains chains = new LockstepChains(design, variants, notes);
-        chains.knownScenarios = names.length == 0;
+        LockstepChains chains = new LockstepChains(design, PresetSelection.of("preset", List.of(names)));
+        // Reports presets that do not apply here, and not at the first try.
+        chains.schedule();
         return chains;
     }
 
@@ -145,7 +128,7 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     public LockstepChains only(String... names) {
         for (String name : names) {
             Set<OpKind> kinds = kindsNamed(name);
-            if (operations().stream().flatMap(ops -> ops.kinds().stream()).noneMatch(kinds::contains)) {
+            if (kinds.stream().noneMatch(this::canTake)) {
                 throw new BadInput("operation: found '" + name
                         + "', expected one that the presets and earlier restrictions allow");
             }
@@ -172,7 +155,7 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     }
 
     /**
-     * Limits the length of a chain; the default is 150 steps. A chain has at least a quarter of the limit.
+     * Cuts each chain off after so many steps. By default most have under 100, and those at real sizes have thousands.
      *
      * @throws BadInput if {@code steps} is not positive
      */
@@ -218,79 +201,63 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     }
 
     private LockstepChains copy() {
-        LockstepChains copy = new LockstepChains(design, presets, notes);
+        LockstepChains copy = new LockstepChains(design, presets);
         copy.allowed = allowed;
         copy.compare = compare;
         copy.reports = reports;
         copy.maxSteps = maxSteps;
         copy.fullCoverage = fullCoverage;
-        copy.knownScenarios = knownScenarios;
+
         return copy;
     }
 
-    /** @throws BadInput if the restrictions leave a preset without operations */
+    /** @throws BadInput if the restrictions leave no operation */
     @Override
     public RandomGenerator<ActionChain<Twin>> generator(int genSize) {
-        RandomGenerator<Operations> anyPreset = Arbitraries.of(operations()).generator(genSize);
-        ChainStatistics statistics = ChainStatistics.CURRENT.get();
-        if (statistics != null) {
-            statistics.addNotes(notes);
-            statistics.addDesign(design);
+        if (Ops.KINDS.stream().noneMatch(this::canTake)) {
+            throw new BadInput("operations: found none that is allowed, expected at least one");
         }
+        RunSchedule runs = schedule();
+        ChainStatistics statistics = ChainStatistics.CURRENT.get();
+        Tries tries = statistics == null ? null : statistics.triesOf(design, presets, runs);
         if (fullCoverage && statistics != null) {
-            operations().forEach(statistics::require);
+            statistics.require(
+                    runs.presets(), Ops.KINDS.stream().filter(this::canTake).toList());
+        }
+        if (maxSteps < Integer.MAX_VALUE && statistics != null) {
+            statistics.addNote("each chain was cut off after " + Phrases.count(maxSteps, "step"));
         }
         return random -> {
-            if (statistics != null) {
-                statistics.chainDrawn();
-            }
-            Operations chosen = anyPreset.next(random).value();
-            Scenario scenario = new Scenario(design, chosen.preset(), compare, allowed, reports);
-            return shrinkable(scenario, chosen.chain(random, maxSteps));
+            long seed = random.nextLong();
+            // A sample outside a property has no place in a sequence of tries.
+            long number = tries == null ? random.nextInt(Integer.MAX_VALUE) : tries.numberOf(seed);
+            PlannedRun planned = runs.run(number, seed);
+            return new DrawnChain(new Scenario(design, planned.preset(), compare, allowed, reports), planned, maxSteps);
         };
     }
 
-    private static Shrinkable<ActionChain<Twin>> shrinkable(Scenario scenario, List<Op> generated) {
-        AtomicReference<@Nullable Object> firstFailure = new AtomicReference<>();
-        return new ShrinkableSteps(generated).map(ops -> new TwinChain(scenario, ops, ops != generated, firstFailure));
-    }
-
-    /** The steps of pagetwin's counterexamples, which {@code pagetwin check} replays too. None if presets were named. */
+    /** None: jqwik would draw them at random, and the first tries replay each scenario once. */
     @Override
     public EdgeCases<ActionChain<Twin>> edgeCases(int maxEdgeCases) {
-        List<Supplier<Shrinkable<ActionChain<Twin>>>> cases = new ArrayList<>();
-        for (Counterexample cex : knownScenarios ? Committed.ALL : List.<Counterexample>of()) {
-            List<Op> ops = cex.allSteps().stream().map(Counterexample.Step::op).toList();
-            if (cases.size() < maxEdgeCases
-                    && design.skipReason(cex.bounds()) == null
-                    && ops.size() <= maxSteps
-                    && ops.stream().allMatch(allowed)) {
-                Preset preset = DesignPresets.fitting(Presets.get(cex.preset()).withBounds(cex.bounds()), design);
-                cases.add(() -> shrinkable(new Scenario(design, preset, compare, allowed, reports), ops));
-            }
-        }
-        return EdgeCases.fromSuppliers(cases);
+        return EdgeCases.none();
     }
 
-    /** Read on first use. */
-    private static final class Committed {
-        static final List<Counterexample> ALL = SeededBugs.ALL.stream()
-                .map(bug -> CexFiles.read(Counterexamples.bundled()
-                                .resolve(bug.category())
-                                .resolve(bug.id() + Counterexamples.ENDING))
-                        .counterexample())
-                .toList();
+    private RunSchedule schedule() {
+        RunSchedule known = schedule;
+        if (known == null) {
+            known = new RunSchedule(
+                    design, compare, presets, presets.equals(Presets.DEFAULT) ? KnownScenario.committed() : List.of());
+            schedule = known;
+        }
+        return known;
     }
 
-    private List<Operations> operations() {
-        List<Operations> perPreset = operations;
-        if (perPreset == null) {
-            perPreset = presets.stream()
-                    .map(preset -> new Operations(preset, allowed))
-                    .toList();
-            operations = perPreset;
-        }
-        return perPreset;
+    /** Whether a preset has an operation of this kind that the restrictions allow. */
+    private boolean canTake(OpKind kind) {
+        return schedule().presets().stream()
+                .filter(preset -> preset.enables(kind))
+                .anyMatch(preset -> kind.all(preset.bounds(), (arg, value) -> preset.enables(kind, arg, value)).stream()
+                        .anyMatch(allowed));
     }
 
     static Design load(Class<? extends DesignHooks> design) {

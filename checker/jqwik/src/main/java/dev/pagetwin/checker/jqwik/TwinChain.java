@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.jqwik;
 
+import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.checker.model.shrink.FailureIdentity;
 import dev.pagetwin.checker.model.twin.Divergence;
-import dev.pagetwin.checker.model.twin.Observer;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.spec.op.Op;
 import java.util.ArrayList;
@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.function.IntPredicate;
 import net.jqwik.api.state.ActionChain;
 import net.jqwik.api.state.Transformer;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -18,9 +19,11 @@ import org.opentest4j.TestAbortedException;
 
 /** A sequence of operations that runs on a new {@link Twin}. */
 final class TwinChain implements ActionChain<Twin> {
+    /** The text of a longer chain has only the last steps. */
+    private static final int STEPS_SHOWN = 200;
+
     private final Scenario scenario;
-    private final List<Op> ops;
-    private final boolean shrunk;
+    private final Steps steps;
     private final AtomicReference<@Nullable Object> firstFailure;
     private final List<Consumer<? super Twin>> peekers = new ArrayList<>();
     private final List<Invariant> invariants = new ArrayList<>();
@@ -29,16 +32,31 @@ final class TwinChain implements ActionChain<Twin> {
 
     private record Invariant(String name, Consumer<Twin> check) {}
 
+    /** Where the steps of a chain come from. */
+    interface Steps {
+        Twin boot();
+
+        /**
+         * Takes the steps, and returns the divergence or null.
+         *
+         * @param afterEachStep gets the number of each step that passes. Only for a shrunk chain may it return false, which ends the run
+         */
+        @Nullable
+        DivergenceError take(Twin twin, IntPredicate afterEachStep);
+
+        List<Op> ops();
+
+        boolean isShrunk();
+    }
+
     /**
      * Creates a chain that has not run.
      *
-     * @param shrunk whether shrinking made it
-     * @param firstFailure shared by a generated chain and all that it shrinks to
+     * @param firstFailure shared by a drawn chain and all that it shrinks to
      */
-    TwinChain(Scenario scenario, List<Op> ops, boolean shrunk, AtomicReference<@Nullable Object> firstFailure) {
+    TwinChain(Scenario scenario, Steps steps, AtomicReference<@Nullable Object> firstFailure) {
         this.scenario = scenario;
-        this.ops = ops;
-        this.shrunk = shrunk;
+        this.steps = steps;
         this.firstFailure = firstFailure;
     }
 
@@ -48,35 +66,32 @@ final class TwinChain implements ActionChain<Twin> {
      */
     @Override
     public Twin run() {
-        // Runs after a failure belong to its shrinking.
-        ChainStatistics statistics = firstFailure.get() == null ? ChainStatistics.CURRENT.get() : null;
-        Observer observer = statistics == null ? Observer.NONE : statistics.start(scenario.preset());
-        Twin twin = new Twin(scenario.preset().bounds(), scenario.design(), scenario.compare(), observer);
+        Twin twin = steps.boot();
         last = twin;
         state = RunningState.RUNNING;
         boolean passed = false;
         try {
-            boolean going = checkInvariants(twin, 0);
-            for (int steps = 1; going && steps <= ops.size(); steps++) {
-                going = step(twin, steps) && checkInvariants(twin, steps);
+            DivergenceError error =
+                    checkInvariants(twin, 0) ? steps.take(twin, number -> checkInvariants(twin, number)) : null;
+            if (error != null && counts(FailureIdentity.of(error.divergence))) {
+                throw error;
             }
-            passed = going;
+            passed = error == null && state == RunningState.RUNNING;
         } finally {
             state = passed ? RunningState.SUCCEEDED : RunningState.FAILED;
         }
         return twin;
     }
 
-    /** Runs the step with this number, from 1. Returns whether the chain continues. */
-    private boolean step(Twin twin, int number) {
-        Divergence divergence = twin.step(ops.get(number - 1));
+    /** Runs the step with this number, from 1. */
+    private void step(Twin twin, int number) {
+        Divergence divergence = twin.step(steps.ops().get(number - 1));
         if (divergence != null && counts(FailureIdentity.of(divergence))) {
-            throw new DivergenceError(scenario, ops.subList(0, number), divergence);
+            throw new DivergenceError(scenario, steps.ops().subList(0, number), divergence);
         }
-        return divergence == null;
     }
 
-    private boolean checkInvariants(Twin twin, int steps) {
+    private boolean checkInvariants(Twin twin, int stepsTaken) {
         peekers.forEach(peeker -> peeker.accept(twin));
         for (Invariant invariant : invariants) {
             try {
@@ -85,8 +100,9 @@ final class TwinChain implements ActionChain<Twin> {
                 throw e;
             } catch (AssertionError | RuntimeException e) {
                 if (counts(invariant.name())) {
-                    throw new AssertionError(invariant.name() + " fails after " + text(steps) + "\n" + e, e);
+                    throw new AssertionError(invariant.name() + " fails after " + text(stepsTaken) + "\n" + e, e);
                 }
+                state = RunningState.FAILED;
                 return false;
             }
         }
@@ -98,18 +114,18 @@ final class TwinChain implements ActionChain<Twin> {
      * it instead would make jqwik try every shorter chain that has the other bug.
      */
     private boolean counts(Object failure) {
-        return firstFailure.compareAndSet(null, failure) || !shrunk || failure.equals(firstFailure.get());
+        return firstFailure.compareAndSet(null, failure) || !steps.isShrunk() || failure.equals(firstFailure.get());
     }
 
     @Override
     public List<String> transformations() {
-        return ops.stream().map(OpText::of).toList();
+        return steps.ops().stream().map(OpText::of).toList();
     }
 
     @Override
     public List<Transformer<Twin>> transformers() {
         List<Transformer<Twin>> transformers = new ArrayList<>();
-        for (Op op : ops) {
+        for (Op op : steps.ops()) {
             int number = transformers.size() + 1;
             transformers.add(Transformer.mutate(OpText.of(op), twin -> step(twin, number)));
         }
@@ -142,21 +158,22 @@ final class TwinChain implements ActionChain<Twin> {
     /** jqwik runs equal candidates once. */
     @Override
     public boolean equals(@Nullable Object other) {
-        return other instanceof TwinChain chain && ops.equals(chain.ops) && scenario.equals(chain.scenario);
+        return other instanceof TwinChain chain && steps.equals(chain.steps);
     }
 
     @Override
     public int hashCode() {
-        return ops.hashCode();
+        return steps.hashCode();
     }
 
     @Override
     public String toString() {
-        return text(ops.size());
+        return text(steps.ops().size());
     }
 
-    private String text(int steps) {
-        return steps + (steps == 1 ? " step in " : " steps in ")
-                + scenario.preset().name() + ": " + transformations().subList(0, steps);
+    private String text(int count) {
+        int first = Math.max(0, count - STEPS_SHOWN);
+        return Phrases.count(count, "step") + " in " + scenario.preset().name()
+                + (first == 0 ? ": " : ", the last ones: ") + transformations().subList(first, count);
     }
 }

@@ -10,6 +10,7 @@ import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.checker.model.cex.Replay;
 import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.search.KnownScenario;
 import dev.pagetwin.checker.model.shrink.FailureIdentity;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Twin;
@@ -98,7 +99,7 @@ class LockstepChainsTest {
     }
 
     @Test
-    void theNextRunStartsWithTheShrunkChainAlsoAfterTheFix() {
+    void theNextRunStartsWithTheShrunkChain() {
         Jqwik.Result first = run("randomSeed", buggy(PRESET), ActionChain::run);
         Jqwik.Result second = run("randomSeed", buggy(PRESET), ActionChain::run);
         List<String> shrunk = tried.get(0);
@@ -108,7 +109,6 @@ class LockstepChainsTest {
         assertThat(run("randomSeed", LockstepChains.of("mte", PRESET), ActionChain::run)
                         .failure())
                 .isNull();
-        assertThat(tried.get(0)).isEqualTo(shrunk);
     }
 
     @Test
@@ -123,6 +123,21 @@ class LockstepChainsTest {
         assertThat(first).hasSize(30).doesNotHaveDuplicates().allMatch(chain -> chain.size() <= 20);
         run(chains);
         assertThat(tried).isEqualTo(first);
+    }
+
+    @Test
+    void theFirstTriesReplayTheScenariosInOrderAlsoAfterAFailure() {
+        LockstepChains chains = LockstepChains.of("mte");
+        run("randomSeed", chains, chain -> assertThat(tried).hasSizeLessThan(20));
+        assertThat(run("randomSeed", chains, ActionChain::run).failure()).isNull();
+        // jqwik first repeats the sample that failed.
+        for (int i = 1; i < tried.size(); i++) {
+            assertThat(tried.get(i))
+                    .startsWith(KnownScenario.committed().get(i - 1).ops().stream()
+                            .map(OpText::of)
+                            .toArray(String[]::new));
+        }
+        assertThat(tried).hasSize(100);
     }
 
     @Test
@@ -167,7 +182,7 @@ class LockstepChainsTest {
         var chains = LockstepChains.of("adi", "tiny-adi").generator(1);
         Random random = new Random(1);
         int otherFailures = 0;
-        for (int i = 0; i < 10; i++) {
+        for (int i = 0; i < 100 && otherFailures == 0; i++) {
             var generated = chains.next(random);
             DivergenceError first = catchThrowableOfType(DivergenceError.class, generated.value()::run);
             for (var candidate :
@@ -270,6 +285,6 @@ class LockstepChainsTest {
         assertThatThrownBy(() -> chains.without("forc")).hasMessageContaining("did you mean fork?");
         assertThatThrownBy(() -> chains.only("mmap", "fork")).hasMessageContaining("found 'fork'");
         assertThatThrownBy(() -> chains.withMaxSteps(0)).hasMessageContaining("found 0");
-        assertThat(run(chains.only()).failure()).startsWith("preset tiny-swap: found no allowed operation");
+        assertThat(run(chains.only()).failure()).startsWith("operations: found none that is allowed");
     }
 }

@@ -69,11 +69,7 @@ class SparkCommandsTest {
         assertBadInput("--threads: found --engine spark too, which cannot use it", explore("--threads", "3"));
         assertBadInput("--shards: found 5000, expected at most 4096", explore("--shards", "5000"));
         assertBadInput("--conf x: expected KEY=VALUE", explore("--conf", "x"));
-        assertBadInput(
-                "--engine spark: found no --steps, expected a number of them: how far a time goes depends on the machines",
-                "check",
-                "--engine",
-                "spark");
+
         assertBadInput(
                 "--engine flink: found an unknown engine, expected local or spark",
                 "explore",

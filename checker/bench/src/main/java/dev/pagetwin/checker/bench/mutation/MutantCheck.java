@@ -12,7 +12,7 @@ import dev.pagetwin.checker.model.design.Mte2020Design;
 import dev.pagetwin.checker.model.design.Reference;
 import dev.pagetwin.checker.model.design.StoreDesign;
 import dev.pagetwin.checker.model.engine.Options;
-import dev.pagetwin.checker.model.search.Generator;
+import dev.pagetwin.checker.model.generate.Generator;
 import dev.pagetwin.checker.model.search.pair.Exploration;
 import dev.pagetwin.checker.model.search.pair.ExplorationResult;
 import dev.pagetwin.checker.model.search.pair.Question;
@@ -157,7 +157,7 @@ interface MutantCheck {
                 earlier = now;
             }
             if (left-- == 0) {
-                randomRun = i % 2 == 0 ? generator.randomRun(random.nextLong()) : generator.cleanup(random.nextLong());
+                randomRun = generator.randomRun(random.nextLong());
                 left = randomRun.length();
             }
             Op op = randomRun.next(machine);

@@ -22,11 +22,6 @@ public final class BudgetOptions {
             description = "Step budget. The same steps and seed give the same result.")
     private @Nullable Long steps;
 
-    /** The number of steps, or null for a timed search. */
-    public @Nullable Long steps() {
-        return steps;
-    }
-
     /** The time limit, or the default. */
     public Duration time(Duration otherwise) {
         return time == null ? otherwise : time;

@@ -48,20 +48,6 @@ public final class EngineOptions {
     }
 
     /**
-     * The cluster for a random search, or null for a local one.
-     *
-     * @throws BadInput if a cluster is selected without {@code --steps}, or cannot be used
-     */
-    public @Nullable SearchCluster connect(BudgetOptions budgetOptions) {
-        if (!isLocal() && budgetOptions.steps() == null) {
-            throw new BadInput(
-                    "--engine " + engine + ": found no --steps, expected a number of them: how far a time goes "
-                            + "depends on the machines");
-        }
-        return connect();
-    }
-
-    /**
      * The cluster for independent jobs, or null for a local search.
      *
      * @throws BadInput if the engine is unknown or not built, its options are invalid, or the cluster cannot be reached

@@ -69,7 +69,11 @@ final class Replays {
                 return TestResult.of(input.name(), Verdict.SKIP, "a program of system calls needs --kernel or --linux");
             }
             CexFile file = input.steps();
-            CexFiles.check(file, ReplayCost.tooLongToReplay(file.counterexample()));
+            CexFiles.check(
+                    file,
+                    target == null
+                            ? ReplayCost.tooLongToReplay(file.counterexample())
+                            : ReplayCost.tooLongToRun(file.counterexample()));
             if (target == null) {
                 return onSeededBug(file);
             }

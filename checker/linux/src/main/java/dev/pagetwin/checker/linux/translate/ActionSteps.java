@@ -48,6 +48,7 @@ import dev.pagetwin.spec.op.SwapIn;
 import dev.pagetwin.spec.op.SwapInFree;
 import dev.pagetwin.spec.op.Swapoff;
 import dev.pagetwin.spec.op.Swapon;
+import dev.pagetwin.spec.op.TagHeap;
 import dev.pagetwin.spec.op.TagInit;
 import dev.pagetwin.spec.op.TagRange;
 import dev.pagetwin.spec.op.TaggedAlloc;
@@ -183,6 +184,7 @@ final class ActionSteps {
                 MigrateAlloc.class,
                 TagInit.class);
         impossible("replay does not inject this failure", Large.WritebackFails.class);
+        impossible("no call stores this pattern of tags", TagHeap.class);
         impossible("the signal would have to come between two PTEs", Swapoff.Interrupt.class);
         impossible("replay does not turn use_zero_pages on", Ksm.MergeZero.class);
         impossible("it cannot be triggered separately from the pin", Unshare.Reuse.class, Unshare.Copy.class);

@@ -3,31 +3,25 @@ package dev.pagetwin.checker.model.cex;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.state.Id;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The legal values of an operation's argument, indexed by their text. */
+/** The legal values of an operation's argument. */
 final class Choices {
     private final OpKind.Arg arg;
     private final List<@Nullable Object> values;
-    private final Map<String, Integer> byText = new HashMap<>();
 
     Choices(OpKind.Arg arg, Bounds bounds) {
         this.arg = arg;
         this.values = arg.domain(bounds);
-        for (int i = 0; i < values.size(); i++) {
-            byText.put(text(i), i);
-        }
     }
 
     /** Parses a value. */
     @Nullable
     Object read(Word word) throws CexException {
-        Integer index = byText.get(word.text());
-        if (index == null) {
+        int index = indexOf(word.text());
+        if (index < 0) {
             throw word.unexpected(described());
         }
         return values.get(index);
@@ -35,7 +29,22 @@ final class Choices {
 
     /** Whether the value is legal. */
     boolean has(@Nullable Object value) {
-        return byText.containsKey(OpText.value(arg, value));
+        return indexOf(OpText.value(arg, value)) >= 0;
+    }
+
+    /** The index of the value with this text, or -1. The search starts near the number in the text, since there may be many values. */
+    private int indexOf(String text) {
+        int number = 0;
+        for (char digit : text.toCharArray()) {
+            number = Character.isDigit(digit) ? 10 * number + digit - '0' : 0;
+        }
+        for (int i = 0; i < values.size(); i++) {
+            int index = Math.floorMod(number - 1L + i, values.size());
+            if (text(index).equals(text)) {
+                return index;
+            }
+        }
+        return -1;
     }
 
     private String text(int index) {

@@ -70,7 +70,8 @@ public final class Counterexamples {
      */
     public static Counterexample parse(String file, byte[] bytes) throws CexException {
         Counterexample cex = anywhere(file, bytes);
-        int canonical = bytes(cex).length;
+        // Printing pads the columns, which cannot make a small file too long.
+        int canonical = bytes.length < Texts.BYTES / Texts.LINE ? 0 : bytes(cex).length;
         if (canonical > Texts.BYTES) {
             throw new CexException(file, 1, 1, canonical + " bytes in canonical form", "at most " + Texts.BYTES);
         }

@@ -16,7 +16,7 @@ import java.util.Set;
 
 /** Sizes a model so that it holds everything that hand-written steps name or allocate. */
 final class InferredBounds {
-    private static final Bounds LARGEST = new Bounds(26, 1024, 1024, 1024, 4096, 16, 16, Profile.DEFAULT)
+    private static final Bounds LARGEST = new Bounds(26, Va.MAX, Pfn.MAX, SlotId.MAX, 4096, 16, 16, Profile.DEFAULT)
             .withOffsets(1024)
             .withOrder(Bounds.MAX_ORDER);
 
@@ -42,7 +42,7 @@ final class InferredBounds {
         }
         inferred.includeSetting(settings, "order", Bounds.MAX_ORDER);
         inferred.includeSetting(settings, "devices", MAX_DEVICES);
-        inferred.includeSetting(settings, "cont", LARGEST.vas());
+        inferred.includeSetting(settings, "cont", 1024);
         for (WrittenStep step : steps) {
             inferred.includeOmitted(step);
         }
@@ -77,6 +77,7 @@ final class InferredBounds {
             String size = sizeOf(arg);
             switch (size) {
                 case "" -> {}
+                case "objects" -> atLeast("granules", value);
                 case "vas", "offsets" -> atLeast(size, value + length);
                 case "order" -> atLeast(size, Math.max(1, value));
                 default -> atLeast(size, value + 1);
@@ -107,7 +108,7 @@ final class InferredBounds {
             case "device" -> "devices";
             case "granule" -> "granules";
             case "tag" -> "tags";
-            case "data", "order" -> arg.name();
+            case "data", "order", "objects" -> arg.name();
             default -> {
                 if (arg.type() == Pfn.class) {
                     yield "pages";

@@ -12,6 +12,9 @@ import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.Profile.Claim;
 import dev.pagetwin.spec.Profile.Device;
 import dev.pagetwin.spec.Profile.SaveAt;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.SlotId;
+import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.tagstorage.Region;
 import dev.pagetwin.spec.tagstorage.RegionText;
 import java.util.ArrayList;
@@ -37,7 +40,7 @@ final class Parser {
             "regions");
 
     /** The maximum of each mandatory size, as in {@link Bounds}. */
-    private static final List<Integer> MAX = List.of(Bounds.MAX_MMS, 1024, 1024, 1024, 4096, 16, 16);
+    private static final List<Integer> MAX = List.of(Bounds.MAX_MMS, Va.MAX, Pfn.MAX, SlotId.MAX, 4096, 16, 16);
 
     private static final int MAX_OFFSETS = 1024;
 

@@ -46,7 +46,9 @@ public final class ReplayCost {
     /** The cost of one step and its comparison. */
     static long step(Bounds b) {
         long pages = b.pages() + b.slots() + b.offsets();
-        return STEP + ENTRY * b.mms() * b.vas() + pages * (PAGE + b.granules());
+        // A slot has tags only while a swap entry refers to it.
+        long withTags = b.pages() + b.offsets() + Math.min(b.slots(), b.mms() * b.vas() + b.offsets());
+        return STEP + ENTRY * b.mms() * b.vas() + pages * PAGE + withTags * b.granules();
     }
 
     /** The cost of a {@link Replay}, in tag comparisons: two full runs, plus one per removed step. */
@@ -78,6 +80,11 @@ public final class ReplayCost {
     /** An error message if the replay would exceed {@link #MAX_REPLAY}, else null. */
     public static @Nullable String tooLongToReplay(Counterexample cex) {
         return tooMuch(replay(cex), "comparisons in its replay", MAX_REPLAY, cex);
+    }
+
+    /** Like {@link #tooLongToReplay}, for a single run on a design. */
+    public static @Nullable String tooLongToRun(Counterexample cex) {
+        return tooMuch(step(cex.bounds()) * cex.steps().size(), "comparisons in its replay", MAX_REPLAY, cex);
     }
 
     /** An error message if a trace of all states would exceed {@link #MAX_RECORDED}, else null. */

@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.model.cex;
 
 import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.design.ReferenceBug;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
@@ -40,6 +41,7 @@ public record TargetReplay(
                 judged,
                 steps.stream().map(Counterexample.Step::op).toList());
         if (run.divergence() != null) {
+            ReferenceBug.ruleOut(bounds, design, run.ops());
             Minimal unshrunk = new Minimal(run.ops().size(), null, Minimal.Claim.UNFINISHED);
             return new TargetReplay(
                     run.divergence(),

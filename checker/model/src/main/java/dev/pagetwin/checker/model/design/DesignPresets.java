@@ -13,7 +13,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.stream.Stream;
 
 /**
  * Adapts presets to a design. Most presets have one granule and the tags 0 and 1. That is enough for the reference, which only
@@ -22,6 +21,7 @@ import java.util.stream.Stream;
 public final class DesignPresets {
     private static final int TAG_VALUES = 16;
     private static final int GRANULES = 4;
+    private static final int GRANULES_4K = 256;
 
     private DesignPresets() {}
 
@@ -78,17 +78,33 @@ public final class DesignPresets {
     }
 
     /**
-     * The variants that random runs use in turn. Few values make equal pages likely, one granule makes every page uniform, and
-     * several granules test their order.
+     * The variants among which random runs choose. Few values make equal pages likely, one granule makes every page uniform,
+     * several granules test their order, and a real page tests an encoding.
      */
     public static List<Preset> forRandomRuns(Preset preset, Design design) {
         Preset fitting = fitting(preset, design);
         if (design == Designs.reference() || !preset.isTiny() || preset.bounds().tags() == 1) {
             return List.of(fitting);
         }
-        return Stream.of(withAllTags(fitting, GRANULES), fitting, withAllTags(fitting, 1))
-                .distinct()
-                .toList();
+        Set<String> paths = new HashSet<>(preset.paths());
+        paths.addAll(Set.of("tag-range", "tag-heap"));
+        Preset realPages = new Preset(
+                preset.name(),
+                preset.theme(),
+                withAllTags(fitting, GRANULES_4K, 2).bounds(),
+                paths,
+                preset.frozen());
+        return List.of(withAllTags(fitting, GRANULES, 2), fitting, withAllTags(fitting, 1, 2), realPages);
+    }
+
+    /** The preset with every operation, and with room for another process and folio. */
+    public static Preset widened(Preset preset) {
+        Bounds b = withAllTags(preset, 1, 2).bounds();
+        int folio = 1 << b.order();
+        Bounds wider = b.withOffsets(2 * b.offsets())
+                .withPages(b.pages() + folio)
+                .withSizes(Math.min(Bounds.MAX_MMS, b.mms() + 1), b.vas() + folio, b.slots() + b.devices() * folio);
+        return new Preset(preset.name(), preset.theme(), wider, Preset.MORE, Set.of());
     }
 
     /** The variant to exhaust. It has no more states than the preset: programs store 0 or 15 to the last granule, in place of 0 or 1 to the only one. */
@@ -109,10 +125,10 @@ public final class DesignPresets {
             }
         }
         return new Preset(
-                preset.name(), preset.theme(), withAllTags(fitting, GRANULES).bounds(), preset.paths(), frozen);
+                preset.name(), preset.theme(), withAllTags(fitting, GRANULES, 1).bounds(), preset.paths(), frozen);
     }
 
-    private static Preset withAllTags(Preset preset, int minGranules) {
+    private static Preset withAllTags(Preset preset, int minGranules, int minData) {
         Bounds b = preset.bounds();
         return preset.withBounds(new Bounds(
                 b.mms(),
@@ -121,7 +137,7 @@ public final class DesignPresets {
                 b.slots(),
                 Math.max(b.granules(), minGranules),
                 TAG_VALUES,
-                b.data(),
+                Math.max(b.data(), minData),
                 b.profile(),
                 b.offsets(),
                 b.order(),

@@ -194,6 +194,11 @@ public final class UserDesign implements Design {
     }
 
     @Override
+    public boolean hasOnlyHooks() {
+        return true;
+    }
+
+    @Override
     public boolean isStore() {
         return !(sample instanceof PageTableHooks || sample instanceof TagStorageHooks);
     }

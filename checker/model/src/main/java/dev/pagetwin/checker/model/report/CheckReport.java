@@ -3,6 +3,8 @@ package dev.pagetwin.checker.model.report;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.model.bulk.BulkCheck;
+import dev.pagetwin.checker.model.bulk.BulkFailure;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.search.Coverage;
 import dev.pagetwin.checker.model.search.PresetRow;
@@ -22,11 +24,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The results and coverage of a random check. {@code limit} describes the budget,
+ * {@code realSizes} the waves, and {@code bulk} is the test of the optimised code, if the reference was checked.
  * {@code divergence} is the failure that ended the search, and {@code untested} lists gaps in patch coverage.
  */
 public record CheckReport(
@@ -34,6 +38,8 @@ public record CheckReport(
         long seed,
         String limit,
         Replayed replayed,
+        String realSizes,
+        @Nullable BulkCheck bulk,
         List<String> notes,
         List<PresetRow> presets,
         Coverage coverage,
@@ -45,7 +51,7 @@ public record CheckReport(
     /** The maximum number of names in a message. */
     private static final int NAMED = 8;
 
-    /** The operations of each preset. A search that runs late asks for them after every turn. */
+    /** The operations of each preset. A search asks for them before each extension. */
     private static final Map<String, List<String>> ENABLED = new ConcurrentHashMap<>();
 
     /** A shrunk failure and its file name. */
@@ -53,12 +59,21 @@ public record CheckReport(
 
     /** The verdict before any baseline is applied. */
     public Verdict verdict() {
-        if (divergence != null || !replayed.findings().isEmpty()) {
+        if (divergence != null || bulkFailure() != null || !replayed.findings().isEmpty()) {
             return Verdict.FAIL;
         }
         boolean complete =
                 !interrupted && neverReached().isEmpty() && replayed.uncaught().isEmpty();
         return complete && untested.isEmpty() ? Verdict.PASS : Verdict.INCONCLUSIVE;
+    }
+
+    private @Nullable BulkFailure bulkFailure() {
+        return bulk == null ? null : bulk.failure();
+    }
+
+    /** The number of presets in which a step ran. */
+    long presetsRun() {
+        return presets.stream().filter(row -> row.runs() > 0 && !row.isWave()).count();
     }
 
     /** The last line: the verdict and why. */
@@ -76,9 +91,14 @@ public record CheckReport(
     }
 
     private String passMessage() {
-        String bugs = replayed.onTarget() ? replayed.counts() : Phrases.count(replayed.caught(), "bug") + " caught";
-        return Phrases.count(coverage.steps(), "random step") + " in " + Phrases.count(presets.size(), "preset")
-                + " without a divergence, " + bugs;
+        long waves = presets.stream()
+                .filter(PresetRow::isWave)
+                .mapToLong(PresetRow::runs)
+                .sum();
+        String bugs =
+                replayed.onTarget() ? replayed.counts() : Phrases.count(replayed.caught(), "seeded bug") + " replayed";
+        return Phrases.count(coverage.steps(), "random step") + " in " + Phrases.count(presetsRun(), "preset")
+                + (waves == 0 ? "" : " and " + Phrases.count(waves, "wave")) + " without a divergence, " + bugs;
     }
 
     private String diverges() {
@@ -90,13 +110,16 @@ public record CheckReport(
                     + Phrases.count(cex.steps().size(), "step") + "; see " + divergence.file());
         }
         if (!replayed.findings().isEmpty()) {
-            int lost = replayed.files() - replayed.held();
+            int lost = replayed.findings().size();
             reasons.add(
                     0,
                     replayed.onTarget()
                             ? design + " fails " + Phrases.count(lost, "replayed counterexample")
                             : Phrases.count(lost, "counterexample")
                                     + (lost == 1 ? " does not reproduce" : " do not reproduce"));
+        }
+        if (bulkFailure() != null) {
+            reasons.add("the bulk calls of the reference differ from the specification");
         }
         if (interrupted) {
             reasons.add("interrupted");
@@ -124,10 +147,12 @@ public record CheckReport(
      * Enabled operations that never ran and, if all presets were checked, properties whose precondition never held.
      */
     public List<String> neverReached() {
-        return Stream.concat(
-                        neverReached(presets, coverage, replayed.onTarget()).stream(),
-                        coverage.conditionsNeverMet().stream().map(name -> "@Sometimes " + name))
-                .toList();
+        List<String> never = new ArrayList<>(neverReached(presets, coverage, replayed.onTarget()));
+        coverage.conditionsNeverMet().forEach(name -> never.add("@Sometimes " + name));
+        if (bulk != null && bulk.failure() == null) {
+            never.addAll(bulk.coverage().gaps());
+        }
+        return never;
     }
 
     /**
@@ -136,7 +161,10 @@ public record CheckReport(
      * @param ofDesign whether to leave out what a design's choices can make unreachable
      */
     public static List<String> neverReached(List<PresetRow> presets, Coverage coverage, boolean ofDesign) {
-        boolean allPresets = presets.size() == Presets.DEFAULT.size();
+        boolean allPresets = presets.stream()
+                .map(PresetRow::preset)
+                .collect(Collectors.toSet())
+                .containsAll(Presets.DEFAULT.stream().map(Preset::name).toList());
         Set<String> leftIn = allPresets ? Set.of() : leftIn(presets);
         Stream<String> operations = Ops.KINDS.stream().map(OpKind::name).filter(name -> {
             Coverage.Counts counts = coverage.operations().getOrDefault(name, new Coverage.Counts());
@@ -179,8 +207,13 @@ public record CheckReport(
     /** The operations that the presets enable. */
     private static Set<String> leftIn(List<PresetRow> presets) {
         Set<String> kinds = new HashSet<>();
-        presets.forEach(row -> kinds.addAll(ENABLED.computeIfAbsent(row.preset(), CheckReport::enabledIn)));
+        presets.forEach(row -> kinds.addAll(operationsOf(row.preset())));
         return kinds;
+    }
+
+    /** The names of the operations that a preset enables; none if its name is unknown. */
+    public static List<String> operationsOf(String preset) {
+        return ENABLED.computeIfAbsent(preset, CheckReport::enabledIn);
     }
 
     private static List<String> enabledIn(String name) {
@@ -214,6 +247,12 @@ public record CheckReport(
                                 ? TestResult.of(row.preset(), Verdict.PASS, Phrases.count(row.steps(), "random step"))
                                 : TestResult.of(row.preset(), Verdict.SKIP, "the run ended before this preset"));
             }
+        }
+        BulkFailure failure = bulkFailure();
+        if (failure != null) {
+            tests.add(TestResult.of(
+                            "bulk calls", Verdict.FAIL, failure.divergence().summary())
+                    .withDetail(String.join("\n", failure.lines()).indent(4)));
         }
         if (divergence == null) {
             String gaps = incomplete();

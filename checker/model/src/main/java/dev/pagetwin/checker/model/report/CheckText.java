@@ -4,6 +4,7 @@ import dev.pagetwin.checker.common.report.Colours;
 import dev.pagetwin.checker.common.report.Table;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
+import dev.pagetwin.checker.model.bulk.BulkCheck;
 import dev.pagetwin.checker.model.search.Coverage;
 import dev.pagetwin.checker.model.search.RaceCoverage;
 import dev.pagetwin.spec.monitor.BlockChange;
@@ -56,18 +57,23 @@ public final class CheckText {
     }
 
     private void compared() {
-        long presets = report.presets().stream().filter(row -> row.runs() > 0).count();
+
         addSection(
                 "compared",
                 "the design " + report.design() + " with the specification, step by step: "
                         + Phrases.count(report.coverage().steps(), "random step") + " in "
-                        + Phrases.count(presets, "small model") + " (presets), seed " + report.seed()
+                        + Phrases.count(report.presetsRun(), "small model") + " (presets), seed " + report.seed()
                         + String.format(Locale.ROOT, ", %.0f s", report.nanos() / 1e9));
         if (report.divergence() == null) {
             addSection(
                     "checked",
-                    "after every step, on both sides: data and tags read, pages, PTEs, swap slots, and "
+                    "on both sides: data and tags read, pages, PTEs, swap slots, and "
                             + CheckReport.properties().count() + " properties");
+            addSection("real sizes", report.realSizes());
+            BulkCheck bulk = report.bulk();
+            if (bulk != null) {
+                addSection("bulk calls", bulk.coverage().summary());
+            }
         }
         report.notes().forEach(note -> addSection("note", note));
     }
@@ -78,7 +84,7 @@ public final class CheckText {
                     "never ran",
                     String.join(", ", report.neverPossible()) + "; the design or its presets may rule these out");
         }
-        addSection("not covered", "larger models, and kernel code other than the target");
+        addSection("not covered", "kernel code other than the target");
         if (report.replayed().onTarget()) {
             return;
         }
@@ -145,8 +151,8 @@ public final class CheckText {
             return;
         }
         addSection(
-                "bugs caught",
-                replayed.caught() + " of " + replayed.bugs().size() + ", by " + replayed.held() + " of "
+                "replayed",
+                replayed.caught() + " of " + replayed.bugs().size() + " seeded bugs, from " + replayed.held() + " of "
                         + Phrases.count(replayed.files(), "counterexample"));
         replayed.skips()
                 .forEach((reason, count) ->

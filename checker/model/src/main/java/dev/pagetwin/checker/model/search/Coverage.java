@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.search;
 
+import dev.pagetwin.checker.model.twin.ModelSize;
 import dev.pagetwin.checker.model.twin.Observer;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Result;
@@ -77,7 +78,7 @@ public final class Coverage implements Observer, Serializable {
     public void stepped(Machine before, Op op, Result result) {
         steps++;
         Counts counts = counts(Ops.kindOf(op).name());
-        if (!(result instanceof Result.Rejected)) {
+        if (!(result instanceof Result.Rejected) && !ModelSize.isLarge(before.bounds())) {
             races.count(before, Ops.kindOf(op));
         }
         if (result instanceof Result.Rejected r) {

@@ -4,6 +4,7 @@ import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexample.End;
 import dev.pagetwin.checker.model.cex.Counterexample.Step;
 import dev.pagetwin.checker.model.cex.ReplayCost;
+import dev.pagetwin.checker.model.generate.Generator;
 import dev.pagetwin.checker.model.shrink.FailureIdentity;
 import dev.pagetwin.checker.model.shrink.Minimiser;
 import dev.pagetwin.checker.model.twin.Design;

@@ -9,14 +9,18 @@ import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexample.End;
 import dev.pagetwin.checker.model.cex.Minimal;
 import dev.pagetwin.checker.model.cex.ReplayCost;
+import dev.pagetwin.checker.model.design.ReferenceBug;
 import dev.pagetwin.checker.model.shrink.FailureIdentity;
 import dev.pagetwin.checker.model.shrink.MinimisedRun;
 import dev.pagetwin.checker.model.shrink.Minimiser;
 import dev.pagetwin.checker.model.shrink.NoFailureToShrink;
 import dev.pagetwin.checker.model.shrink.ShrinkBudget;
+import dev.pagetwin.checker.model.shrink.SizeShrinker;
+import dev.pagetwin.checker.model.shrink.SizedRun;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.twin.ModelSize;
 import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.spec.Bounds;
@@ -86,6 +90,7 @@ public final class Hunt {
      */
     public static Counterexample shortest(
             Design design, Compare compare, @Nullable SeededBug bug, Preset preset, List<Op> ops) {
+        ReferenceBug.ruleOut(preset.bounds(), design, ops);
         String id = id(design, preset, "-explored");
         boolean shows = bug != null && bug.compare() != Compare.RESULTS;
         Counterexample raw =
@@ -136,47 +141,70 @@ public final class Hunt {
     }
 
     /**
-     * Shrinks a run in which a design diverges from the specification, then extends it until
-     * user space sees an effect.
+     * Shrinks a run in which a design diverges from the specification, then extends it until user space sees an effect.
      *
-     * @param steps the steps that the search took; the extension gets a similar budget
+     * @throws ReferenceBug if the reference implementation fails the same steps
      */
-    public Counterexample design(Design design, Compare compare, Preset preset, RandomSearch.Found found, long steps) {
-        FailureIdentity keep = FailureIdentity.of(found.divergence());
-        MinimisedRun minimised = minimised(preset.bounds(), design, compare, found.ops(), keep, stop);
-        Counterexample raw = counterexample(
-                id(design, preset, "-seed" + seed),
-                name(design.name(), LONGEST),
-                preset,
-                compare,
-                minimised,
-                "seed " + seed);
-        return described(raw, design, preset, Math.max(MIN, steps));
+    public Counterexample design(Design design, Compare compare, RandomSearch.Found found) {
+        return shrunkAndDescribed(design, compare, found, op -> true, "-seed" + seed)
+                .withSource("seed " + seed);
     }
 
     /**
      * Like {@link #design}, for a chain that jqwik found with this search's seed.
      *
      * @param allowed the operations that the run may use up to its divergence
+     * @throws ReferenceBug if the reference implementation fails the same steps
      */
     public Counterexample chain(Design design, Compare compare, RandomSearch.Found found, Predicate<Op> allowed) {
-        Preset preset = found.preset();
+        return shrunkAndDescribed(design, compare, found, allowed, "").withSource("jqwik, seed " + seed);
+    }
+
+    private Counterexample shrunkAndDescribed(
+            Design design, Compare compare, RandomSearch.Found found, Predicate<Op> allowed, String idSuffix) {
+        RandomSearch.Found smaller = withSmallerSizes(design, compare, found, allowed, stop);
+        Preset preset = smaller.preset();
         Bounds bounds = preset.bounds();
-        MinimisedRun minimised = Minimiser.minimise(
-                bounds,
-                found.ops(),
-                FailureIdentity.of(found.divergence()),
-                ops -> Twin.run(
-                        bounds, design, compare, ops.stream().filter(allowed).toList()),
-                ReplayCost.shrinking(bounds, found.ops().size()).or(stop));
+        MinimisedRun minimised =
+                shrinker(design, compare, smaller, allowed, stop).minimise();
+        ReferenceBug.ruleOut(bounds, design, minimised.ops());
         Counterexample raw = counterexample(
-                id(design, preset, ""),
-                name(design.name(), LONGEST),
-                preset,
+                        id(design, preset, idSuffix),
+                        name(design.name(), LONGEST),
+                        preset,
+                        compare,
+                        minimised,
+                        "random search")
+                .withMinimal(claim(minimised, found.ops().size()));
+        // Random steps would not come near the failure in a large machine, and each try replays the whole run.
+        boolean searchesHarm = !ModelSize.isLarge(bounds) && raw.steps().size() <= SizeShrinker.LONG_RUN;
+        return described(raw, design, preset, searchesHarm ? MIN : 0);
+    }
+
+    /** The failure in bounds that are no larger than it needs, and without the pages that take no part. */
+    public static RandomSearch.Found withSmallerSizes(
+            Design design, Compare compare, RandomSearch.Found found, Predicate<Op> allowed, Stop stop) {
+        Bounds bounds = found.preset().bounds();
+        if (!SizeShrinker.appliesTo(bounds, found.ops().size())) {
+            return found;
+        }
+        SizedRun smaller = shrinker(design, compare, found, allowed, stop).shrink();
+        Run replay = Twin.run(smaller.bounds(), design, compare, smaller.ops());
+        Divergence divergence = replay.divergence();
+        return divergence == null
+                ? found
+                : new RandomSearch.Found(found.preset().withBounds(smaller.bounds()), replay.ops(), divergence);
+    }
+
+    private static SizeShrinker shrinker(
+            Design design, Compare compare, RandomSearch.Found found, Predicate<Op> allowed, Stop stop) {
+        return new SizeShrinker(
+                new SizedRun(found.preset().bounds(), found.ops()),
+                design,
                 compare,
-                minimised,
-                "jqwik, seed " + seed);
-        return described(raw, design, preset, MIN);
+                FailureIdentity.of(found.divergence()),
+                allowed,
+                stop);
     }
 
     /** Joins the names. If they are too long, the design's is cut first. */

@@ -31,10 +31,8 @@ public final class RaceCoverage implements Serializable {
 
     void count(Machine before, OpKind kind) {
         int column = COLUMNS.getOrDefault(kind, 0);
-        for (int i = 0; i < taken.length; i++) {
-            if (InFlight.ALL.get(i).test().test(before)) {
-                taken[i][column]++;
-            }
+        for (long active = InFlight.activeIn(before); active != 0; active &= active - 1) {
+            taken[Long.numberOfTrailingZeros(active)][column]++;
         }
     }
 

@@ -1,45 +1,55 @@
 package dev.pagetwin.checker.model.search;
 
+import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Progress;
+import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
-import dev.pagetwin.checker.model.twin.FailureClass;
-import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.preset.Preset;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Random differential testing of an implementation against the specification in one preset. Executes runs from
- * consecutive seeds until one diverges or the limit is reached.
+ * Executes the runs of a {@link RunSchedule} until one fails or the budget is spent. Results count in the order of the
+ * runs, and no run starts that the budget might not cover. So the workers and their speed change nothing.
  */
 public final class RandomSearch {
+    private static final int RUNS_PER_BATCH = 24;
 
-    private final List<Preset> variants;
-    private final List<Generator> generators;
-    private final Design design;
-    private final Compare compare;
-    private Coverage coverage = new Coverage();
+    private final RunSchedule schedule;
+    private final BatchWorkers workers;
+    private final Coverage coverage = new Coverage();
+    private final Map<String, PresetRow> rows = new LinkedHashMap<>();
     private long runs;
+    private int failedReplays;
 
     /** A diverging run, before shrinking. */
     public record Found(Preset preset, List<Op> ops, Divergence divergence) {}
 
-    /** Creates a search that starts at run 0. */
+    /**
+     * Creates a search of one preset, on the caller's thread.
+     *
+     * @throws BadInput if the preset does not apply to the design
+     */
     public RandomSearch(Preset preset, Design design, Compare compare) {
-        this(List.of(preset), design, compare);
+        this(RunSchedule.ofExactly(design, compare, preset), BatchWorkers.threads(1));
     }
 
-    /** Creates a search whose runs use the variants of one preset in turn. They differ only in tag values and granules. */
-    public RandomSearch(List<Preset> variants, Design design, Compare compare) {
-        this.variants = variants;
-        this.generators = variants.stream().map(Generator::new).toList();
-        this.design = design;
-        this.compare = compare;
+    /** Creates a search that starts at run 0. */
+    public RandomSearch(RunSchedule schedule, BatchWorkers workers) {
+        this.schedule = schedule;
+        this.workers = workers;
+        for (Preset preset : schedule.presets()) {
+            rows.put(preset.name(), new PresetRow(preset.name(), 0, 0, 0));
+        }
     }
 
     /** Returns the first diverging run, or null at the limit. Call again to continue. */
@@ -48,89 +58,71 @@ public final class RandomSearch {
     }
 
     /**
-     * Returns the first diverging run that matches {@code wanted}, or null at the limit. Executes at least one run
-     * unless cancelled. Call again to continue.
+     * Returns the first diverging run that is wanted, or null at the limit. Call again to continue. The replays of the
+     * scenarios are outside the limit and the coverage.
+     *
+     * @param wanted may be called by any thread
+     * @throws BadInput if the design throws while it boots
+     * @throws Unsupported if a failure does not repeat
      */
     public @Nullable Found run(long seed, Limit limit, Progress progress, Predicate<Found> wanted) {
+        while (runs < schedule.replays() && !limit.stop().requested()) {
+            progress.at("replaying scenarios", 0, limit.steps());
+            int count = (int) Math.min(RUNS_PER_BATCH, schedule.replays() - runs);
+            RunBatch.Executed replays = new RunBatch(seed, runs, count, Long.MAX_VALUE).execute(schedule, found -> {
+                failedReplays++;
+                return wanted.test(found);
+            });
+            runs += replays.tested().runs();
+            if (replays.found() != null) {
+                return replays.found();
+            }
+        }
         long stepsBefore = coverage.steps();
+        // The replays may have used up a short time limit.
         boolean first = limit.steps() > 0 && !limit.stop().requested();
         while (first || !limit.reached(coverage.steps() - stepsBefore)) {
             first = false;
-            Found found = oneRun(seed(seed, runs++), limit.steps() - (coverage.steps() - stepsBefore));
-            progress.at(variants.get(0).name(), coverage.steps() - stepsBefore, limit.steps());
-            if (found != null && wanted.test(found)) {
-                return found;
+            List<RunBatch> batches = nextBatches(seed, limit.steps() - (coverage.steps() - stepsBefore));
+            for (Supplier<RunBatch.Executed> result : workers.execute(batches, wanted, schedule)) {
+                RunBatch.Executed executed = result.get();
+                count(executed.tested());
+                progress.at(Phrases.count(coverage.steps(), "step"), coverage.steps() - stepsBefore, limit.steps());
+                if (executed.found() != null) {
+                    return executed.found();
+                }
             }
         }
         return null;
     }
 
-    /**
-     * Returns the first diverging run, but prefers one within {@code near} further steps that violates a property,
-     * which explains more than a state mismatch. A crash is returned immediately, as it has a location.
-     */
-    public @Nullable Found findClearest(long seed, Limit limit, long near) {
-        Found found = run(seed, limit, Progress.NONE);
-        if (found == null || violatesProperty(found) || found.divergence().failure() == FailureClass.CRASH) {
-            return found;
-        }
-        Limit soon = Limit.ofSteps(near).or(limit.stop());
-        Found telling = run(seed, soon, Progress.NONE, RandomSearch::violatesProperty);
-        return telling == null ? found : telling;
-    }
-
-    /** Whether the divergence also violates a property. */
-    public static boolean violatesProperty(Found found) {
-        return !found.divergence().broken().isEmpty();
-    }
-
-    /** Returns the coverage and resets it. */
-    public Coverage drained() {
-        Coverage seen = coverage;
-        coverage = new Coverage();
-        return seen;
-    }
-
-    /** Sets the number of the next run. */
-    public void skipTo(long run) {
-        runs = run;
-    }
-
-    /** Executes one run of at most {@code max} steps; returns it if it diverges, otherwise null. */
-    public @Nullable Found next(long seed, long max) {
-        return oneRun(seed(seed, runs++), max);
-    }
-
-    private static long seed(long seed, long run) {
-        return seed * 1_000_003L + run;
-    }
-
-    /** The number of steps in the given run, unless it diverges earlier. */
-    public static int length(Generator generator, long seed, long run) {
-        return generator.randomRun(seed(seed, run)).length();
-    }
-
-    private @Nullable Found oneRun(long seed, long max) {
-        int variant = Math.floorMod(seed, variants.size());
-        Preset preset = variants.get(variant);
-        Twin twin = new Twin(preset.bounds(), design, compare, coverage);
-        Generator.RandomRun randomRun = generators.get(variant).randomRun(seed);
-        List<Op> ops = new ArrayList<>();
-
-        try {
-            while (ops.size() < Math.min(randomRun.length(), max)) {
-                Op op = randomRun.next(twin.machine());
-
-                ops.add(op);
-                Divergence divergence = twin.step(op);
-                if (divergence != null) {
-                    return new Found(preset, List.copyOf(ops), divergence);
-                }
+    /** The next batch, and as many more as are sure to fit into the steps that are left. */
+    private List<RunBatch> nextBatches(long seed, long stepsLeft) {
+        List<RunBatch> batches = new ArrayList<>();
+        long mostSteps = 0;
+        while (batches.size() < workers.batchesAtOnce()) {
+            RunBatch batch =
+                    new RunBatch(seed, runs + (long) RUNS_PER_BATCH * batches.size(), RUNS_PER_BATCH, stepsLeft);
+            for (int i = 0; i < batch.runs(); i++) {
+                mostSteps += batch.run(schedule, i).maxSteps();
             }
-            return null;
-        } finally {
-            twin.report();
+            if (mostSteps > stepsLeft && !batches.isEmpty()) {
+                break;
+            }
+            batches.add(batch);
         }
+        return batches;
+    }
+
+    private void count(RunBatch.Tested tested) {
+        runs += tested.runs();
+        coverage.add(tested.coverage());
+        tested.rows().forEach(row -> rows.merge(row.preset(), row, PresetRow::plus));
+    }
+
+    /** Adds what another search has tested to the coverage and the rows. */
+    public void add(RandomSearch other) {
+        count(new RunBatch.Tested(0, other.coverage, other.rows()));
     }
 
     /** The coverage so far. */
@@ -138,8 +130,18 @@ public final class RandomSearch {
         return coverage;
     }
 
-    /** The number of runs started. */
+    /** The totals of each preset and each size of wave. */
+    public List<PresetRow> rows() {
+        return List.copyOf(rows.values());
+    }
+
+    /** The number of runs so far, replays included. */
     public long runs() {
         return runs;
+    }
+
+    /** The number of scenarios that have failed, whether or not their failures were wanted. */
+    public int failedReplays() {
+        return failedReplays;
     }
 }

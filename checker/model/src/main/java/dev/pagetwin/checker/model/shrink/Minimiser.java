@@ -37,7 +37,7 @@ public final class Minimiser {
                 new InsertedSteps(bounds, simplicity)::run,
                 new CombinedEdits(values)::run);
         boolean again = true;
-        while (again) {
+        while (again && !best.exhausted()) {
             again = runEach(cheap, best) || first(expensive, best);
         }
         return new MinimisedRun(best.ops(), best.run(), best.trials(), ops.size(), best.exhausted());
@@ -47,13 +47,13 @@ public final class Minimiser {
     private static boolean runEach(List<Pass> passes, ShortestRun best) {
         boolean taken = false;
         for (Pass pass : passes) {
-            taken |= pass.run(best);
+            taken |= !best.exhausted() && pass.run(best);
         }
         return taken;
     }
 
     /** Runs passes until one makes progress. */
     private static boolean first(List<Pass> passes, ShortestRun best) {
-        return passes.stream().anyMatch(pass -> pass.run(best));
+        return passes.stream().anyMatch(pass -> !best.exhausted() && pass.run(best));
     }
 }

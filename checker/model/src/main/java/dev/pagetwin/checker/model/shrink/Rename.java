@@ -54,7 +54,7 @@ final class Rename {
     }
 
     /** The id of the same type with this number. */
-    private static Id withIndex(Id id, int index) {
+    static Id withIndex(Id id, int index) {
         if (id instanceof MmId) {
             return MmId.of(index);
         }
@@ -74,6 +74,9 @@ final class Rename {
     static boolean pairs(ShortestRun best) {
         boolean taken = false;
         for (Id from : Edit.ids(best.ops())) {
+            if (best.exhausted()) {
+                break;
+            }
             for (Id to : lower(from, Edit.ids(best.ops()))) {
                 if (!best.exhausted()) {
                     taken |= best.offer(Edit.merged(best.ops(), from, to));

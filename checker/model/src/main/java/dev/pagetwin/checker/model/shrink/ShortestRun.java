@@ -134,7 +134,7 @@ final class ShortestRun {
         }
     }
 
-    private static List<Op> withoutRejected(Run run) {
+    static List<Op> withoutRejected(Run run) {
         List<Op> rest = new ArrayList<>();
         int last = run.ops().size() - 1;
         for (int i = 0; i <= last; i++) {

@@ -51,6 +51,9 @@ final class Simplicity {
     int rank(OpKind.Arg arg, Op op) {
         Object value = arg.of(op);
         List<@Nullable Object> simplest = values(arg);
+        if (value instanceof Id id && id.index() < simplest.size()) {
+            return id.index();
+        }
         for (int rank = 0; rank < simplest.size(); rank++) {
             if (Objects.equals(simplest.get(rank), value)) {
                 return rank;

@@ -13,6 +13,7 @@ import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.id.SlotState;
 import dev.pagetwin.spec.id.TagState;
 import dev.pagetwin.spec.monitor.HardwareEvent;
+import dev.pagetwin.spec.refinement.Refinement;
 import dev.pagetwin.spec.state.AccessFlag;
 import dev.pagetwin.spec.state.Call;
 import dev.pagetwin.spec.state.Destination;
@@ -37,6 +38,7 @@ import dev.pagetwin.spec.state.Vma;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -44,6 +46,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Function;
+import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
 
@@ -77,14 +80,13 @@ final class Abstraction {
     private final KernelView view;
     private final byte[] tags;
     private final byte[] packed;
-    private final HiddenState hiddenState;
+    private @MonotonicNonNull HiddenState lastHiddenState;
 
     Abstraction(KernelView view, Bounds bounds) {
         this.bounds = bounds;
         this.view = view;
         this.tags = new byte[bounds.granules()];
         this.packed = new byte[view.geometry().tagBytes()];
-        this.hiddenState = new HiddenState(bounds.pages(), bounds.slots(), bounds.granules());
     }
 
     /** Decodes the implementation's return code. */
@@ -173,6 +175,10 @@ final class Abstraction {
 
     /** The implementation state that is not compared. */
     HiddenState hiddenState() {
+        if (lastHiddenState == null) {
+            lastHiddenState = new HiddenState(bounds.pages(), bounds.slots(), bounds.granules());
+        }
+        HiddenState hiddenState = lastHiddenState;
         for (int pfn = 0; pfn < bounds.pages(); pfn++) {
             for (int granule = 0; granule < tags.length; granule++) {
                 hiddenState.setTag(pfn, granule, view.tagMemory(pfn, granule));
@@ -205,7 +211,7 @@ final class Abstraction {
                         spec.file().ghost()),
                 IdMap.of(spec.bounds().pfns(), id -> isHead(id.index()) ? folio(id.index()) : null),
                 IdMap.of(spec.bounds().pfns(), pages::apply),
-                IdMap.of(spec.bounds().slotIds(), id -> slot(id, spec)),
+                slots(spec),
                 IdMap.of(spec.bounds().deviceIds(), id -> view.deviceState(id.index())));
     }
 
@@ -246,6 +252,17 @@ final class Abstraction {
             }
         }
         return agreesOnFile(spec) && agreesOnSlots(spec) && agreesOnCounts(counted);
+    }
+
+    /** The specification's state with the tags that each allocated page really has. */
+    Machine withActualTags(Machine spec) {
+        Machine out = spec;
+        for (Pfn id : spec.bounds().pfns()) {
+            if (!spec.free(id) && !agreesOnFrame(id, spec)) {
+                out = out.withPage(id, Refinement.withTagsOf(content(id.index()), spec.page(id)));
+            }
+        }
+        return out;
     }
 
     /** Compares PTE by PTE, to avoid building an {@link Mm}. */
@@ -299,13 +316,8 @@ final class Abstraction {
     }
 
     private boolean agreesOnSlots(Machine spec) {
-        for (SlotId id : spec.bounds().slotIds()) {
-            Slot twin = spec.slot(id);
-            if (twin.state() != view.slotState(id.index())
-                    || !(twin.state() == SlotState.IN_USE ? expected(id, spec) : spec.blank())
-                            .equals(twin.expected())) {
-                return false;
-            }
+        if (slots(spec) != spec.slots()) {
+            return false;
         }
         for (SwapDeviceId id : spec.bounds().deviceIds()) {
             if (spec.devices().at(id) != view.deviceState(id.index())) {
@@ -328,7 +340,7 @@ final class Abstraction {
             }
         }
         for (Pfn page : counted.managed()) {
-            boolean begins = counted.storage().contains(page);
+            boolean begins = counted.beginsBlock(page);
             int frame = page.index();
             if (begins != (view.blockAround(frame) == frame)
                     || (begins && counted.storageUsers(page.index()) != view.blockUsers(frame))) {
@@ -536,41 +548,48 @@ final class Abstraction {
         return new Page(data, Tags.of(tags), TagState.TAGGED, exclusive, reserved);
     }
 
-    private Slot slot(SlotId id, Machine spec) {
-        SlotState state = view.slotState(id.index());
-        return new Slot(state, state == SlotState.IN_USE ? expected(id, spec) : spec.blank());
+    /** The implementation's swap slots. They are the specification's own object if they are equal. */
+    private IdMap<SlotId, Slot> slots(Machine spec) {
+        Map<SlotId, Slot> differing = new HashMap<>();
+        for (int mm = 0; mm < bounds.mms(); mm++) {
+            for (int va = 0; view.alive(mm) && va < bounds.vas(); va++) {
+                if (PteCodec.isSwap(view.rawPte(mm, va)) && view.pteSwap(mm, va) && isInUse(view.pteSlot(mm, va))) {
+                    int slot = view.pteSlot(mm, va);
+                    compareSavedContent(view.expectedTags(mm, va, slot, tags), SlotId.of(slot), spec, differing);
+                }
+            }
+        }
+        for (int offset = 0; offset < bounds.offsets(); offset++) {
+            int slot = view.fileSlot(offset);
+            if (isInUse(slot)) {
+                compareSavedContent(view.expectedFileTags(offset, slot, tags), SlotId.of(slot), spec, differing);
+            }
+        }
+        Page blank = spec.blank();
+        for (SlotId id : bounds.slotIds()) {
+            SlotState state = view.slotState(id.index());
+            Slot twin = spec.slot(id);
+            Page content = state == SlotState.IN_USE ? twin.expected() : blank;
+            if (state != twin.state() || !Objects.equals(content, twin.expected())) {
+                differing.putIfAbsent(id, new Slot(state, content));
+            }
+        }
+        return differing.isEmpty()
+                ? spec.slots()
+                : IdMap.of(bounds.slotIds(), id -> differing.getOrDefault(id, spec.slot(id)));
     }
 
-    /** The content that swap-in would return. Checks every user of the slot and returns the first mismatch, if any. */
-    private Page expected(SlotId id, Machine spec) {
+    private boolean isInUse(int slot) {
+        return slot >= 0 && slot < bounds.slots() && view.slotState(slot) == SlotState.IN_USE;
+    }
+
+    /** Each user of a slot may get other tags from a swap-in. The first mismatch stands for the slot. */
+    private void compareSavedContent(boolean hasTags, SlotId id, Machine spec, Map<SlotId, Slot> differing) {
         Page expected = spec.slot(id).expected();
-        for (MmId mm : spec.bounds().mmIds()) {
-            for (Va va : spec.bounds().vaIds()) {
-                if (names(mm, va, id)) {
-                    boolean hasTags = view.expectedTags(mm.index(), va.index(), id.index(), tags);
-                    Page answer = expected(hasTags, id, expected);
-                    if (!answer.equals(expected)) {
-                        return answer;
-                    }
-                }
-            }
+        Page answer = expected(hasTags, id, expected);
+        if (!Objects.equals(answer, expected)) {
+            differing.putIfAbsent(id, new Slot(SlotState.IN_USE, answer));
         }
-        for (Offset offset : spec.bounds().offsetIds()) {
-            if (view.fileSlot(offset.index()) == id.index()) {
-                boolean hasTags = view.expectedFileTags(offset.index(), id.index(), tags);
-                Page answer = expected(hasTags, id, expected);
-                if (!answer.equals(expected)) {
-                    return answer;
-                }
-            }
-        }
-        return expected;
-    }
-
-    private boolean names(MmId mm, Va va, SlotId slot) {
-        return view.alive(mm.index())
-                && view.pteSwap(mm.index(), va.index())
-                && view.pteSlot(mm.index(), va.index()) == slot.index();
     }
 
     /** The content that swap-in would return; {@code hasTags} says whether saved tags were read into {@link #tags}. */

@@ -56,6 +56,16 @@ public interface Design {
         return false;
     }
 
+    /** Whether the design is only hooks under the reference's core mm code, which alone decides what is rejected. */
+    default boolean hasOnlyHooks() {
+        return false;
+    }
+
+    /** About how many of the reference's steps cost as much as one of this design. Shrinking tries fewer runs of a slow one. */
+    default int stepCost() {
+        return 1;
+    }
+
     /** Boots a model kernel with this size and swap configuration. */
     Kernel boot(Bounds bounds);
 }

@@ -8,7 +8,7 @@ import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Va;
 import java.util.ArrayList;
-import java.util.LinkedHashSet;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
@@ -52,11 +52,15 @@ final class EventLog implements HardwareListener {
     /** The events in order, then the current state of each contpte block that they wrote. */
     List<HardwareEvent> decode() {
         List<HardwareEvent> events = new ArrayList<>();
-        Set<HardwareEvent> blocks = new LinkedHashSet<>();
+        List<HardwareEvent> blocks = new ArrayList<>();
+        Set<Integer> blocksSeen = new HashSet<>();
         for (int at = 0; at < log.size(); at += EVENT_WORDS) {
             HardwareEvent event = decode(at);
             events.add(event);
-            if (abstraction.folds() && event instanceof HardwareEvent.PteWritten written) {
+            if (abstraction.folds()
+                    && event instanceof HardwareEvent.PteWritten written
+                    && blocksSeen.add(
+                            written.mm().index() * bounds.vas() + (written.va().index() & -bounds.contPtes()))) {
                 HardwareEvent block = abstraction.block(written);
                 if (block != null) {
                     blocks.add(block);

@@ -11,7 +11,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public final class HangDetector {
     private static final long MIN_BUDGET = 1_000_000;
-    private static final long MAX_BUDGET = 2_000_000_000;
+    private static final long MAX_BUDGET = 200_000_000;
 
     /** A step and its checks may visit each granule of each page, and search all pages for each page. */
     private static final int PER_GRANULE = 32;
@@ -20,6 +20,11 @@ public final class HangDetector {
     private static final int ELEMENTS_PER_COUNT = 64;
 
     private static final ThreadLocal<@Nullable HangDetector> OF_THREAD = new ThreadLocal<>();
+
+    /** Most searches have one thread, which finds its detector here in a fraction of the time. */
+    private static final Thread FIRST_THREAD = Thread.currentThread();
+
+    private static final HangDetector OF_FIRST_THREAD = new HangDetector();
 
     private long left = MIN_BUDGET;
     private long budget = MIN_BUDGET;
@@ -37,6 +42,9 @@ public final class HangDetector {
     }
 
     private static HangDetector ofThread() {
+        if (Thread.currentThread() == FIRST_THREAD) {
+            return OF_FIRST_THREAD;
+        }
         HangDetector own = OF_THREAD.get();
         if (own == null) {
             own = new HangDetector();

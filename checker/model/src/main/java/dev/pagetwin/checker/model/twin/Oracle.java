@@ -14,6 +14,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -21,6 +22,18 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * met, to expose vacuous passes.
  */
 public final class Oracle {
+    /** The invariants that count the holders of each page or slot, in quadratic time. None reads what a design may choose. */
+    private static final Set<String> COUNTING = Set.of(
+            "SwapCountMatchesEntries",
+            "MapcountMatchesMappings",
+            "RefcountMatchesReferences",
+            "TagBlockCountMatchesUsers",
+            "SlotInUseIsReferenced",
+            "WritablePageHasOneOwner",
+            "ExclusivePageHasOneOwner",
+            "PinnedPageIsExclusive",
+            "ShmemSlotHasOneUser");
+
     private final long[] invariants = new long[Invariants.ALL.size()];
     private final long[] monitors = new long[Monitors.ALL.size()];
     private int monitorsMet;
@@ -50,19 +63,27 @@ public final class Oracle {
             }
             return new ArrayList<>(judgedBroken);
         }
-        List<String> broken = broken(m, accounting);
+        List<String> broken = broken(m, accounting, Set.of());
         judged = m;
         judgedAccounting = accounting;
         judgedBroken = List.copyOf(broken);
         return broken;
     }
 
-    private List<String> broken(Machine m, Accounting accounting) {
+    /** Like {@link #judge(Machine, Accounting)}, for a large state whose mappings and counters are known to be the specification's. */
+    List<String> judgeWithoutCounting(Machine m, Accounting accounting) {
+        judged = null;
+        return broken(m, accounting, COUNTING);
+    }
+
+    private List<String> broken(Machine m, Accounting accounting, Set<String> leftOut) {
         List<String> broken = new ArrayList<>();
         for (int i = 0; i < invariants.length; i++) {
             Invariant invariant = Invariants.ALL.get(i);
             Checks checks = new Checks();
-            invariant.judge(m, accounting, checks);
+            if (!leftOut.contains(invariant.name())) {
+                invariant.judge(m, accounting, checks);
+            }
             reached[i] = checks.reached();
             invariants[i] += reached[i];
             if (!checks.broken().isEmpty()) {

@@ -15,6 +15,7 @@ import dev.pagetwin.spec.state.Pte;
 import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.Va;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Objects;
 
@@ -37,7 +38,7 @@ final class ReferenceCounts {
     private final int[] blocks;
 
     private final int[] storageUsers;
-    private final List<Pfn> storage;
+    private final BitSet blockStarts = new BitSet();
     private final List<Pfn> managed;
 
     ReferenceCounts(Bounds bounds) {
@@ -54,12 +55,8 @@ final class ReferenceCounts {
         for (Pfn page : pages) {
             blocks[page.index()] =
                     m.managed() && m.taggable(page) ? m.block(page).index() : NONE;
+            blockStarts.set(page.index(), Objects.equals(page, m.blockAround(page)));
         }
-        storage = m.managed()
-                ? pages.stream()
-                        .filter(page -> Objects.equals(page, m.blockAround(page)))
-                        .toList()
-                : List.of();
         managed = m.managed() ? pages : List.of();
     }
 
@@ -79,9 +76,9 @@ final class ReferenceCounts {
         return storageUsers[block];
     }
 
-    /** The first frame of each tag storage block. */
-    List<Pfn> storage() {
-        return storage;
+    /** Whether the frame is the first of a tag storage block. */
+    boolean beginsBlock(Pfn frame) {
+        return blockStarts.get(frame.index());
     }
 
     /** All frames if the kernel manages tag storage, otherwise none. */
@@ -95,7 +92,7 @@ final class ReferenceCounts {
                 IdMap.of(pages, id -> references(id.index())),
                 IdMap.of(pages, id -> mappings[id.index()]),
                 IdMap.of(slots, id -> users[id.index()]),
-                IdMap.of(managed, id -> storage.contains(id) ? storageUsers[id.index()] : null),
+                IdMap.of(managed, id -> beginsBlock(id) ? storageUsers[id.index()] : null),
                 List.of());
     }
 

@@ -13,10 +13,12 @@ import dev.pagetwin.spec.monitor.HardwareEvent;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.refinement.DesignPromise;
 import dev.pagetwin.spec.refinement.Refinement;
+import dev.pagetwin.spec.state.Pte;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -127,14 +129,22 @@ public final class StepChecker {
      * @return the first divergence, or null
      */
     public @Nullable Divergence step(Op op, Machine before, Outcome spec, long step, Compare compare) {
+        return step(op, before, spec, step, compare, Scrutiny.INVARIANTS);
+    }
+
+    @Nullable
+    Divergence step(Op op, Machine before, Outcome spec, long step, Compare compare, Scrutiny scrutiny) {
+        boolean rejected = spec.result() instanceof Result.Rejected;
+        boolean thorough = compare == Compare.STATE && (scrutiny == Scrutiny.INVARIANTS || rejected);
         Binding binding = Binding.of(op);
         List<Difference> differences = new ArrayList<>();
         try {
-            if (compare == Compare.STATE && !matchesExactly(before)) {
+            if (thorough && !matchesExactly(before)) {
                 differences.addAll(differences("between steps / ", before, observe(before)));
             }
-            boolean rejected = spec.result() instanceof Result.Rejected;
-            Snapshot was = compare == Compare.STATE && rejected && kernel.canSnapshot() ? kernel.snapshot() : null;
+            Snapshot was = thorough && rejected && !ModelSize.isLarge(bounds) && kernel.canSnapshot()
+                    ? kernel.snapshot()
+                    : null;
             Result answer = run(binding, op);
             boolean same = answer.equals(spec.result())
                     || answer.text().equals(spec.result().text());
@@ -144,13 +154,16 @@ public final class StepChecker {
             if (compare == Compare.RESULTS) {
                 return differences.isEmpty()
                         ? null
-                        : diverges(differences, broken(before, observe(spec.machine())), step);
+                        : diverges(differences, broken(before, observe(spec.machine()), () -> false), step);
+            }
+            if (!thorough && same && acceptQuickly(before, spec.machine(), scrutiny) == spec.machine()) {
+                return null;
             }
             Observed after = compare(spec.machine(), differences);
             if (was != null && differences.isEmpty() && !was.equals(kernel.snapshot())) {
                 differences.add(new Difference("internal state", "as before the rejection", "changed"));
             }
-            List<String> broken = broken(before, after);
+            List<String> broken = broken(before, after, differences::isEmpty);
             if (!differences.isEmpty()) {
                 return diverges(differences, broken, step);
             }
@@ -188,8 +201,12 @@ public final class StepChecker {
 
     /** Runs a step on the implementation, and lets the specification follow it as far as {@link Refinement} allows. */
     public Refined refine(Op op, Machine before, long step) {
+        return refine(op, before, step, Scrutiny.INVARIANTS);
+    }
+
+    Refined refine(Op op, Machine before, long step, Scrutiny scrutiny) {
         Binding binding = Binding.of(op);
-        return refine(op, before, step, () -> run(binding, op));
+        return refine(op, before, step, scrutiny, () -> run(binding, op));
     }
 
     /**
@@ -197,7 +214,7 @@ public final class StepChecker {
      * hide the failure of a design that is not deterministic.
      */
     public Refined refineQuickStep(Op op, Machine before, long step) {
-        return refine(op, before, step, () -> {
+        return refine(op, before, step, Scrutiny.INVARIANTS, () -> {
             if (quickFailure != null) {
                 throw Thrown.rethrow(quickFailure);
             }
@@ -206,13 +223,17 @@ public final class StepChecker {
         });
     }
 
-    private Refined refine(Op op, Machine before, long step, Supplier<Result> implementation) {
+    private Refined refine(Op op, Machine before, long step, Scrutiny scrutiny, Supplier<Result> implementation) {
         Outcome specified = op.apply(before);
         try {
             Result answer = implementation.get();
             boolean sameResult = answer.equals(specified.result());
             Outcome allowed = sameResult ? specified : Refinement.outcome(op, before, answer);
             Machine spec = allowed.machine();
+            Machine accepted = answer.equals(allowed.result()) ? acceptQuickly(before, spec, scrutiny) : null;
+            if (accepted != null) {
+                return new Refined(new Outcome(answer, adopted(accepted)), !sameResult || accepted != spec, null);
+            }
             Observed design = matchesExactly(spec)
                     ? new Observed(spec, counted.accounting())
                     : new Observed(
@@ -238,6 +259,37 @@ public final class StepChecker {
         }
     }
 
+    /** The state with the design's choices if the checks of this scrutiny pass; null if all checks must decide. */
+    private @Nullable Machine acceptQuickly(Machine before, Machine spec, Scrutiny scrutiny) {
+        if (scrutiny == Scrutiny.FRAMES) {
+            Machine chosen = abstraction.withActualTags(spec);
+            return mapsStoredTags(chosen) && oracle.judge(before, events).isEmpty() ? chosen : null;
+        }
+        if (scrutiny == Scrutiny.STATE
+                && matchesExactly(spec)
+                && own.broken(spec).isEmpty()
+                && oracle.judge(before, events).isEmpty()) {
+            kernel.checkRep();
+            return spec;
+        }
+        return null;
+    }
+
+    /** Whether each page that the last step has mapped holds the tags that its program stored. */
+    private boolean mapsStoredTags(Machine m) {
+        for (HardwareEvent event : events) {
+            if (event instanceof HardwareEvent.PteWritten written
+                    && m.alive(written.mm())
+                    && m.mm(written.mm()).ptes().get(written.va()) instanceof Pte.Present entry
+                    && !m.page(entry.page())
+                            .tags()
+                            .equals(m.stored(written.mm(), written.va()).tags())) {
+                return false;
+            }
+        }
+        return true;
+    }
+
     private static String brokenBy(Throwable thrown) {
         for (Throwable cause = thrown; cause != null; cause = cause.getCause()) {
             if (cause instanceof LostMemory) {
@@ -249,8 +301,8 @@ public final class StepChecker {
 
     /** The violated invariants and monitors. They say more than a {@link DesignPromise}, so that is named only without them. */
     private List<String> brokenPromises(Machine before, Outcome allowed, Result answer, Observed design) {
-        List<String> broken = broken(before, design);
-        broken.removeIf(property -> Refinement.permits(property, design.machine(), events));
+        List<String> broken = broken(before, design, () -> differsOnlyByChoices(allowed.machine(), design));
+        broken.removeIf(property -> Refinement.permits(property, design.machine(), design.accounting(), events));
         if (!broken.isEmpty()) {
             return broken;
         }
@@ -440,8 +492,19 @@ public final class StepChecker {
                 .toList();
     }
 
-    private List<String> broken(Machine before, Observed after) {
-        List<String> broken = oracle.judge(after.machine(), after.accounting());
+    private boolean differsOnlyByChoices(Machine spec, Observed design) {
+        if (design.machine() == spec) {
+            return true;
+        }
+        counted.count(design.machine());
+        return counted.accounting().equals(design.accounting()) && Refinement.brokenBy(spec, design.machine()) == null;
+    }
+
+    /** @param coreMmAgrees whether the mappings and counters are the specification's */
+    private List<String> broken(Machine before, Observed after, BooleanSupplier coreMmAgrees) {
+        List<String> broken = ModelSize.isLarge(bounds) && coreMmAgrees.getAsBoolean()
+                ? oracle.judgeWithoutCounting(after.machine(), after.accounting())
+                : oracle.judge(after.machine(), after.accounting());
         broken.addAll(oracle.judge(before, events));
         broken.addAll(own.broken(after.machine()));
         return broken;

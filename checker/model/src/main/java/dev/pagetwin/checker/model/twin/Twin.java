@@ -6,7 +6,9 @@ import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
 import dev.pagetwin.spec.Result;
+import dev.pagetwin.spec.op.Fork;
 import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.state.MmId;
 import java.util.ArrayList;
 import java.util.List;
 import org.apiguardian.api.API;
@@ -27,6 +29,9 @@ public final class Twin {
     private long steps;
     private boolean diverged;
 
+    /** Whether the specification has adopted a choice of the design, and so may be in a state that it cannot reach alone. */
+    private boolean hasAdopted;
+
     /** Boots the specification and the implementation. */
     @API(status = API.Status.INTERNAL)
     public Twin(Bounds bounds, Design design, Compare compare, Observer observer) {
@@ -45,10 +50,16 @@ public final class Twin {
     /** Runs the operations until the first divergence. */
     @API(status = API.Status.INTERNAL)
     public static Run run(Bounds bounds, Design design, Compare compare, List<Op> ops) {
+        return run(bounds, design, compare, ops, 0);
+    }
+
+    /** Like {@link #run(Bounds, Design, Compare, List)}, but the first steps are {@linkplain #stepBriefly brief}. */
+    @API(status = API.Status.INTERNAL)
+    public static Run run(Bounds bounds, Design design, Compare compare, List<Op> ops, int briefSteps) {
         Twin twin = new Twin(bounds, design, compare, Observer.NONE);
         List<Result> results = new ArrayList<>();
         for (Op op : ops) {
-            Divergence divergence = twin.step(op);
+            Divergence divergence = results.size() < briefSteps ? twin.stepBriefly(op) : twin.replayStep(op);
             results.add(twin.result);
             if (divergence != null) {
                 return new Run(List.copyOf(ops.subList(0, results.size())), List.copyOf(results), divergence);
@@ -66,6 +77,12 @@ public final class Twin {
     @API(status = API.Status.INTERNAL)
     public StepChecker checker() {
         return other;
+    }
+
+    /** How the two sides are compared. */
+    @API(status = API.Status.INTERNAL)
+    public Compare comparison() {
+        return compare;
     }
 
     /** The specification's result of the last step. */
@@ -91,15 +108,64 @@ public final class Twin {
      * @throws Unsupported if the progress check reaches its limit of states
      */
     public @Nullable Divergence step(Op op) {
+        return step(op, Scrutiny.INVARIANTS);
+    }
+
+    /**
+     * Like {@link #step}, at less cost: the invariants are judged only after the design has made a choice of its own.
+     * Until then they would judge the specification.
+     *
+     * @throws Unsupported if the progress check reaches its limit of states
+     */
+    @API(status = API.Status.INTERNAL)
+    public @Nullable Divergence stepAndCompare(Op op) {
+        return step(op, hasAdopted ? Scrutiny.INVARIANTS : Scrutiny.STATE);
+    }
+
+    /**
+     * Like {@link #step}, for many pages in swap: compares the result, the page frames and the hardware events. Any
+     * other difference shows in a later step, or in {@link #compareNow}. See {@link ModelSize#hasBriefSteps}.
+     *
+     * @throws Unsupported if the progress check reaches its limit of states
+     */
+    @API(status = API.Status.INTERNAL)
+    public @Nullable Divergence stepBriefly(Op op) {
+        return ModelSize.hasBriefSteps(machine.bounds()) ? step(op, Scrutiny.FRAMES) : stepAndCompare(op);
+    }
+
+    /** The step of a replay: {@link #step}, unless the machine is too large to judge the specification's own states. */
+    @API(status = API.Status.INTERNAL)
+    public @Nullable Divergence replayStep(Op op) {
+        return ModelSize.isLarge(machine.bounds()) ? stepAndCompare(op) : step(op);
+    }
+
+    /** Makes the checks that earlier steps have left out. A divergence gets the number of the last step. */
+    @API(status = API.Status.INTERNAL)
+    public @Nullable Divergence compareNow() {
+        // Both sides reject this step in every state.
+        Op nothing = new Fork(MmId.of(0), MmId.of(0));
+        if (compare == Compare.STATE || compare == Compare.RESULTS) {
+            return conclude(other.step(nothing, machine, nothing.apply(machine), steps, compare));
+        }
+        StepChecker.Refined refined = other.refine(nothing, machine, steps);
+        adopt(refined);
+        return conclude(refined.divergence());
+    }
+
+    private @Nullable Divergence step(Op op, Scrutiny scrutiny) {
         if (diverged) {
             throw new IllegalStateException("the run is over");
         }
         steps++;
         Divergence divergence = switch (compare) {
-            case STATE, RESULTS -> compareStrictly(op);
-            case REFINEMENT -> refine(op);
+            case STATE, RESULTS -> compareStrictly(op, scrutiny);
+            case REFINEMENT -> refine(op, scrutiny);
             case PROGRESS -> refineAndCheckProgress(op);
         };
+        return divergence == null && scrutiny == Scrutiny.FRAMES ? null : conclude(divergence);
+    }
+
+    private @Nullable Divergence conclude(@Nullable Divergence divergence) {
         diverged = divergence != null;
         if (!diverged) {
             other.ownProperties().reached(machine).forEach(observer::sometimes);
@@ -108,7 +174,7 @@ public final class Twin {
     }
 
     private @Nullable Divergence refineAndCheckProgress(Op op) {
-        Divergence divergence = refine(op);
+        Divergence divergence = refine(op, Scrutiny.INVARIANTS);
         Stall stall = divergence == null ? other.stall() : null;
         if (stall != null && !stall.proven()) {
             throw new Unsupported(List.of(
@@ -117,24 +183,29 @@ public final class Twin {
         return stall == null ? divergence : stall.at((int) steps);
     }
 
-    private @Nullable Divergence refine(Op op) {
-        StepChecker.Refined refined = other.refine(op, machine, steps);
+    private @Nullable Divergence refine(Op op, Scrutiny scrutiny) {
+        StepChecker.Refined refined = other.refine(op, machine, steps, scrutiny);
         result = refined.outcome().result();
         observer.stepped(machine, op, result);
-        machine = refined.outcome().machine();
+        adopt(refined);
         if (refined.differs() && refined.divergence() == null) {
             observer.differed(op);
         }
         return refined.divergence();
     }
 
-    private @Nullable Divergence compareStrictly(Op op) {
+    private void adopt(StepChecker.Refined refined) {
+        machine = refined.outcome().machine();
+        hasAdopted |= refined.differs();
+    }
+
+    private @Nullable Divergence compareStrictly(Op op, Scrutiny scrutiny) {
         Machine before = machine;
         Outcome outcome = op.apply(before);
         machine = outcome.machine();
         result = outcome.result();
         observer.stepped(before, op, result);
-        Divergence divergence = other.step(op, before, outcome, steps, compare);
+        Divergence divergence = other.step(op, before, outcome, steps, compare, scrutiny);
         if (divergence == null && compare == Compare.STATE) {
             machine = other.adopted(machine);
         }

@@ -3,12 +3,14 @@ package dev.pagetwin.checker.model.bug;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.result.Progress;
-import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.checker.model.search.BatchWorkers;
+import dev.pagetwin.checker.model.search.KnownScenario;
+import dev.pagetwin.checker.model.search.Limit;
 import dev.pagetwin.checker.model.search.RandomSearch;
-import dev.pagetwin.checker.model.search.ThreadedSearch;
+import dev.pagetwin.checker.model.search.RunSchedule;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.Twin;
@@ -39,13 +41,10 @@ class BugsByRefinementTest {
     }
 
     private static Divergence search(SeededBug bug) {
-        ThreadedSearch ownPreset = new ThreadedSearch(
-                List.of(Presets.get(bug.preset())), bug.design(), Compare.REFINEMENT, 1, 1, Stop.NEVER);
-        RandomSearch.Found found = ownPreset.steps(100_000, Progress.NONE);
-        if (found == null) {
-            found = new ThreadedSearch(Presets.DEFAULT, bug.design(), Compare.REFINEMENT, 1, 1, Stop.NEVER)
-                    .steps(500_000, Progress.NONE);
-        }
+        RunSchedule schedule =
+                new RunSchedule(bug.design(), Compare.REFINEMENT, Presets.DEFAULT, KnownScenario.committed());
+        RandomSearch.Found found =
+                new RandomSearch(schedule, BatchWorkers.threads(1)).run(1, Limit.ofSteps(400_000), Progress.NONE);
         assertThat(found).as(bug.id()).isNotNull();
         return found.divergence();
     }

@@ -96,9 +96,9 @@ class ErrorTest {
                     "huge number",
                     "pages=2",
                     "pages=99999999999",
-                    "6:38: found '99999999999', expected a number from 1 to 1024"),
-            row("no number", "slots=1", "slots=one", "6:46: found 'one', expected a number from 1 to 1024"),
-            row("leading zero", "slots=1", "slots=01", "6:46: found '01', expected a number from 1 to 1024"),
+                    "6:38: found '99999999999', expected a number from 1 to 4096"),
+            row("no number", "slots=1", "slots=one", "6:46: found 'one', expected a number from 1 to 131072"),
+            row("leading zero", "slots=1", "slots=01", "6:46: found '01', expected a number from 1 to 131072"),
             row("missing size", " vas=1", "", "6:26: found 'pages=2', expected vas="),
             row("second size", "vas=1", "mms=2", "6:26: found a second mms=, expected vas="),
             row("order too large", "data=2", "data=2 order=2", "6:80: found '2', expected a number from 1 to 1"),
@@ -421,15 +421,15 @@ class ErrorTest {
     }
 
     @Test
-    void moreThan10000StepsAreRefused() {
+    void moreThan50000StepsAreRefused() {
         int first = Samples.TEXT.indexOf("2   mmap");
         StringBuilder text = new StringBuilder(Samples.TEXT.substring(0, first));
-        for (int step = 2; step <= 10_001; step++) {
+        for (int step = 2; step <= 50_001; step++) {
             text.append(step).append(" swapon = ok\n");
         }
         assertRefused(
                 text.toString().getBytes(StandardCharsets.UTF_8),
-                "10017:1: found '10001', expected at most 10000 steps");
+                "50017:1: found '50001', expected at most 50000 steps");
     }
 
     @Test
@@ -438,21 +438,21 @@ class ErrorTest {
         String wide = "  " + "p".repeat(76) + "  spec " + "s".repeat(150) + "  impl i\n";
         String text = Samples.TEXT.replace("why ", wide + difference.repeat(50_000) + "why ");
         CexException e = catchThrowableOfType(CexException.class, () -> Counterexamples.parse("f.cex", text));
-        assertThat(e).hasMessageMatching("f\\.cex:1:1: found \\d+ bytes in canonical form, expected at most 1048576");
+        assertThat(e).hasMessageMatching("f\\.cex:1:1: found \\d+ bytes in canonical form, expected at most 4194304");
     }
 
     @Test
-    @Timeout(10)
+    @Timeout(60)
     void parsesTheMaximumNumberOfSteps() throws CexException {
         int first = Samples.TEXT.indexOf("2   mmap");
         int last = Samples.TEXT.indexOf("---\ndiverge");
         StringBuilder text = new StringBuilder(Samples.TEXT.substring(0, first));
-        for (int step = 2; step <= 10_000; step++) {
+        for (int step = 2; step <= 50_000; step++) {
             text.append(step).append(" fault mm=A va=v0 write=yes page=p0 = ok\n");
         }
-        text.append(Samples.TEXT.substring(last).replace("step 11", "step 10000"));
+        text.append(Samples.TEXT.substring(last).replace("step 11", "step 50000"));
 
-        assertThat(Counterexamples.parse("f.cex", text.toString()).steps()).hasSize(10_000);
+        assertThat(Counterexamples.parse("f.cex", text.toString()).steps()).hasSize(50_000);
     }
 
     @Test

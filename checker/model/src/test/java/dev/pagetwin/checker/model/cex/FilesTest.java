@@ -61,10 +61,10 @@ class FilesTest {
     @Test
     void aFileThatIsTooLargeIsNotReadToItsEnd() throws IOException {
         Path file = directory.resolve("huge.cex");
-        Files.write(file, new byte[3 << 20]);
+        Files.write(file, new byte[5 << 20]);
         assertThatExceptionOfType(CexException.class)
                 .isThrownBy(() -> Counterexamples.load(file))
-                .withMessage(file + ":1:1: found 1048577 bytes, expected at most 1048576");
+                .withMessage(file + ":1:1: found 4194305 bytes, expected at most 4194304");
     }
 
     @Test

@@ -8,6 +8,9 @@ import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.FailureClass;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.SlotId;
+import dev.pagetwin.spec.state.Va;
 import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -61,14 +64,15 @@ class ReplayCostTest {
 
     @Test
     void theLargestMachineIsCountedWithoutOverflow() throws CexException {
-        Bounds largest = new Bounds(26, 1024, 1024, 1024, 4096, 16, 16, Profile.DEFAULT).withOffsets(1024);
+        Bounds largest = new Bounds(26, Va.MAX, Pfn.MAX, SlotId.MAX, 4096, 16, 16, Profile.DEFAULT).withOffsets(1024);
         Counterexample cex = cex(largest, Texts.STEPS);
+        assertThat(ReplayCost.tooLongToRun(cex)).isNotNull();
         assertThat(ReplayCost.tooLongToReplay(cex))
-                .startsWith("found 1805239705920000 ")
-                .endsWith("(steps 10000, state elements 8418304), expected at most 30000000000");
+                .startsWith("found 1220375207016000000 ")
+                .endsWith("(steps 50000, state elements 553890816), expected at most 30000000000");
         assertThat(ReplayCost.tooLargeToExport(cex)).isNotNull();
         assertThat(ReplayCost.tooManyOperations(cex)).isNotNull();
-        assertThat(ReplayCost.shrinking(largest, Texts.STEPS)).isEqualTo(new ShrinkBudget(5));
+        assertThat(ReplayCost.shrinking(largest, Texts.STEPS)).isEqualTo(new ShrinkBudget(1));
     }
 
     @Test

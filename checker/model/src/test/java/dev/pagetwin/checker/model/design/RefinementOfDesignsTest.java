@@ -12,9 +12,11 @@ import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.cex.TargetReplay;
 import dev.pagetwin.checker.model.engine.Options;
 import dev.pagetwin.checker.model.report.ExploreReport;
+import dev.pagetwin.checker.model.search.BatchWorkers;
 import dev.pagetwin.checker.model.search.Hunt;
 import dev.pagetwin.checker.model.search.Limit;
 import dev.pagetwin.checker.model.search.RandomSearch;
+import dev.pagetwin.checker.model.search.RunSchedule;
 import dev.pagetwin.checker.model.search.pair.Exploration;
 import dev.pagetwin.checker.model.search.pair.ExplorationResult;
 import dev.pagetwin.checker.model.search.pair.Question;
@@ -50,10 +52,13 @@ class RefinementOfDesignsTest {
                 Question.all(fitting, design, /* symmetry= */ false).comparing(compare), Options.defaults());
     }
 
+    private static RandomSearch searchOf(Design design, Preset preset, Compare compare) {
+        return new RandomSearch(new RunSchedule(design, compare, List.of(preset), List.of()), BatchWorkers.threads(1));
+    }
+
     private static Divergence search(Design design, String preset, Compare compare, int steps) {
-        RandomSearch.Found found = new RandomSearch(
-                        DesignPresets.forRandomRuns(Presets.get(preset), design), design, compare)
-                .run(1, Limit.ofSteps(steps), Progress.NONE);
+        RandomSearch.Found found =
+                searchOf(design, Presets.get(preset), compare).run(1, Limit.ofSteps(steps), Progress.NONE);
         return found == null ? null : found.divergence();
     }
 
@@ -176,8 +181,7 @@ class RefinementOfDesignsTest {
         Design design = design(name);
         Set<String> failingPaths = new LinkedHashSet<>();
         for (Preset preset : DesignPresets.applying(Presets.DEFAULT, design)) {
-            List<Preset> fitting = DesignPresets.forRandomRuns(preset, design);
-            RandomSearch search = new RandomSearch(fitting, design, Compare.REFINEMENT);
+            RandomSearch search = searchOf(design, preset, Compare.REFINEMENT);
             RandomSearch.Found found = search.run(1, Limit.ofSteps(2_000), Progress.NONE);
             if (found != null) {
                 Op last = found.ops().get(found.ops().size() - 1);

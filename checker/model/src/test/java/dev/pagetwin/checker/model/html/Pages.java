@@ -98,6 +98,8 @@ public final class Pages {
                 0,
                 "0 steps",
                 new Replayed(0, 0, List.of(), Map.of(), /* onTarget= */ false, Map.of()),
+                "none",
+                null,
                 List.of("a note"),
                 List.of(),
                 new Coverage(),

@@ -30,6 +30,8 @@ class CheckReportTest {
                 0,
                 "37 steps",
                 replayed,
+                "none",
+                null,
                 List.of(),
                 rows,
                 coverage,
@@ -58,8 +60,8 @@ class CheckReportTest {
         CheckReport report = report(everything(), HELD);
         assertThat(report.verdict()).isEqualTo(Verdict.PASS);
         assertThat(report.sentence())
-                .isEqualTo(
-                        "PASS: " + Ops.KINDS.size() + " random steps in 1 preset without a divergence, 1 bug caught");
+                .isEqualTo("PASS: " + Ops.KINDS.size()
+                        + " random steps in 1 preset without a divergence, 1 seeded bug replayed");
     }
 
     @Test

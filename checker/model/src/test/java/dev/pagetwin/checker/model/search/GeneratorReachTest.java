@@ -2,6 +2,8 @@ package dev.pagetwin.checker.model.search;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.model.generate.Generator;
+import dev.pagetwin.checker.model.generate.Weights;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
 import dev.pagetwin.spec.op.Op;
@@ -37,7 +39,7 @@ class GeneratorReachTest {
             Generator.RandomRun run = generator.randomRun(seed);
             Machine machine = Machine.boot(preset.bounds());
             for (int i = 0; i < run.length() && coverage.steps() < end; i++) {
-                Op op = run.next(machine);
+                Op op = run.nextOrNearMiss(machine);
                 Outcome outcome = op.apply(machine);
                 coverage.stepped(machine, op, outcome.result());
                 machine = outcome.machine();

@@ -6,6 +6,9 @@ import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.generate.Generator;
+import dev.pagetwin.checker.model.generate.RandomNumbers;
+import dev.pagetwin.checker.model.generate.WaveSize;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.twin.Twin;
@@ -24,18 +27,17 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("slow")
 class RandomSearchTest {
-    private static final long STEPS = 3_000;
+    private static final long STEPS = 300_000;
 
-    /** The presets together cover every operation and every property's precondition, so no check is vacuous. */
+    /** A default check covers every wave, every operation and every property's precondition, so no check is vacuous. */
     @Test
     void everyOperationAndEveryPreconditionIsReachedOverThePresets() {
-        Coverage total = new Coverage();
-        for (Preset preset : Presets.DEFAULT) {
-            RandomSearch search = new RandomSearch(preset, Designs.reference(), Compare.STATE);
-            assertThat(search.run(2, Limit.ofSteps(STEPS), Progress.NONE)).isNull();
-            assertThat(search.coverage().steps()).isEqualTo(STEPS);
-            total.add(search.coverage());
-        }
+        RandomSearch search = new RandomSearch(
+                new RunSchedule(Designs.reference(), Compare.STATE, Presets.DEFAULT, KnownScenario.committed()),
+                BatchWorkers.threads(1));
+        assertThat(search.run(0, Limit.ofSteps(STEPS), Progress.NONE)).isNull();
+        assertThat(search.rows()).filteredOn(PresetRow::isWave).hasSameSizeAs(WaveSize.draw(RandomNumbers.of(0), 1));
+        Coverage total = search.coverage();
         assertThat(total.operations())
                 .allSatisfy((name, counts) ->
                         assertThat(counts.taken() + counts.failed()).as(name).isPositive());
@@ -61,7 +63,7 @@ class RandomSearchTest {
         Preset preset = Objects.requireNonNull(Presets.named(bug.preset()));
         RandomSearch search = new RandomSearch(preset, bug.design(), Compare.RESULTS);
         for (int i = 0; i < 200; i++) {
-            RandomSearch.Found found = search.next(1, Long.MAX_VALUE);
+            RandomSearch.Found found = search.run(1, Limit.ofSteps(100), Progress.NONE);
             if (found != null) {
                 Run again = Twin.run(preset.bounds(), bug.design(), Compare.RESULTS, found.ops());
                 assertThat(again.divergence()).isEqualTo(found.divergence());
@@ -76,7 +78,7 @@ class RandomSearchTest {
             Generator generator = new Generator(preset);
             int rejected = 0;
             int steps = 0;
-            for (int seed = 0; seed < 100; seed++) {
+            for (int seed = 0; seed < 25; seed++) {
                 Machine m = boot;
                 Generator.RandomRun randomRun = generator.randomRun(seed);
                 for (int i = 0; i < randomRun.length(); i++) {

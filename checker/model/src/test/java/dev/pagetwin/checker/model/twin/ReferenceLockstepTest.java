@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.model.design.ContpteDesign;
 import dev.pagetwin.checker.model.design.Designs;
-import dev.pagetwin.checker.model.search.Generator;
+import dev.pagetwin.checker.model.generate.Generator;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.op.Mmap;
@@ -76,7 +76,7 @@ class ReferenceLockstepTest {
         Twin twin = new Twin(bounds, design, Compare.STATE, Observer.NONE);
         Generator.RandomRun randomRun = generator.randomRun(seed);
         for (int i = 0; i < 60; i++) {
-            assertThat(twin.step(randomRun.next(twin.machine()))).isNull();
+            assertThat(twin.step(randomRun.nextOrNearMiss(twin.machine()))).isNull();
         }
     }
 }

@@ -186,10 +186,7 @@ public final class Inspector {
 
         @Override
         public List<String> broken(Machine machine) {
-            return always.evaluate(design, machine).entrySet().stream()
-                    .filter(result -> !result.getValue())
-                    .map(Map.Entry::getKey)
-                    .toList();
+            return always.failing(design, machine);
         }
 
         /** @throws Unsupported if a method does not return */

@@ -259,12 +259,13 @@ final class LeakRule {
         for (Field field : judged) {
             Map<Place, Integer> objects = new HashMap<>();
             ObjectGraph.walk(design, field, (place, object) -> objects.merge(place, 1, Integer::sum));
-            List<Place> leaking = limits.entrySet().stream()
-                    .filter(limit -> objects.getOrDefault(limit.getKey(), 0)
-                                    > pools * limit.getValue().objects()
-                            && !(anyResident && limit.getValue().whileResident()))
-                    .<Place>map(Map.Entry::getKey)
-                    .toList();
+            List<Place> leaking = new ArrayList<>();
+            limits.forEach((place, limit) -> {
+                if (objects.getOrDefault(place, 0) > pools * limit.objects()
+                        && !(anyResident && limit.whileResident())) {
+                    leaking.add(place);
+                }
+            });
             if (!leaking.isEmpty()) {
                 report.accept(FieldPaths.entriesAt(design, field, leaking));
             }

@@ -64,9 +64,23 @@ final class PropertyMethods {
 
     /** Whether each property holds, in the order of {@link #names}. Throws whatever a method throws. */
     Map<String, Boolean> evaluate(Object design, Machine machine) {
+        if (methods.isEmpty()) {
+            return Map.of();
+        }
         Map<String, Boolean> results = new LinkedHashMap<>();
         methods.forEach((name, method) -> results.put(name, holds(method, design, machine)));
         return results;
+    }
+
+    /** The names of the properties that do not hold. */
+    List<String> failing(Object design, Machine machine) {
+        List<String> names = new ArrayList<>();
+        methods.forEach((name, method) -> {
+            if (!holds(method, design, machine)) {
+                names.add(name);
+            }
+        });
+        return names;
     }
 
     private static boolean holds(Method method, Object design, Machine machine) {

@@ -4,17 +4,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.cluster.Cluster;
 import dev.pagetwin.checker.common.result.Progress;
-import dev.pagetwin.checker.model.design.DesignPresets;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.design.Mte2020Design;
-import dev.pagetwin.checker.model.search.Coverage;
+import dev.pagetwin.checker.model.design.PresetSelection;
+import dev.pagetwin.checker.model.search.BatchWorkers;
 import dev.pagetwin.checker.model.search.DesignName;
+import dev.pagetwin.checker.model.search.KnownScenario;
 import dev.pagetwin.checker.model.search.Limit;
-import dev.pagetwin.checker.model.search.PresetRow;
 import dev.pagetwin.checker.model.search.RandomSearch;
+import dev.pagetwin.checker.model.search.RunSchedule;
 import dev.pagetwin.checker.model.twin.Compare;
-import dev.pagetwin.spec.preset.Preset;
-import dev.pagetwin.spec.preset.Presets;
+import dev.pagetwin.checker.model.twin.Design;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -22,13 +22,14 @@ import java.io.ObjectInputStream;
 import java.io.ObjectOutputStream;
 import java.io.Serializable;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
-import java.util.Objects;
+import java.util.Set;
 import java.util.function.UnaryOperator;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 
-/** Sharded random searches give the same results as unsharded ones. */
+/** A random search gives the same results on one thread, on several, and on a cluster. */
 class ShardsTest {
     /** Runs jobs sequentially, serialising each job and result. */
     private record Copies(int shards) implements Cluster {
@@ -78,43 +79,58 @@ class ShardsTest {
         public void close() {}
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {1, 3, 8})
-    void shardedSearchHasTheSameCoverage(int shards) throws IOException {
-        Preset preset = Objects.requireNonNull(Presets.named("tiny-swap"));
-        DesignName reference = new DesignName(null, Designs.reference().name(), List.of());
-        ShardedSearch campaign = new ShardedSearch(new Copies(shards), reference, List.of(preset, preset), 2);
-        assertThat(campaign.steps(9_999, 1_000, found -> true, Progress.NONE)).isNull();
-        long runs = 0;
-        for (long max : new long[] {5_000, 4_999}) {
-            RandomSearch search = new RandomSearch(preset, Designs.reference(), Compare.STATE);
-            for (long left = max; left > 0; left -= 1_000) {
-                assertThat(search.run(2, Limit.ofSteps(Math.min(1_000, left)), Progress.NONE))
-                        .isNull();
-            }
-            PresetRow row = campaign.rows().get(max == 5_000 ? 0 : 1);
-            assertThat(row.steps()).isEqualTo(search.coverage().steps()).isEqualTo(max);
-            assertThat(row.runs()).isEqualTo(search.runs());
-            runs += row.runs();
-        }
-        Coverage reached = campaign.coverage();
-        assertThat(reached.steps()).isEqualTo(9_999);
-        assertThat(runs).isGreaterThan(20);
+    private static final List<String> PRESETS = List.of("tiny-swap", "fork+swapoff");
+
+    /** A search on one thread, on three, and on a cluster. */
+    private static List<RandomSearch> searches(Design design) {
+        RunSchedule schedule = new RunSchedule(
+                design, Compare.STATE, PresetSelection.of("preset", PRESETS), KnownScenario.committed());
+        BatchWorkers cluster =
+                new ClusterWorkers(new Copies(3), new DesignName(null, design.name(), List.of()), design, PRESETS);
+        return Stream.of(BatchWorkers.threads(1), BatchWorkers.threads(3), cluster)
+                .map(workers -> new RandomSearch(schedule, workers))
+                .toList();
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {1, 3, 8})
-    void theFirstDisagreementEndsACampaign(int shards) throws IOException {
-        DesignName posted = new DesignName(null, Mte2020Design.POSTED.name(), List.of());
-        Preset preset = DesignPresets.fitting(Objects.requireNonNull(Presets.named("tiny-swap")), Mte2020Design.POSTED);
-        RandomSearch search = new RandomSearch(preset, Mte2020Design.POSTED, Compare.STATE);
-        RandomSearch.Found local = search.run(1, Limit.ofSteps(20_000), Progress.NONE);
-        ShardedSearch campaign = new ShardedSearch(new Copies(shards), posted, List.of(preset), 1);
-        RandomSearch.Found sharded = campaign.steps(20_000, 20_000, found -> true, Progress.NONE);
-        assertThat(sharded).isNotNull();
-        assertThat(local).isNotNull();
-        assertThat(sharded.ops()).isEqualTo(local.ops());
-        assertThat(campaign.coverage().steps()).isEqualTo(search.coverage().steps());
-        assertThat(campaign.rows().get(0).runs()).isEqualTo(search.runs());
+    private static void assertSameCounts(RandomSearch search, RandomSearch expected) {
+        assertThat(search.coverage()).usingRecursiveComparison().isEqualTo(expected.coverage());
+        assertThat(search.rows())
+                .usingRecursiveFieldByFieldElementComparatorIgnoringFields("nanos")
+                .isEqualTo(expected.rows());
+    }
+
+    @Test
+    void theWorkersChangeNoCount() {
+        List<RandomSearch> searches = searches(Designs.reference());
+        for (RandomSearch search : searches) {
+            assertThat(search.run(2, Limit.ofSteps(44_999), Progress.NONE)).isNull();
+            assertThat(search.coverage().steps()).isEqualTo(44_999);
+            assertSameCounts(search, searches.get(0));
+        }
+    }
+
+    @Test
+    void theWorkersChangeNoFailureAndGoOnPastKnownOnes() {
+        List<RandomSearch> searches = searches(Mte2020Design.POSTED);
+        Set<RandomSearch.Found> failures = new HashSet<>();
+        for (RandomSearch search : searches) {
+            failures.add(search.run(
+                    1,
+                    Limit.ofSteps(100_000),
+                    Progress.NONE,
+                    found -> found.ops().size() > 70));
+            assertThat(search.coverage().steps()).isPositive();
+            assertSameCounts(search, searches.get(0));
+        }
+        assertThat(failures).hasSize(1).doesNotContainNull();
+    }
+
+    @Test
+    void anInterruptKeepsTheCoverage() {
+        RandomSearch search = searches(Designs.reference()).get(0);
+        assertThat(search.run(
+                        7, Limit.ofSteps(10_000_000).or(() -> search.coverage().steps() > 0), Progress.NONE))
+                .isNull();
+        assertThat(search.coverage().steps()).isBetween(1L, 100_000L);
     }
 }

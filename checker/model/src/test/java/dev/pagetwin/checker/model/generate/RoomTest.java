@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.model.search;
+package dev.pagetwin.checker.model.generate;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.model.search;
+package dev.pagetwin.checker.model.generate;
 
 import static dev.pagetwin.spec.id.Rejection.CACHED;
 import static dev.pagetwin.spec.id.Rejection.CLEAN;

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.model.search;
+package dev.pagetwin.checker.model.generate;
 
 import static java.util.Map.entry;
 
@@ -50,6 +50,7 @@ import dev.pagetwin.spec.op.SwapIn;
 import dev.pagetwin.spec.op.SwapInFree;
 import dev.pagetwin.spec.op.Swapoff;
 import dev.pagetwin.spec.op.Swapon;
+import dev.pagetwin.spec.op.TagHeap;
 import dev.pagetwin.spec.op.TagInit;
 import dev.pagetwin.spec.op.TagRange;
 import dev.pagetwin.spec.op.TaggedAlloc;
@@ -65,7 +66,7 @@ import java.util.Map;
 /** How often the generator picks each operation, relative to the others. {@link Weights} adapts these to the run. */
 final class WeightTable {
     /** The weight of an operation that needs to be neither rare nor common. */
-    static final int USUAL = 8;
+    private static final int USUAL = 8;
 
     private static final Map<Class<? extends Op>, Integer> WEIGHTS = Map.<Class<? extends Op>, Integer>ofEntries(
             entry(Age.Cold.class, 4),
@@ -154,7 +155,7 @@ final class WeightTable {
             entry(Shmem.Unuse.class, 2),
             entry(Smmu.Store.class, 3),
             entry(Smmu.Touch.class, 2),
-            entry(SoftOffline.class, 1),
+            entry(SoftOffline.class, 4),
             entry(Split.class, USUAL),
             entry(Stg.class, 6),
             entry(Storage.Claim.class, USUAL),
@@ -174,9 +175,10 @@ final class WeightTable {
             entry(Swapoff.Finish.class, USUAL),
             entry(Swapoff.Interrupt.class, 1),
             entry(Swapon.class, USUAL),
+            entry(TagHeap.class, 6),
             entry(TagInit.class, USUAL),
             entry(TagRange.class, 6),
-            entry(TaggedAlloc.Large.class, 12),
+            entry(TaggedAlloc.Large.class, 48),
             entry(TaggedAlloc.Small.class, USUAL),
             entry(Unpin.class, 2),
             entry(Unshare.Copy.class, 3),

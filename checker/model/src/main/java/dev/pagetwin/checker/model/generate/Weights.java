@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.model.search;
+package dev.pagetwin.checker.model.generate;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.Rejection;
@@ -26,15 +26,6 @@ public final class Weights {
         return kind.ends() == Ends.CALL;
     }
 
-    /** The weight in a cleanup run, which finishes pending work and occasionally ends a process or frees its memory. */
-    static int cleanup(OpKind kind) {
-        return switch (kind.ends()) {
-            case NOTHING -> 0;
-            case MEMORY -> 1;
-            case CALL, WORK -> WeightTable.USUAL;
-        };
-    }
-
     /** The weight in a run that favours races by leaving calls unfinished. */
     public static int withRaces(OpKind kind) {
         return ends(kind) ? 1 : RACE_FACTOR * of(kind);
@@ -58,14 +49,19 @@ public final class Weights {
     /** Whether an argument makes the operation fail: no free page or slot, a failed allocation, a busy folio. */
     public static boolean injectsFailure(Op op) {
         for (OpKind.Arg arg : Ops.kindOf(op).args()) {
+            if (!canInjectFailure(arg)) {
+                continue;
+            }
             Object value = arg.of(op);
-            if (value == null
-                    || value == Op.Alloc.FAILS
-                    || Boolean.TRUE.equals(value) && arg.name().equals("busy")) {
+            if (value == null || value == Op.Alloc.FAILS || Boolean.TRUE.equals(value)) {
                 return true;
             }
         }
         return false;
+    }
+
+    static boolean canInjectFailure(OpKind.Arg arg) {
+        return arg.nullable() || arg.type() == Op.Alloc.class || arg.name().equals("busy");
     }
 
     /** The default weight of an operation, at least 1. */

@@ -1,0 +1,106 @@
+package dev.pagetwin.checker.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+
+import dev.pagetwin.checker.common.result.ExitCode;
+import dev.pagetwin.checker.model.design.ReferenceBug;
+import dev.pagetwin.checker.model.design.StoreDesign;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Profile;
+import dev.pagetwin.spec.id.Prot;
+import dev.pagetwin.spec.op.Fault;
+import dev.pagetwin.spec.op.Mmap;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Va;
+import java.io.File;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import javax.tools.ToolProvider;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A bug of the reference implementation is not blamed on the design that runs on it. */
+class ReferenceBugTest {
+    private static final Path ROOT = Path.of(System.getProperty("pagetwin.root"));
+
+    @TempDir
+    private Path temp;
+
+    /** A large swap-in whose slots would lie past the end of the device. */
+    private Path steps() throws IOException {
+        return Files.writeString(temp.resolve("past-the-end.steps"), """
+                bounds slots=1 order=1
+                profile device=sync
+                mmap len=2 mte=yes
+                fault
+                reclaim.add-to-swap
+                reclaim.unmap
+                reclaim.writeback
+                reclaim.drop
+                swap-in.lookup
+                large-swap-in.read page=p0 order=1 bypass=no = rejected slot-unused
+                """);
+    }
+
+    @Test
+    void theReferenceRejectsASwapInPastTheEndOfTheDevice() throws IOException {
+        CliRun run = CliRun.of("run", steps(), "--design=mte-slab", "--out", temp);
+        assertThat(run.code()).as(run.toString()).isEqualTo(0);
+    }
+
+    @Test
+    void aProfileThatTheReferenceLacksIsNoBugOfIt() {
+        Profile scrubsAndSavesBySlot =
+                new Profile(Profile.SaveAt.WRITEBACK, /* slotCache= */ false, Profile.Device.SYNC, /* scrub= */ true);
+        List<Op> steps = List.of(
+                new Mmap(MmId.of(0), Va.of(0), 1, Prot.RW, /* mte= */ false),
+                new Fault(MmId.of(0), Va.of(0), /* write= */ true, Pfn.of(0)));
+        assertThatCode(() -> ReferenceBug.ruleOut(
+                        new Bounds(1, 1, 1, 1, 1, 2, 1, scrubsAndSavesBySlot), StoreDesign.SLAB, steps))
+                .doesNotThrowAnyException();
+    }
+
+    @Test
+    @Tag("slow")
+    void aReferenceThatThrowsGivesAnInternalError() throws Exception {
+        String source = Files.readString(ROOT.resolve("impl/src/main/java/dev/pagetwin/impl/path/LargeSwapIn.java"));
+        Path broken = Files.writeString(temp.resolve("LargeSwapIn.java"), source.replace("exists ?", "true ?"));
+        String classpath = temp + File.pathSeparator + System.getProperty("java.class.path");
+        assertThat(ToolProvider.getSystemJavaCompiler()
+                        .run(
+                                null,
+                                null,
+                                null,
+                                "-proc:none",
+                                "-parameters",
+                                "-cp",
+                                classpath,
+                                "-d",
+                                temp.toString(),
+                                broken.toString()))
+                .isZero();
+        Process process = new ProcessBuilder(
+                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "-XX:TieredStopAtLevel=1",
+                        "-cp",
+                        classpath,
+                        Main.class.getName(),
+                        "run",
+                        steps().toString(),
+                        "--design=mte-slab",
+                        "--out=" + temp)
+                .redirectErrorStream(true)
+                .start();
+        assertThat(new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
+                .contains("a bug of pagetwin, and not of mte-slab")
+                .doesNotContain("FAIL");
+        assertThat(process.waitFor()).isEqualTo(ExitCode.INTERNAL);
+    }
+}
