@@ -22,7 +22,7 @@ public final class Locations {
         List<TestResult.Step> trace = new ArrayList<>();
         for (Counterexample.Step step : cex.steps()) {
             trace.add(new TestResult.Step(
-                    failure - 1 - cex.steps().size() + trace.size(),
+                    failure - 1 - cex.allSteps().size() + trace.size(),
                     "step " + (trace.size() + 1) + ": " + OpText.of(step.op()) + " = "
                             + step.result().text()));
         }
