@@ -88,6 +88,13 @@
                     </excludes>
                   </filter>
                   <filter>
+                    <!-- Eclipse Collections has a file of this name. NOTICE has what this one says. -->
+                    <artifact>org.jacoco:org.jacoco.core</artifact>
+                    <excludes>
+                      <exclude>about.html</exclude>
+                    </excludes>
+                  </filter>
+                  <filter>
                     <!-- The same files as in eclipse-collections. -->
                     <artifact>org.eclipse.collections:eclipse-collections-api</artifact>
                     <excludes>
