@@ -2,10 +2,10 @@ package dev.pagetwin.checker.jqwik;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.cex.CexFile;
+import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.checker.model.cex.Replay;
@@ -13,6 +13,7 @@ import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.search.KnownScenario;
 import dev.pagetwin.checker.model.shrink.FailureIdentity;
 import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.FailureClass;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.spec.op.Mmap;
 import dev.pagetwin.spec.preset.Presets;
@@ -20,7 +21,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Random;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.ForAll;
@@ -177,26 +178,18 @@ class LockstepChainsTest {
     }
 
     @Test
-    void shrinkingKeepsTheFailure() {
-        // This design has several bugs.
-        var chains = LockstepChains.of("adi", "tiny-adi").generator(1);
-        Random random = new Random(1);
-        int otherFailures = 0;
-        for (int i = 0; i < 100 && otherFailures == 0; i++) {
-            var generated = chains.next(random);
-            DivergenceError first = catchThrowableOfType(DivergenceError.class, generated.value()::run);
-            for (var candidate :
-                    generated.shrink().limit(first == null ? 0 : 30).toList()) {
-                ActionChain<Twin> chain = candidate.value();
-                DivergenceError error = catchThrowableOfType(DivergenceError.class, chain::run);
-                if (error != null) {
-                    assertThat(FailureIdentity.of(error.divergence)).isEqualTo(FailureIdentity.of(first.divergence));
-                } else if (chain.running() == ActionChain.RunningState.FAILED) {
-                    otherFailures++;
-                }
-            }
-        }
-        assertThat(otherFailures).isPositive();
+    void shrinkingKeepsTheFailure() throws Exception {
+        Counterexample cex = Counterexamples.load(SeededBugs.named(BUG).file());
+        Scenario scenario = new Scenario(BUGGY, KnownScenario.of(cex).preset(), cex.compare(), op -> true, temp);
+        FixedSteps candidate = new FixedSteps(scenario, cex.ops());
+        TwinChain afterSameFailure =
+                new TwinChain(scenario, candidate, new AtomicReference<>(FailureIdentity.of(cex.divergence())));
+        assertThatThrownBy(afterSameFailure::run).isInstanceOf(DivergenceError.class);
+
+        TwinChain afterCrash = new TwinChain(
+                scenario, candidate, new AtomicReference<>(new FailureIdentity(FailureClass.CRASH, List.of())));
+        afterCrash.run();
+        assertThat(afterCrash.running()).isEqualTo(ActionChain.RunningState.FAILED);
     }
 
     @Test

@@ -202,8 +202,10 @@ public final class Wave {
         boolean swapoff = drain == Drain.SWAPOFF && size.fillsSwap() && ending.call(new Swapoff(device));
         // The ending reads swap back page by page, but would unmap memory in one call.
         boolean emptiesMemory = !size.fillsSwap() && run.ops().size() >= size.steps();
+        boolean leavesPagesToRead = size.fillsSwap() && drain == Drain.DISCARD;
         int unit = size.fillsSwap() ? 1 : bounds.contPtes();
-        for (Va va : addressesToDrain(unit, /* everything= */ swapoff || emptiesMemory || random.oneIn(3))) {
+        for (Va va : addressesToDrain(
+                unit, /* everything= */ swapoff || emptiesMemory || !leavesPagesToRead && random.oneIn(3))) {
             for (MmId mm : run.machine().mms().keys()) {
                 if (run.isOver()) {
                     return;

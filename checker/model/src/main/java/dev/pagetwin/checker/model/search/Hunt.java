@@ -74,7 +74,8 @@ public final class Hunt {
         FailureIdentity keep = new FailureIdentity(found.divergence().failure(), bug.mustBreak());
         MinimisedRun minimised = minimised(preset.bounds(), bug.design(), compare, found.ops(), keep, stop);
         Counterexample raw = counterexample(bug.id(), bug.design().name(), preset, compare, minimised, "seed " + seed);
-        return new Detected(bug, steps, about(bug, described(raw, bug.design(), preset, steps)), found.ops());
+        return new Detected(
+                bug, steps, about(bug, described(raw, bug.design(), preset, Math.max(MIN, steps))), found.ops());
     }
 
     private static Counterexample about(SeededBug bug, Counterexample raw) {

@@ -436,7 +436,7 @@ class ErrorTest {
     void aFileThatWouldPrintTooLargeIsRefused() {
         String difference = "  p  spec s  impl i\n";
         String wide = "  " + "p".repeat(76) + "  spec " + "s".repeat(150) + "  impl i\n";
-        String text = Samples.TEXT.replace("why ", wide + difference.repeat(50_000) + "why ");
+        String text = Samples.TEXT.replace("why ", wide + difference.repeat(200_000) + "why ");
         CexException e = catchThrowableOfType(CexException.class, () -> Counterexamples.parse("f.cex", text));
         assertThat(e).hasMessageMatching("f\\.cex:1:1: found \\d+ bytes in canonical form, expected at most 4194304");
     }

@@ -118,7 +118,8 @@ class ShardsTest {
                     1,
                     Limit.ofSteps(100_000),
                     Progress.NONE,
-                    found -> found.ops().size() > 70));
+                    found -> found.ops().size() > 30
+                            && PRESETS.contains(found.preset().name())));
             assertThat(search.coverage().steps()).isPositive();
             assertSameCounts(search, searches.get(0));
         }
