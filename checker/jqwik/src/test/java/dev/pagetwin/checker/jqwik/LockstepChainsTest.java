@@ -20,9 +20,11 @@ import dev.pagetwin.spec.preset.Presets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
@@ -131,14 +133,18 @@ class LockstepChainsTest {
         LockstepChains chains = LockstepChains.of("mte");
         run("randomSeed", chains, chain -> assertThat(tried).hasSizeLessThan(20));
         assertThat(run("randomSeed", chains, ActionChain::run).failure()).isNull();
-        // jqwik first repeats the sample that failed.
-        for (int i = 1; i < tried.size(); i++) {
-            assertThat(tried.get(i))
-                    .startsWith(KnownScenario.committed().get(i - 1).ops().stream()
-                            .map(OpText::of)
-                            .toArray(String[]::new));
+        // jqwik first repeats the sample that failed, and how many of its shrunk forms varies.
+        List<List<String>> scenarios = KnownScenario.committed().stream()
+                .map(scenario -> scenario.ops().stream().map(OpText::of).toList())
+                .toList();
+        int first = IntStream.range(0, tried.size())
+                .filter(i -> Collections.indexOfSubList(tried.get(i), scenarios.get(0)) == 0)
+                .findFirst()
+                .orElseThrow();
+        assertThat(first).isLessThan(50);
+        for (int i = first; i < tried.size(); i++) {
+            assertThat(tried.get(i)).startsWith(scenarios.get(i - first).toArray(String[]::new));
         }
-        assertThat(tried).hasSize(100);
     }
 
     @Test

@@ -33,6 +33,7 @@ import java.util.List;
 public final class Wave {
     private static final MmId PARENT = MmId.of(0);
     private static final int RANDOM_STEPS = 20;
+    private static final int FEWEST_STEPS_PER_ROUND = 20;
 
     /** A comparison of so many entries costs about as much as a step. */
     private static final int ENTRIES_PER_STEP = 8;
@@ -93,9 +94,10 @@ public final class Wave {
                         ? ENTRIES_PER_STEP + entries / ENTRIES_PER_STEP
                         : 1 + entries / ENTRIES_PER_BATCHED_STEP);
         ending.call(mmap(Va.of(start), size.pages()));
-        int stepsBefore = -1;
-        while (!run.isOver() && run.ops().size() < size.steps() && run.ops().size() > stepsBefore) {
-            stepsBefore = run.ops().size();
+        // The limit on the rounds ends a wave whose steps the user has ruled out.
+        for (int round = 0;
+                round < size.steps() / FEWEST_STEPS_PER_ROUND && run.ops().size() < size.steps() && !run.isOver();
+                round++) {
             fill();
             run.compare();
             disturb();
