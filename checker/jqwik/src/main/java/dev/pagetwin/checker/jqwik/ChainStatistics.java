@@ -60,6 +60,11 @@ final class ChainStatistics implements Observer {
         return ofDesign;
     }
 
+    /** Notes that a chain runs, drawn or shrunk. */
+    void chainRuns() {
+        tries.values().forEach(Tries::rewind);
+    }
+
     void addNote(String line) {
         notes.add(line);
     }

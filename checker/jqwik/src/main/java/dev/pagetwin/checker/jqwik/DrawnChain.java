@@ -30,6 +30,7 @@ final class DrawnChain implements Shrinkable<ActionChain<Twin>> {
     private final Scenario scenario;
     private final PlannedRun planned;
     private final int maxSteps;
+    private final Runnable onStart;
     private final AtomicReference<@Nullable Object> firstFailure = new AtomicReference<>();
     private @Nullable List<Op> taken;
 
@@ -38,7 +39,9 @@ final class DrawnChain implements Shrinkable<ActionChain<Twin>> {
 
     private RandomSearch.@Nullable Found found;
 
-    DrawnChain(Scenario scenario, PlannedRun planned, int maxSteps) {
+    /** @param onStart is called when the property runs the chain */
+    DrawnChain(Scenario scenario, PlannedRun planned, int maxSteps, Runnable onStart) {
+        this.onStart = onStart;
         this.scenario = scenario;
         this.planned = planned;
         this.maxSteps = Math.min(maxSteps, planned.maxSteps());
@@ -52,6 +55,8 @@ final class DrawnChain implements Shrinkable<ActionChain<Twin>> {
     private final class LiveSteps implements TwinChain.Steps {
         @Override
         public Twin boot() {
+            onStart.run();
+
             // Runs after a failure belong to its shrinking.
             ChainStatistics statistics = firstFailure.get() == null ? ChainStatistics.CURRENT.get() : null;
             return planned.boot(statistics == null ? Observer.NONE : statistics.start(planned.preset()));

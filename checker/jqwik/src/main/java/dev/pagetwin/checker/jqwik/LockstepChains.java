@@ -230,9 +230,13 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
         return random -> {
             long seed = random.nextLong();
             // A sample outside a property has no place in a sequence of tries.
-            long number = tries == null ? random.nextInt(Integer.MAX_VALUE) : tries.numberOf(seed);
+            int number = tries == null ? random.nextInt(Integer.MAX_VALUE) : tries.numberOf(seed);
             PlannedRun planned = runs.run(number, seed);
-            return new DrawnChain(new Scenario(design, planned.preset(), compare, allowed, reports), planned, maxSteps);
+            return new DrawnChain(
+                    new Scenario(design, planned.preset(), compare, allowed, reports),
+                    planned,
+                    maxSteps,
+                    tries == null ? () -> {} : () -> tries.started(number));
         };
     }
 

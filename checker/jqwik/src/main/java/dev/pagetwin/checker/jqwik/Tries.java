@@ -7,6 +7,7 @@ import dev.pagetwin.checker.model.search.RunSchedule;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.spec.preset.Preset;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -19,7 +20,9 @@ final class Tries {
     private final List<Preset> presets;
     private final RunSchedule schedule;
     private final Map<Long, Integer> numbersBySeed = new HashMap<>();
+    private final BitSet ran = new BitSet();
     private final Set<UserDesign> reloaded = new HashSet<>();
+    private int nextNumber;
 
     Tries(Design design, List<Preset> presets, RunSchedule schedule) {
         this.design = design;
@@ -27,12 +30,22 @@ final class Tries {
         this.schedule = schedule;
     }
 
-    /**
-     * Numbers the seeds in the order in which they first come. A counter would not do: after a failure jqwik draws the
-     * same seeds twice, and under {@code flatMap} it makes a new generator for each try.
-     */
+    /** The number of a drawn chain. Under {@code flatMap}, jqwik draws from one seed again, and expects the same chain. */
     int numberOf(long seed) {
-        return numbersBySeed.computeIfAbsent(seed, key -> numbersBySeed.size());
+        return numbersBySeed.computeIfAbsent(seed, key -> nextNumber++);
+    }
+
+    /** Notes that the chain with this number has started. */
+    void started(int number) {
+        ran.set(number);
+    }
+
+    /**
+     * Goes on with the first run that is missing. To recreate the failure of its last session, jqwik draws many chains, and runs
+     * only the last.
+     */
+    void rewind() {
+        nextNumber = ran.nextClearBit(0);
     }
 
     /** Counts the lines that run in another load of the design's classes. */
@@ -53,8 +66,9 @@ final class Tries {
     /** What a passing property has tested, and what it has not. */
     List<String> notes() {
         List<String> notes = new ArrayList<>();
-        notes.add(design.name() + ": " + Phrases.count(drawn(), "chain") + "; " + schedule.describeReplays(drawn())
-                + "; real sizes: " + schedule.describeWaves(drawn()));
+        notes.add(design.name() + ": " + Phrases.count(ran.cardinality(), "chain") + "; "
+                + schedule.describeReplays(ran.nextClearBit(0)) + "; real sizes: "
+                + schedule.describeWaves(ran.nextClearBit(0)));
         notes.addAll(DesignPresets.notes(presets, design));
         notes.addAll(design.notes());
         if (design instanceof UserDesign own) {

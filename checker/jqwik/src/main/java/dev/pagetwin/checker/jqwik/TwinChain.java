@@ -67,6 +67,10 @@ final class TwinChain implements ActionChain<Twin> {
     @Override
     public Twin run() {
         Twin twin = steps.boot();
+        ChainStatistics statistics = ChainStatistics.CURRENT.get();
+        if (statistics != null) {
+            statistics.chainRuns();
+        }
         last = twin;
         state = RunningState.RUNNING;
         boolean passed = false;
