@@ -57,9 +57,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /** Checks a design: executes the {@link RunSchedule}, and shrinks its first failure. */
 public final class RandomCheck {
     /** The default budget is so many steps for each preset that applies, but at least {@link #MIN_STEPS}. */
-    private static final long STEPS_PER_PRESET = 1_200;
+    private static final long STEPS_PER_PRESET = 1_600;
 
-    private static final long MIN_STEPS = 70_000;
+    private static final long MIN_STEPS = 120_000;
     private static final long STEPS_FOR_C = 100_000;
 
     /** A design that changes core mm has far more code to test than hooks have. */
@@ -299,7 +299,7 @@ public final class RandomCheck {
     private static long defaultSteps(Design design) {
         if (design instanceof SourceDesign) {
             // A step of C costs several times as much. This is enough for each size of wave.
-            return design.isStore() ? STEPS_FOR_C : MIN_STEPS;
+            return STEPS_FOR_C;
         }
         int presets = DesignPresets.applying(Presets.DEFAULT, design).size();
         return design.hasOnlyHooks() ? Math.max(MIN_STEPS, STEPS_PER_PRESET * presets) : STEPS_FOR_CORE_MM;
