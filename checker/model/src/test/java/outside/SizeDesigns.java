@@ -185,6 +185,20 @@ public final class SizeDesigns {
         }
     }
 
+    /** Takes pages with equal hash codes to be equal. */
+    public static class TrustsHashCode extends SlotMap {
+        @Override
+        void save(int slot, byte[] tags) {
+            int hash = Arrays.hashCode(tags);
+            super.save(
+                    slot,
+                    saved.values().stream()
+                            .filter(other -> Arrays.hashCode(other) == hash)
+                            .findFirst()
+                            .orElse(tags));
+        }
+    }
+
     /** Keeps a page that repeats one word as that word, and takes 1 to mean "none". */
     public static class WordIsSentinel extends SlotMap {
         @Override

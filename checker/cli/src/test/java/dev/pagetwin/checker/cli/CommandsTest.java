@@ -87,6 +87,14 @@ class CommandsTest {
     }
 
     @Test
+    @Tag("slow")
+    void checkOfTheReferenceTestsTheOptimisedCode() {
+        CliRun result = CliRun.of("check", "--steps", 100, "--counterexamples", smallCorpus, "--out", temp);
+
+        assertThat(result.words()).containsPattern("bulk calls [1-9]").contains("slab");
+    }
+
+    @Test
     void checkIsDeterministic() {
         Object[] args = {"check", "--steps", 4000, "--seed", 7, "--counterexamples", smallCorpus, "--json"};
         JsonObject json = timeless(CliRun.of(args));

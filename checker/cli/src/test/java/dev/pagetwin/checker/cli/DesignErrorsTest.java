@@ -211,6 +211,26 @@ class DesignErrorsTest {
         assertEnds(explore(), ExitCode.INCONCLUSIVE, "slots the design fails, Own.java:2");
     }
 
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "set.mutable.UnifiedSet | = new TABLE() | add(buffers.get(slot)) | 3,536",
+                "map.mutable.primitive.ObjectIntHashMap | = null | put(buffers.get(slot), slot) | 5,128"
+            })
+    void exploreCopiesEclipseCollectionsOfBuffers(String type, String initial, String insert, String states)
+            throws IOException {
+        compile(("Map<Integer, byte[]> buffers = new HashMap<>(); TABLE table " + initial + ";"
+                        + " public boolean prepareToSwap(int pfn, int slot) { if (!super.prepareToSwap(pfn, slot)) return false;"
+                        + " if (!env().tagged(pfn)) return true; if (table == null) table = new TABLE();"
+                        + " table.remove(buffers.put(slot, new byte[1])); table." + insert + "; return true; }"
+                        + " public void swapInvalidatePage(int slot) { super.swapInvalidatePage(slot);"
+                        + " if (table != null) table.remove(buffers.remove(slot)); }")
+                .replace("TABLE", "org.eclipse.collections.impl." + type + "<byte[]>"));
+
+        assertEnds(explore(), ExitCode.PASS, "all of " + states + " states");
+    }
+
     @Test
     void onlyTheReportedStepsPrint() throws IOException {
         compile(

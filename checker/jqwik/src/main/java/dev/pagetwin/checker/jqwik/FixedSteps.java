@@ -18,7 +18,7 @@ record FixedSteps(Scenario scenario, List<Op> ops) implements TwinChain.Steps {
     @Override
     public @Nullable DivergenceError take(Twin twin, IntPredicate afterEachStep) {
         for (int number = 1; number <= ops.size(); number++) {
-            Divergence divergence = twin.replayStep(ops.get(number - 1));
+            Divergence divergence = twin.replayStep(ops.get(number - 1), ops.size());
             if (divergence != null) {
                 return new DivergenceError(scenario, ops.subList(0, number), divergence);
             }

@@ -31,6 +31,7 @@ import net.jqwik.api.Provide;
 import net.jqwik.api.state.ActionChain;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import outside.FewSlots;
 
 /** The chains as the author of a jqwik property uses them. */
 class LockstepChainsTest {
@@ -112,6 +113,12 @@ class LockstepChainsTest {
         assertThat(run("randomSeed", LockstepChains.of("mte", PRESET), ActionChain::run)
                         .failure())
                 .isNull();
+    }
+
+    @Test
+    void anExceptionThatNoChainReachesIsNoPass() {
+        assertThat(run(LockstepChains.of(FewSlots.class, "tiny-swap")).failure())
+                .contains("INCONCLUSIVE", "FewSlots.java:9");
     }
 
     @Test

@@ -65,6 +65,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 final class Goals {
     private static final int MOST_STRIPES = 16;
 
+    /** Similar pages differ only in so many adjacent granules. */
+    private static final int WINDOW = 4;
+
     private final Preset preset;
     private final Predicate<Op> allowed;
     private final RandomNumbers random;
@@ -154,7 +157,7 @@ final class Goals {
 
     /**
      * Most pages get a heap of any density, and a quarter get the same one, as the pages of one slab cache would. The others
-     * get long runs, a single tag, or stripes.
+     * get long runs, a single tag, stripes, or tags that differ from other pages' in one small window.
      */
     private Goal storeTags(MmId mm, Va va) {
         int granules = preset.bounds().granules();
@@ -165,14 +168,17 @@ final class Goals {
         if (granules >= MOST_STRIPES && random.oneIn(16)) {
             return stripes(mm, va, tag);
         }
+        if (granules >= MOST_STRIPES && random.oneIn(9)) {
+            return similarPage(mm, va, highestTag);
+        }
         Op single = new Stg(mm, va, edgeOrAny(granules), tag);
-        Op preferred = switch (random.nextInt(11)) {
+        Op preferred = switch (random.nextInt(12)) {
             case 0 -> single;
             case 1 -> new TagRange(mm, va, TagSpan.ALL, tag);
             case 2 -> new TagRange(mm, va, random.pick(List.of(TagSpan.values())), tag);
             case 3 -> new TagHeap(mm, va, granules, tag);
             case 4 -> new TagHeap(mm, va, 1 + random.nextInt(granules), highestTag);
-            case 5, 6, 7 -> new TagHeap(mm, va, objectsOfCommonPage, highestTag);
+            case 5, 6, 7, 8 -> new TagHeap(mm, va, objectsOfCommonPage, highestTag);
             default -> new TagHeap(mm, va, random.ofAnyScale(granules), tag);
         };
         return preset.enables(Ops.kindOf(preferred)) ? step(preferred, single) : step(single);
@@ -187,6 +193,19 @@ final class Goals {
             stripes = stripes.then(step(new Stg(mm, va, granule, tag)));
         }
         return stripes;
+    }
+
+    /** Pages that are nearly equal defeat weak checksums, and comparisons of only a part. */
+    private Goal similarPage(MmId mm, Va va, int highestTag) {
+        int first = objectsOfCommonPage % (preset.bounds().granules() / WINDOW) * WINDOW;
+        Goal page = Goal.REACHED;
+        for (int granule = first; granule < first + WINDOW; granule++) {
+            int tag = random.pick(List.of(0, Math.min(1, highestTag), highestTag, random.nextInt(highestTag + 1)));
+            if (tag != 0) {
+                page = page.then(step(new Stg(mm, va, granule, tag)));
+            }
+        }
+        return page;
     }
 
     private int edgeOrAny(int count) {

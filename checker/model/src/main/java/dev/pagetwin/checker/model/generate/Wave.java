@@ -35,12 +35,6 @@ public final class Wave {
     private static final int RANDOM_STEPS = 20;
     private static final int FEWEST_STEPS_PER_ROUND = 20;
 
-    /** A comparison of so many entries costs about as much as a step. */
-    private static final int ENTRIES_PER_STEP = 8;
-
-    /** The same for steps that change a whole contpte block. */
-    private static final int ENTRIES_PER_BATCHED_STEP = 64;
-
     private enum Drain {
         /** The pages are zapped where they are. */
         DISCARD,
@@ -88,11 +82,7 @@ public final class Wave {
 
     /** Takes all steps, with the ending. */
     public void run() {
-        int entries = ModelSize.entries(bounds);
-        run.compareEvery(
-                size.fillsSwap()
-                        ? ENTRIES_PER_STEP + entries / ENTRIES_PER_STEP
-                        : 1 + entries / ENTRIES_PER_BATCHED_STEP);
+        run.compareEvery(ModelSize.stepsPerComparison(bounds));
         ending.call(mmap(Va.of(start), size.pages()));
         // The limit on the rounds ends a wave whose steps the user has ruled out.
         for (int round = 0;

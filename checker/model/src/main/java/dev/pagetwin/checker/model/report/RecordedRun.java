@@ -118,7 +118,7 @@ public record RecordedRun(
             Op op = ops.get(step++);
             HookRecorder.Level level =
                     focus.steps().contains(step) ? HookRecorder.Level.DETAILS : HookRecorder.Level.NOTHING;
-            TracedStep stepCalls = traced.step(op, step == ops.size() ? HookRecorder.Level.QUERIES : level);
+            TracedStep stepCalls = traced.step(op, ops.size(), step == ops.size() ? HookRecorder.Level.QUERIES : level);
             if (!stepCalls.equals(TracedStep.EMPTY)) {
                 calls.put(step, stepCalls);
             }

@@ -47,10 +47,10 @@ final class TracedTwin {
         return divergence;
     }
 
-    /** Runs and checks a step. */
-    TracedStep step(Op op, HookRecorder.Level level) {
+    /** Runs and checks one of {@code length} steps. */
+    TracedStep step(Op op, int length, HookRecorder.Level level) {
         recorder.start(level);
-        divergence = twin.step(op);
+        divergence = twin.replayStep(op, length);
         TracedStep calls = recorder.stop();
         // The progress check has asked about other states too.
         return stalled() ? new TracedStep(calls.hooks(), List.of()) : calls;

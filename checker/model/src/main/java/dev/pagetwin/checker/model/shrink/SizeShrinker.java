@@ -15,6 +15,9 @@ import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Ops;
 import dev.pagetwin.spec.op.Shmem;
+import dev.pagetwin.spec.op.Stg;
+import dev.pagetwin.spec.op.TagHeap;
+import dev.pagetwin.spec.op.TagRange;
 import dev.pagetwin.spec.state.Id;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Pfn;
@@ -23,6 +26,7 @@ import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.tagstorage.Region;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -31,7 +35,10 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
+import org.eclipse.collections.api.bag.Bag;
+import org.eclipse.collections.api.factory.Bags;
 
 /**
  * The first stage of shrinking, for a run at a real size: drops whole pages and kinds of step, and lowers each bound as
@@ -132,6 +139,7 @@ public final class SizeShrinker {
         while (best != before) {
             before = best;
             // Where single pages cannot go, trying each takes the whole budget. So the cheap passes come first.
+            dropGroups(this::groupByTags, 8);
             dropGroups(this::groupByAddress, 8);
             dropGroups(this::groupByKind, Integer.MAX_VALUE);
             renumber();
@@ -165,6 +173,31 @@ public final class SizeShrinker {
             groupOfStep[i] = group;
         }
         return groupOfStep;
+    }
+
+    /** Joins the addresses that get the same tags. Those whose tags no other address gets form the last group. */
+    private int[] groupByTags() {
+        int[] addressOfStep = groupByAddress();
+        List<List<Op>> stores = Stream.<List<Op>>generate(ArrayList::new)
+                .limit(count(addressOfStep))
+                .toList();
+        for (int i = 0; i < addressOfStep.length; i++) {
+            Op op = best.ops().get(i);
+            if (op instanceof Stg || op instanceof TagRange || op instanceof TagHeap) {
+                stores.get(addressOfStep[i]).add(Edit.map(op, (arg, old) -> old instanceof Va ? Va.of(0) : old));
+            }
+        }
+        Bag<List<Op>> addresses = Bags.mutable.withAll(stores);
+        List<List<Op>> commonestFirst = stores.stream()
+                .distinct()
+                .filter(tags -> tags.isEmpty() || addresses.occurrencesOf(tags) > 1)
+                .sorted(Comparator.comparingInt(
+                        tags -> tags.isEmpty() ? Integer.MIN_VALUE : -addresses.occurrencesOf(tags)))
+                .toList();
+        return Arrays.stream(addressOfStep)
+                .map(address -> commonestFirst.indexOf(stores.get(address)))
+                .map(group -> group < 0 ? commonestFirst.size() : group)
+                .toArray();
     }
 
     private int[] groupByKind() {

@@ -52,7 +52,7 @@ public final class ImpactRun {
                 continue;
             }
             Machine before = twin.machine();
-            Divergence divergence = twin.replayStep(op);
+            Divergence divergence = twin.replayStep(op, ops.size());
             if (divergence != null) {
                 after = divergence.failure() == FailureClass.CRASH ? null : of(twin, op, before, divergence);
                 if (after == null) {
@@ -114,7 +114,7 @@ public final class ImpactRun {
         for (Op op : ops) {
             seen.add(twin.machine());
             if (divergence == null) {
-                divergence = twin.replayStep(op);
+                divergence = twin.replayStep(op, ops.size());
             }
         }
         if (divergence == null || divergence.step() != ops.size() || divergence.failure() == FailureClass.CRASH) {

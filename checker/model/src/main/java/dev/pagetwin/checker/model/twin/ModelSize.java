@@ -7,6 +7,15 @@ public final class ModelSize {
     /** The {@link #entries} of the largest presets, rounded up. */
     private static final int SMALL = 160;
 
+    /** A comparison of so many entries costs about as much as a step. */
+    private static final int ENTRIES_PER_STEP = 8;
+
+    /** The same for steps that change a whole contpte block. */
+    private static final int ENTRIES_PER_BATCHED_STEP = 64;
+
+    /** A replay of up to so many steps compares the states after each. Only waves are longer. */
+    private static final int SHORT_REPLAY = 700;
+
     private ModelSize() {}
 
     /** The number of PTEs, page frames, swap slots and shmem pages. */
@@ -22,5 +31,20 @@ public final class ModelSize {
     /** Whether a step can do without comparing the PTEs. With tag storage, the next step depends on a design's choices there. */
     public static boolean hasBriefSteps(Bounds bounds) {
         return bounds.regions().isEmpty();
+    }
+
+    /** The distance at which comparisons of the whole states cost about as much as the steps between them. */
+    public static int stepsPerComparison(Bounds bounds) {
+        return bounds.cont() == 0 && bounds.regions().isEmpty()
+                ? ENTRIES_PER_STEP + entries(bounds) / ENTRIES_PER_STEP
+                : 1 + entries(bounds) / ENTRIES_PER_BATCHED_STEP;
+    }
+
+    /** Whether a replay of {@code length} steps compares the whole states after the step with this number. */
+    static boolean comparesInReplay(Bounds bounds, long step, int length) {
+        return length <= SHORT_REPLAY
+                || step == length
+                || step % stepsPerComparison(bounds) == 0
+                || !hasBriefSteps(bounds);
     }
 }

@@ -11,6 +11,7 @@ import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.state.MmId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.IntPredicate;
 import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -47,19 +48,29 @@ public final class Twin {
         this.other = new StepChecker(kernel, bounds);
     }
 
-    /** Runs the operations until the first divergence. */
+    /** Runs the operations until the first divergence, with the checks of {@link #replayStep}. */
     @API(status = API.Status.INTERNAL)
     public static Run run(Bounds bounds, Design design, Compare compare, List<Op> ops) {
-        return run(bounds, design, compare, ops, 0);
+        Run run = run(bounds, design, compare, ops, step -> ModelSize.comparesInReplay(bounds, step, ops.size()));
+        int end = run.ops().size();
+        if (run.divergence() == null || ModelSize.comparesInReplay(bounds, end - 1, ops.size())) {
+            return run;
+        }
+        // The states may have differed ever since the last comparison.
+        return run(bounds, design, compare, run.ops(), end - ModelSize.stepsPerComparison(bounds));
     }
 
-    /** Like {@link #run(Bounds, Design, Compare, List)}, but the first steps are {@linkplain #stepBriefly brief}. */
+    /** Compares the whole states after each step but the first ones, which are {@linkplain #stepBriefly brief}. */
     @API(status = API.Status.INTERNAL)
     public static Run run(Bounds bounds, Design design, Compare compare, List<Op> ops, int briefSteps) {
+        return run(bounds, design, compare, ops, step -> step > briefSteps);
+    }
+
+    private static Run run(Bounds bounds, Design design, Compare compare, List<Op> ops, IntPredicate comparesAtStep) {
         Twin twin = new Twin(bounds, design, compare, Observer.NONE);
         List<Result> results = new ArrayList<>();
         for (Op op : ops) {
-            Divergence divergence = results.size() < briefSteps ? twin.stepBriefly(op) : twin.replayStep(op);
+            Divergence divergence = twin.replayStep(op, comparesAtStep.test(results.size() + 1));
             results.add(twin.result);
             if (divergence != null) {
                 return new Run(List.copyOf(ops.subList(0, results.size())), List.copyOf(results), divergence);
@@ -133,9 +144,19 @@ public final class Twin {
         return ModelSize.hasBriefSteps(machine.bounds()) ? step(op, Scrutiny.FRAMES) : stepAndCompare(op);
     }
 
-    /** The step of a replay: {@link #step}, unless the machine is too large to judge the specification's own states. */
+    /**
+     * A step of a replay that has {@code length} steps. It is a {@link #step}, but a large machine does not judge the specification's own
+     * states, and a long run compares the whole states only as often as a wave, and at its end.
+     */
     @API(status = API.Status.INTERNAL)
-    public @Nullable Divergence replayStep(Op op) {
+    public @Nullable Divergence replayStep(Op op, int length) {
+        return replayStep(op, ModelSize.comparesInReplay(machine.bounds(), steps + 1, length));
+    }
+
+    private @Nullable Divergence replayStep(Op op, boolean comparesStates) {
+        if (!comparesStates) {
+            return stepBriefly(op);
+        }
         return ModelSize.isLarge(machine.bounds()) ? stepAndCompare(op) : step(op);
     }
 

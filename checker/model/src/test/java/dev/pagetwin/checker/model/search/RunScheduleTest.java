@@ -17,9 +17,14 @@ import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Observer;
 import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.spec.op.Load;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.Teardown;
 import dev.pagetwin.spec.preset.Presets;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Va;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
@@ -103,6 +108,7 @@ class RunScheduleTest {
         "DropsTheThousandth, many-pages",
         "GenerationWraps, history",
         "ByteRefcount, many-pages",
+        "TrustsHashCode, many-pages",
         "WordIsSentinel, history",
         "CleansOnce, tag-block-history",
         "OneWordOfBlocks, contpte-blocks",
@@ -139,6 +145,22 @@ class RunScheduleTest {
         assertThat(cex.steps()).hasSizeLessThanOrEqualTo(maxSteps);
         assertThat(TargetReplay.of(cex, design, Compare.REFINEMENT).divergence().broken())
                 .isEqualTo(cex.divergence().broken());
+    }
+
+    @Test
+    void aLongReplayEndsAtTheStepThatDiverges() throws Exception {
+        Design design = design("DropsWhenFull");
+        RandomSearch.Found found = execute(wave(design, "full-swap"));
+        Op harmless = new Load(MmId.of(1), Va.of(0));
+        for (int padding : List.of(1000, 1001)) {
+            List<Op> ops = new ArrayList<>(Collections.nCopies(padding, harmless));
+            ops.addAll(found.ops());
+            ops.addAll(Collections.nCopies(padding, harmless));
+
+            assertThat(Twin.run(found.preset().bounds(), design, Compare.REFINEMENT, ops)
+                            .ops())
+                    .hasSize(padding + found.ops().size());
+        }
     }
 
     @Test
