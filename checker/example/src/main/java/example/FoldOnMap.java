@@ -17,16 +17,18 @@ public class FoldOnMap implements PageTableHooks {
     public long get(int mm, int va) {
         long pte = env.read(mm, va);
         if (!PteCodec.isCont(pte)) return pte;
-        for (int i = first(va); i < first(va) + env.contPtes(); i++) {
-            if (PteCodec.isDirty(env.read(mm, i))) pte = PteCodec.mkDirty(pte);
-            if (PteCodec.isYoung(env.read(mm, i))) pte = PteCodec.mkYoung(pte);
-        }
+        for (int i = 0; i < env.contPtes(); i++) pte = PteCodec.withFlagsOf(pte, env.read(mm, first(va) + i));
         return PteCodec.withoutCont(pte);
     }
 
     @Override
-    public void set(int mm, int va, long pte) {
+    public long getAndClear(int mm, int va) {
         if (PteCodec.isCont(env.read(mm, va))) unfold(mm, first(va));
+        return env.exchange(mm, va, PteCodec.NONE);
+    }
+
+    @Override
+    public void set(int mm, int va, long pte) {
         env.write(mm, va, pte);
     }
 
@@ -40,10 +42,12 @@ public class FoldOnMap implements PageTableHooks {
         }
     }
 
-    /** Break before make. */
+    /** Break before make. Hardware may mark a PTE until it is cleared, so the flags come from the exchange. */
     private void unfold(int mm, int first) {
-        long pte = PteCodec.withoutCont(get(mm, first));
-        for (int i = 0; i < env.contPtes(); i++) env.write(mm, first + i, PteCodec.NONE);
+        long pte = PteCodec.withoutCont(env.read(mm, first));
+        for (int i = 0; i < env.contPtes(); i++) {
+            pte = PteCodec.withFlagsOf(pte, env.exchange(mm, first + i, PteCodec.NONE));
+        }
         env.flush(mm, first, env.contPtes());
         for (int i = 0; i < env.contPtes(); i++) env.write(mm, first + i, PteCodec.advance(pte, i));
     }

@@ -45,4 +45,16 @@ public interface HardwareListener {
      * @param devices whether secondary (device) TLBs were flushed too
      */
     default void flushed(int mm, @VpnNo int first, @VpnNo int last, boolean devices) {}
+
+    /** The same in the TLBs of this CPU and of devices only. */
+    default void flushedLocally(int mm, @VpnNo int first, @VpnNo int last) {}
+
+    /** Hardware set the access flag of a PTE, and perhaps its dirty state, for another CPU. {@code now} is the new value. */
+    default void marked(int mm, @VpnNo int va, boolean dirty, long now) {}
+
+    /** A PTE had this value while a lockless reader was in its block. */
+    default void held(@VpnNo int va, long pte) {}
+
+    /** A lockless reader returned this PTE. */
+    default void readLockless(@VpnNo int va, long pte) {}
 }

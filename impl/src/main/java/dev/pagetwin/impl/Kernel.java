@@ -3,10 +3,12 @@ package dev.pagetwin.impl;
 import dev.pagetwin.impl.arch.ArchHooks;
 import dev.pagetwin.impl.arch.DesignHooks;
 import dev.pagetwin.impl.bulk.Bulk;
+import dev.pagetwin.impl.mm.OtherCpu;
 import dev.pagetwin.impl.path.KernelPaths;
 import dev.pagetwin.impl.path.Paths;
 import dev.pagetwin.impl.path.TagAccess;
 import dev.pagetwin.impl.rep.RepCheck;
+import dev.pagetwin.spec.id.RacingAccess;
 import java.util.List;
 import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
@@ -57,6 +59,11 @@ public final class Kernel extends KernelPaths {
             bulk = new Bulk(this, core, referencePaths);
         }
         return bulk;
+    }
+
+    /** Prepares an access of another CPU, to race with a step. */
+    public OtherCpu otherCpu(RacingAccess access, int mm, int va, boolean beforeWrite, int number) {
+        return new OtherCpu(core.mms.tables(), access, mm, Ids.vpn(va), beforeWrite, number);
     }
 
     // ---- inspection

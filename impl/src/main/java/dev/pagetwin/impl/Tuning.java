@@ -1,13 +1,21 @@
 package dev.pagetwin.impl;
 
+import dev.pagetwin.spec.id.Cpu;
+
 /**
  * Kernel configuration options.
  *
  * @param slotCache whether freed slots pass through the per-CPU swap slot cache
  * @param syncDevice whether the swap device has {@code SWP_SYNCHRONOUS_IO}, like zram
  * @param claim the reservation policy for dynamic tag storage
+ * @param cpu the CPU
  */
-public record Tuning(boolean slotCache, boolean syncDevice, Claim claim) {
+public record Tuning(boolean slotCache, boolean syncDevice, Claim claim, Cpu cpu) {
+    /** A configuration with the default CPU. */
+    public Tuning(boolean slotCache, boolean syncDevice, Claim claim) {
+        this(slotCache, syncDevice, claim, Cpu.DEFAULT);
+    }
+
     /** A configuration that reserves tag storage on demand. */
     public Tuning(boolean slotCache, boolean syncDevice) {
         this(slotCache, syncDevice, Claim.ON_DEMAND);

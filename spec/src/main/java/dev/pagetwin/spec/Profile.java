@@ -1,5 +1,7 @@
 package dev.pagetwin.spec;
 
+import dev.pagetwin.spec.id.Cpu;
+
 /**
  * The options in which correct designs and configurations may differ. A profile enables or disables operations; the
  * invariants stay the same.
@@ -10,8 +12,14 @@ package dev.pagetwin.spec;
  * @param scrub whether every zeroed page gets zero tags, as on SPARC, and not only one of a tagged VMA. Disabling ADI
  *     again is not modelled
  * @param claim when memory that can hold tags stops holding data, where tag storage is managed
+ * @param cpu the CPU, which matters only with contpte
  */
-public record Profile(SaveAt save, boolean slotCache, Device device, boolean scrub, Claim claim) {
+public record Profile(SaveAt save, boolean slotCache, Device device, boolean scrub, Claim claim, Cpu cpu) {
+    /** A profile with the default CPU. */
+    public Profile(SaveAt save, boolean slotCache, Device device, boolean scrub, Claim claim) {
+        this(save, slotCache, device, scrub, claim, Cpu.DEFAULT);
+    }
+
     /** A profile that claims tag storage on demand. */
     public Profile(SaveAt save, boolean slotCache, Device device, boolean scrub) {
         this(save, slotCache, device, scrub, Claim.ON_DEMAND);
@@ -38,7 +46,17 @@ public record Profile(SaveAt save, boolean slotCache, Device device, boolean scr
 
     /** This profile with another claim policy. */
     public Profile withClaim(Claim value) {
-        return new Profile(save, slotCache, device, scrub, value);
+        return new Profile(save, slotCache, device, scrub, value, cpu);
+    }
+
+    /** This profile on another CPU. */
+    public Profile withCpu(Cpu value) {
+        return new Profile(save, slotCache, device, scrub, claim, value);
+    }
+
+    /** This profile for a design that saves and zeroes tags in this way. */
+    public Profile withTagHandling(SaveAt savesAt, boolean scrubs) {
+        return new Profile(savesAt, slotCache, device, scrubs, claim, cpu);
     }
 
     /** When tag storage stops holding data. */

@@ -8,7 +8,8 @@ import org.apiguardian.api.API;
  * {@code PTE_CONT}. Decode and change PTEs with {@link PteCodec}.
  *
  * <p>After each call that writes, core mm flushes the TLB for the PTEs that it named. Any other flush is the design's. Hardware
- * may record an access to a block in any of its PTEs. The model itself does {@code clear_young_dirty_ptes}, in place and for whole blocks,
+ * may record an access to a block in any of its PTEs, and between any two accesses of a hook.
+ * The model itself does {@code clear_young_dirty_ptes}, in place and for whole blocks,
  * and replaces PTEs by a PMD mapping.
  */
 @API(status = API.Status.MAINTAINED, since = "1.1")
@@ -20,7 +21,19 @@ public interface PageTableHooks extends DesignHooks {
     long get(int mm, int va);
 
     /**
-     * {@code set_pte_at} and {@code pte_clear}: writes one PTE of any kind. Core mm may pass on what {@link #get} returned for
+     * {@code ptep_get_lockless}, as GUP-fast calls it while other hooks run. It may retry, and may return {@link PteCodec#NONE}, after
+     * which the caller takes the lock. It must not return flags of another mapping, and must change nothing.
+     */
+    default long getLockless(int mm, int va) {
+        return PteCodec.NONE;
+    }
+
+    /** {@code ptep_get_and_clear}: clears a present PTE, and returns what {@link #get} would have at that moment. */
+    long getAndClear(int mm, int va);
+
+    /**
+     * {@code set_pte_at} and {@code pte_clear}: writes a PTE of any kind over one that is not present.
+     * Core mm may pass on what {@link #get} returned for
      * another address, as mremap and fork do.
      */
     void set(int mm, int va, long pte);
@@ -32,27 +45,29 @@ public interface PageTableHooks extends DesignHooks {
         }
     }
 
-    /** {@code clear_full_ptes}: clears {@code count} PTEs, which may be part of a block. */
-    default void clearAll(int mm, int va, int count) {
-        for (int i = 0; i < count; i++) {
-            set(mm, va + i, PteCodec.NONE);
+    /** {@code get_and_clear_full_ptes}: clears {@code count} present PTEs, which may be part of a block. Returns the first, with the flags of all. */
+    default long getAndClearAll(int mm, int va, int count) {
+        long first = getAndClear(mm, va);
+        for (int i = 1; i < count; i++) {
+            first = PteCodec.withFlagsOf(first, getAndClear(mm, va + i));
         }
+        return first;
     }
 
     /** {@code wrprotect_ptes}: write-protects {@code count} present PTEs, which may be part of a block. */
     default void wrprotectAll(int mm, int va, int count) {
         for (int i = 0; i < count; i++) {
-            set(mm, va + i, PteCodec.wrprotect(get(mm, va + i)));
+            set(mm, va + i, PteCodec.wrprotect(getAndClear(mm, va + i)));
         }
     }
 
     /** {@code ptep_set_access_flags}: makes the PTE of the same page young, dirty or writable. */
     default void setAccessFlags(int mm, int va, long pte) {
-        set(mm, va, pte);
+        set(mm, va, PteCodec.withFlagsOf(pte, getAndClear(mm, va)));
     }
 
     /** {@code ptep_clear_flush_young}: makes a present PTE old. The others of its block may become old too. */
     default void clearYoung(int mm, int va) {
-        set(mm, va, PteCodec.mkOld(get(mm, va)));
+        set(mm, va, PteCodec.mkOld(getAndClear(mm, va)));
     }
 }

@@ -2,6 +2,7 @@ package dev.pagetwin.impl.mm;
 
 import dev.pagetwin.impl.Geometry;
 import dev.pagetwin.impl.Ids;
+import dev.pagetwin.impl.RepError;
 import dev.pagetwin.impl.Snapshot;
 import dev.pagetwin.impl.SparseIntArray;
 import dev.pagetwin.spec.id.PfnNo;
@@ -207,6 +208,11 @@ public final class AddressSpaces {
         }
     }
 
+    /** {@code ptep_clear_flush}. Only its result has the flags that hardware has set since the PTE was read. Not for a PMD mapping. */
+    public long clearPte(int mm, @VpnNo int va) {
+        return tables.getAndClear(mm, va);
+    }
+
     /** {@code ptep_set_access_flags} or its PMD equivalent: upgrades access to the same page. */
     public void setAccessFlags(int mm, @VpnNo int va, long pte) {
         if (leaf(mm, va)) {
@@ -231,8 +237,10 @@ public final class AddressSpaces {
     public void markYoung(int mm, @VpnNo int va) {
         if (leaf(mm, va)) {
             setMarks(mm, va, PteCodec.mkYoung(tables.get(mm, va)));
-        } else {
+        } else if (tables.cpu().managesDirty()) {
             tables.hardwareYoung(mm, va);
+        } else {
+            takeFlagFault(mm, va, /* write= */ false);
         }
     }
 
@@ -240,9 +248,27 @@ public final class AddressSpaces {
     public void markDirty(int mm, @VpnNo int va) {
         if (leaf(mm, va)) {
             setMarks(mm, va, PteCodec.mkYoung(PteCodec.mkDirty(tables.get(mm, va))));
-        } else {
+        } else if (tables.cpu().managesDirty()) {
             tables.hardwareDirty(mm, va);
+        } else {
+            takeFlagFault(mm, va, /* write= */ true);
         }
+    }
+
+    private void takeFlagFault(int mm, @VpnNo int va, boolean write) {
+        if (!resolveFlagFault(mm, va, write)) {
+            throw new RepError(
+                    "va " + va + ": a CPU that cannot set the flags faults again after ptep_set_access_flags");
+        }
+    }
+
+    /** Handles the fault, if any, of a walker that cannot set young and dirty. Returns false if it would fault for ever. */
+    public boolean resolveFlagFault(int mm, @VpnNo int va, boolean write) {
+        if (!permits(mm, va, write)) {
+            long young = PteCodec.mkYoung(pte(mm, va));
+            setAccessFlags(mm, va, write ? PteCodec.mkDirty(young) : young);
+        }
+        return permits(mm, va, write);
     }
 
     /** Applies the flags of {@code pte} to every page of its PMD mapping. */

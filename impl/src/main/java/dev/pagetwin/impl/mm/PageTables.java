@@ -3,10 +3,11 @@ package dev.pagetwin.impl.mm;
 import dev.pagetwin.impl.Geometry;
 import dev.pagetwin.impl.HardwareListener;
 import dev.pagetwin.impl.Ids;
+import dev.pagetwin.spec.id.Cpu;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.VpnNo;
 import java.util.Arrays;
-import java.util.function.IntConsumer;
+import java.util.function.LongUnaryOperator;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -38,10 +39,13 @@ public class PageTables {
 
     private final int[] highest;
 
-    /** Whether contpte is enabled, which makes the order of PTE writes observable. */
-    private final boolean watched;
-
+    private final int block;
+    private Cpu cpu = Cpu.DEFAULT;
     private @Nullable HardwareListener listener;
+
+    /** The CPU that races with the current step, or null. */
+    @Nullable
+    OtherCpu otherCpu;
 
     /** @throws IllegalArgumentException if the PTEs of all address spaces do not fit in one array */
     public PageTables(Geometry geometry) {
@@ -55,7 +59,30 @@ public class PageTables {
         highest = new int[geometry.mms()];
         Arrays.fill(lowest, Integer.MAX_VALUE);
         Arrays.fill(highest, -1);
-        watched = geometry.cont() > 1;
+        block = geometry.cont();
+    }
+
+    /** {@code CONT_PTES}. */
+    protected final int block() {
+        return block;
+    }
+
+    public final Cpu cpu() {
+        return cpu;
+    }
+
+    /** Sets the CPU, before the first step. */
+    public final void setCpu(Cpu value) {
+        cpu = value;
+    }
+
+    /** Whether another CPU races with the current step. */
+    public final boolean isRacing() {
+        return otherCpu != null;
+    }
+
+    final @Nullable HardwareListener listener() {
+        return listener;
     }
 
     /** The raw PTEs, ordered by address space. Sufficient to determine their kind. */
@@ -73,12 +100,45 @@ public class PageTables {
         return vas;
     }
 
+    /** {@code __ptep_get}. Another CPU may act before this, as before each of the three kinds of write. */
     protected final long word(int mm, int va) {
+        if (otherCpu != null) {
+            otherCpu.beforeRead(mm, va);
+        }
         return words[mm * vas + va];
     }
 
-    /** A software write to a PTE. */
+    /** {@code __set_pte}: a plain store. */
     protected final void write(int mm, int va, long word) {
+        exchange(mm, va, word);
+    }
+
+    /** {@code xchg_relaxed}: stores a PTE, and returns the one that it replaces. */
+    protected final long exchange(int mm, int va, long word) {
+        if (otherCpu != null) {
+            otherCpu.beforeWrite(mm, va);
+        }
+        return store(mm, va, word);
+    }
+
+    /** {@code cmpxchg_relaxed}: stores a PTE if the expected one is there. Returns the one that was there. */
+    protected final long compareAndExchange(int mm, int va, long expected, long word) {
+        if (otherCpu != null) {
+            otherCpu.beforeWrite(mm, va);
+        }
+        long found = words[mm * vas + va];
+        return found == expected ? store(mm, va, word) : found;
+    }
+
+    /** Changes a PTE in place with a {@code cmpxchg} loop, so that no hardware update is lost. */
+    protected final void update(int mm, int va, LongUnaryOperator change) {
+        long was;
+        do {
+            was = word(mm, va);
+        } while (compareAndExchange(mm, va, was, change.applyAsLong(was)) != was);
+    }
+
+    private long store(int mm, int va, long word) {
         int at = mm * vas + va;
         long was = words[at];
         words[at] = word;
@@ -86,6 +146,14 @@ public class PageTables {
         counts.changed(at, was, word);
         if (listener != null) {
             listener.pteWritten(mm, Ids.vpn(va), was, word);
+        }
+        return was;
+    }
+
+    /** Like {@link #flushed(int, int, int)}, but leaves the other CPUs alone. */
+    protected final void flushedLocally(int mm, int va, int count) {
+        if (listener != null) {
+            listener.flushedLocally(mm, Ids.vpn(va), Ids.vpn(va + count - 1));
         }
     }
 
@@ -112,7 +180,7 @@ public class PageTables {
 
     /** Sets the listener for PTE writes and TLB flushes. Has no effect without contpte. */
     public final void setListener(@Nullable HardwareListener value) {
-        listener = watched ? value : null;
+        listener = block > 1 ? value : null;
     }
 
     private void widenPfnBounds(int mm, long word) {
@@ -140,6 +208,18 @@ public class PageTables {
         return words[at(mm, va)];
     }
 
+    /** {@code ptep_get_lockless}. */
+    public long getLockless(int mm, @VpnNo int va) {
+        return word(mm, va);
+    }
+
+    /** {@code ptep_clear_flush}: clears a PTE of any kind, and returns it with the flags that it had at that moment. */
+    public long getAndClear(int mm, @VpnNo int va) {
+        long pte = exchange(mm, va, PteCodec.NONE);
+        flushed(mm, va, 1);
+        return PteCodec.canonical(pte);
+    }
+
     /** {@code set_pte_at}, including the caller's clear and flush of any old PTE. */
     public void set(int mm, @VpnNo int va, long pte) {
         breakFor(mm, va, pte);
@@ -156,13 +236,12 @@ public class PageTables {
 
     /** {@code get_and_clear_full_ptes}: returns the first PTE, with young and dirty gathered from all. */
     public long getAndClearAll(int mm, @VpnNo int va, int count) {
-        long first = PteCodec.withoutCont(word(mm, va));
-        long pte = anyDirty(mm, va, count) ? PteCodec.mkDirty(first) : PteCodec.canonical(first);
-        if (anyYoung(mm, va, count)) {
-            pte = PteCodec.mkYoung(pte);
+        long pte = PteCodec.withoutCont(exchange(mm, va, PteCodec.NONE));
+        for (int i = va + 1; i < va + count; i++) {
+            pte = PteCodec.withFlagsOf(pte, exchange(mm, i, PteCodec.NONE));
         }
-        clearAll(mm, va, count);
-        return pte;
+        flushed(mm, va, count);
+        return PteCodec.canonical(pte);
     }
 
     /** Whether {@link #get} reports any PTE in the range as dirty. */
@@ -175,35 +254,17 @@ public class PageTables {
         return PteCodec.isDirty(get(mm, va)) || PteCodec.isDirty(get(mm, Ids.vpn(va + count - 1)));
     }
 
-    /** Whether {@link #get} reports any PTE in the range as young. */
-    public final boolean anyYoung(int mm, @VpnNo int va, int count) {
-        for (int i = va; i < va + count; i++) {
-            if (PteCodec.isYoung(word(mm, i))) {
-                return true;
-            }
-        }
-        return PteCodec.isYoung(get(mm, va)) || PteCodec.isYoung(get(mm, Ids.vpn(va + count - 1)));
-    }
-
-    /** {@code clear_full_ptes}. */
-    public void clearAll(int mm, @VpnNo int va, int count) {
-        for (int i = va; i < va + count; i++) {
-            write(mm, i, PteCodec.NONE);
-        }
-        flushed(mm, va, count);
-    }
-
     /** {@code wrprotect_ptes}: write-protects PTEs of consecutive pages. */
     public void wrprotectAll(int mm, @VpnNo int va, int count) {
         for (int i = va; i < va + count; i++) {
-            write(mm, i, PteCodec.wrprotect(word(mm, i)));
+            update(mm, i, PteCodec::wrprotect);
         }
         flushed(mm, va, count);
     }
 
     /** {@code ptep_set_access_flags}: upgrades access to the same page. */
     public void setAccessFlags(int mm, @VpnNo int va, long pte) {
-        write(mm, va, pte);
+        update(mm, va, was -> PteCodec.withFlagsOf(pte, was));
         flushed(mm, va, 1);
     }
 
@@ -211,23 +272,17 @@ public class PageTables {
      * {@code clear_young_dirty_ptes}: the range must map a whole folio.
      *
      * @param flags {@link #YOUNG}, {@link #DIRTY} or both
-     * @param hardware a racing hardware update, run between reading and writing a PTE
      */
-    public void clearYoungDirtyAll(int mm, @VpnNo int va, int count, int flags, IntConsumer hardware) {
+    public void clearYoungDirtyAll(int mm, @VpnNo int va, int count, int flags) {
         for (int i = va; i < va + count; i++) {
-            clearFlags(mm, i, flags, hardware);
+            clearFlags(mm, i, flags);
         }
         flushed(mm, va, count);
     }
 
     /** Clears flags in one PTE with a {@code cmpxchg} loop. */
-    protected void clearFlags(int mm, int va, int flags, IntConsumer hardware) {
-        long was;
-        do {
-            was = word(mm, va);
-            hardware.accept(va);
-        } while (word(mm, va) != was);
-        write(mm, va, cleared(was, flags));
+    protected void clearFlags(int mm, int va, int flags) {
+        update(mm, va, was -> cleared(was, flags));
     }
 
     /** The PTE with {@code flags} cleared. */
@@ -243,7 +298,7 @@ public class PageTables {
 
     /** {@code ptep_clear_flush_young}. */
     public void clearFlushYoung(int mm, @VpnNo int va) {
-        write(mm, va, PteCodec.mkOld(word(mm, va)));
+        update(mm, va, PteCodec::mkOld);
         flushed(mm, va, 1);
     }
 
@@ -269,6 +324,9 @@ public class PageTables {
 
     /** Sets the value for one page of a PMD mapping, bypassing the PTE accessors. */
     public final void setHuge(int mm, @VpnNo int va, long pte) {
+        if (otherCpu != null) {
+            otherCpu.beforePmdWrite(mm, va);
+        }
         int at = at(mm, va);
         long was = words[at];
         words[at] = PteCodec.withoutCont(pte);

@@ -164,7 +164,7 @@ public final class PteCodec {
         return (pte & DIRTY) != 0 || (pte & (DBM | RDONLY)) == DBM;
     }
 
-    /** {@code pte_mkdirty}. Leaves the access flag unchanged. */
+    /** {@code pte_mkdirty}. Leaves the access flag unchanged, and clears {@code PTE_CONT}. */
     public static long mkDirty(long pte) {
         long open = (pte & DBM) == 0 ? pte : pte & ~RDONLY;
         return (open | DIRTY) & ~CONT;
@@ -176,7 +176,7 @@ public final class PteCodec {
         return isPresent(pte) ? kept | aged(present(pfn(pte), prot(pte), isTagged(pte), /* dirty= */ false), pte) : pte;
     }
 
-    /** {@code pte_wrprotect}. Preserves dirty and young. */
+    /** {@code pte_wrprotect}. Preserves dirty and young, and clears {@code PTE_CONT}. */
     public static long wrprotect(long pte) {
         long readOnly = (pte & DBM) == 0 ? pte : (pte & ~DBM) | RDONLY | (isDirty(pte) ? DIRTY : 0);
         return readOnly & ~CONT;
@@ -209,6 +209,11 @@ public final class PteCodec {
     /** {@code pte_mkold}. The PTE must be present. */
     public static long mkOld(long pte) {
         return pte & ~AF;
+    }
+
+    /** A present PTE, made young and dirty where another is. Keeps {@code PTE_CONT}. */
+    public static long withFlagsOf(long pte, long other) {
+        return (isDirty(other) ? mkDirty(pte) | (pte & CONT) : pte) | (other & AF);
     }
 
     /** The PTE with its access flag copied from another PTE. */

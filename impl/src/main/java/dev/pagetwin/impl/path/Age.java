@@ -2,9 +2,11 @@ package dev.pagetwin.impl.path;
 
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.ResultCode;
+import dev.pagetwin.impl.mm.OtherCpu;
 import dev.pagetwin.impl.mm.PageTables;
 import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.spec.id.PfnNo;
+import dev.pagetwin.spec.id.RacingAccess;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.id.VpnNo;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -75,17 +77,26 @@ public class Age extends KernelPath {
         int n = batch.wholeFolioPages(mm, va, /* write= */ false);
         @PfnNo int pfn = PteCodec.pfn(k.mms.pte(mm, va));
         boolean sole = k.frames.folioMapcount(pfn) == n;
-        boolean racingWrite = races && sole && anyYoung(mm, va, n);
-        if (races && !racingWrite) {
+        PageTables tables = k.mms.tables();
+        // The write may mark the PTE that is being aged, unless the step has another race or hardware marks nothing.
+        boolean overlaps = races
+                && sole
+                && tables.folds()
+                && tables.cpu().managesDirty()
+                && !tables.isRacing()
+                && anyYoung(mm, va, n);
+        if (overlaps) {
+            return new OtherCpu(tables, RacingAccess.STORE, mm, va, /* beforeWrite= */ true, 1)
+                    .raceWith(() -> clearYoung(mm, va, n));
+        }
+        if (races) {
             k.mms.markDirty(mm, va);
         }
-        if (sole && anyYoung(mm, va, n)) {
-            k.mms.tables().clearYoungDirtyAll(mm, va, n, PageTables.YOUNG, address -> {
-                if (racingWrite && address == va) {
-                    k.mms.markDirty(mm, va);
-                }
-            });
-        }
+        return sole && anyYoung(mm, va, n) ? clearYoung(mm, va, n) : ResultCode.OK;
+    }
+
+    private long clearYoung(int mm, @VpnNo int va, int count) {
+        k.mms.tables().clearYoungDirtyAll(mm, va, count, PageTables.YOUNG);
         return ResultCode.OK;
     }
 

@@ -239,7 +239,7 @@ public class Batch extends KernelPath {
             if (k.mms.leaf(mm, va)) {
                 k.pmd.clearYoungDirty(mm, va);
             } else {
-                k.mms.tables().clearYoungDirtyAll(mm, va, n, PageTables.YOUNG | PageTables.DIRTY, address -> {});
+                k.mms.tables().clearYoungDirtyAll(mm, va, n, PageTables.YOUNG | PageTables.DIRTY);
             }
         }
         return ResultCode.OK;
@@ -268,7 +268,11 @@ public class Batch extends KernelPath {
         if (k.mms.leaf(mm, va)) {
             k.pmd.splitPmd(mm, va);
         }
-        k.mms.tables().getAndClearAll(mm, va, n);
+        long cleared = k.mms.tables().getAndClearAll(mm, va, n);
+        if (PteCodec.isDirty(cleared)) {
+            k.mms.tables().setAll(mm, va, cleared, n);
+            return lazyFree.keepRedirtied(pfn);
+        }
         for (int i = 0; i < n; i++) {
             k.frames.removeRmap(Ids.pfn(pfn + i));
             k.release.put(pfn);

@@ -50,6 +50,7 @@ public final class Core {
         swap = new SwapMap(geometry);
         cache = new PageCache(geometry);
         mms = new AddressSpaces(geometry, paths.make(PageTables.class, this, Core::pageTables));
+        mms.tables().setCpu(tuning.cpu());
         calls = new Calls(geometry);
         storage = paths.make(TagStorage.class, this, k -> new TagStorage(geometry, tuning.claim(), k.frames));
         tagAccess = new TagAccess(geometry, frames, swap, mms, cache, storage);

@@ -69,6 +69,7 @@ public class KernelPaths {
     public final TagInit tagInit;
     public final WritableSwapIn writableSwapIn;
     public final LargeReuse largeReuse;
+    public final ReplaceFolio replaceFolio;
 
     protected KernelPaths(Geometry geometry, Tuning tuning, ArchHooks design, Paths paths) {
         core = new Core(geometry, tuning, design, paths);
@@ -130,5 +131,6 @@ public class KernelPaths {
         writableSwapIn =
                 paths.make(WritableSwapIn.class, core, k -> new WritableSwapIn(k, swapIn, largeSwapIn, swapInFree));
         largeReuse = paths.make(LargeReuse.class, core, LargeReuse::new);
+        replaceFolio = paths.make(ReplaceFolio.class, core, k -> new ReplaceFolio(k, large));
     }
 }

@@ -57,7 +57,7 @@ public class Ksm extends KernelPath {
         k.frames.setDirty(pfn, true);
         k.frames.setAnonExclusive(pfn, false);
         k.frames.setKsm(pfn, true);
-        k.mms.setPte(mm, va, PteCodec.clean(PteCodec.wrprotect(pte)));
+        k.mms.setPte(mm, va, PteCodec.clean(PteCodec.wrprotect(k.mms.clearPte(mm, va))));
         return ResultCode.OK;
     }
 

@@ -35,7 +35,7 @@ public class LazyFree extends KernelPath {
             k.mms.setPte(mm, va, PteCodec.NONE);
             freeSwapAndCache(k.swap.slot(pte));
         } else if (PteCodec.isPresent(pte) && markable(PteCodec.pfn(pte))) {
-            markPage(mm, va, pte, PteCodec.pfn(pte));
+            markPage(mm, va, PteCodec.pfn(pte));
         }
         return ResultCode.OK;
     }
@@ -65,13 +65,13 @@ public class LazyFree extends KernelPath {
         return k.frames.mapcount(pfn) == 1;
     }
 
-    private void markPage(int mm, @VpnNo int va, long pte, @PfnNo int pfn) {
+    private void markPage(int mm, @VpnNo int va, @PfnNo int pfn) {
         if (k.frames.cached(pfn)) {
             k.release.deleteFromSwapCache(pfn);
         }
         k.frames.setDirty(pfn, false);
         k.frames.setLazyFree(pfn, true);
-        k.mms.setPte(mm, va, PteCodec.clean(pte));
+        k.mms.setPte(mm, va, PteCodec.clean(k.mms.clearPte(mm, va)));
     }
 
     // ---- discard
@@ -96,10 +96,21 @@ public class LazyFree extends KernelPath {
             k.frames.setLazyFree(pfn, false);
             return ResultCode.failed(Errno.EBUSY);
         }
-        k.mms.setPte(mm, va, PteCodec.NONE);
+        long cleared = k.mms.clearPte(mm, va);
+        if (PteCodec.isDirty(cleared) && !PteCodec.isDirty(pte)) {
+            k.mms.setPte(mm, va, cleared);
+            return keepRedirtied(pfn);
+        }
         k.frames.removeRmap(pfn);
         k.release.put(pfn);
         return ResultCode.OK;
+    }
+
+    /** Keeps a folio to which another CPU stored between the check and the clearing of its PTEs. */
+    long keepRedirtied(@PfnNo int pfn) {
+        k.frames.setDirty(pfn, true);
+        k.frames.setLazyFree(pfn, false);
+        return ResultCode.failed(Errno.EBUSY);
     }
 
     /** Checks the preconditions for discarding a lazyfree mapping. */

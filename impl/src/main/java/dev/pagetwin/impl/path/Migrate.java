@@ -103,8 +103,9 @@ public class Migrate extends KernelPath {
             k.arch.remapOne(mm, va, pte, pfn);
             return ResultCode.failed(Errno.EBUSY);
         }
-        keepDirty(pte, pfn);
-        k.mms.setPte(mm, va, PteCodec.migration(pfn, migrationType(pte, exclusive), PteCodec.isDirty(pte)));
+        long cleared = k.mms.clearPte(mm, va);
+        keepDirty(cleared, pfn);
+        k.mms.setPte(mm, va, PteCodec.migration(pfn, migrationType(pte, exclusive), PteCodec.isDirty(cleared)));
         k.frames.removeRmap(pfn);
         putMapping(pfn);
         return ResultCode.OK;

@@ -169,6 +169,10 @@ public class Mprotect extends KernelPath {
         }
         long target = newPte(mm);
         boolean cleared = k.calls.clearing(mm);
+        if (target != PteCodec.NONE) {
+            // ptep_modify_prot_start: hardware may have marked the PTE since it was read.
+            target = PteCodec.withFlagsOf(target, k.mms.clearPte(mm, va));
+        }
         if (k.calls.sawUntagged(mm)) {
             resumeTagInit(mm, va, target);
         } else if (target != PteCodec.NONE) {

@@ -187,8 +187,10 @@ public class Mremap extends KernelPath {
     }
 
     protected void moveOnePte(int mm, @VpnNo int from, @VpnNo int to) {
-        long pte = k.mms.pte(mm, from);
-        k.mms.setPte(mm, from, PteCodec.NONE);
+        // Core mm knows nothing of PTE_CONT, and may pass on any bit that it has read.
+        boolean cont = PteCodec.isCont(k.mms.pte(mm, from));
+        long cleared = k.mms.clearPte(mm, from);
+        long pte = cont ? PteCodec.withCont(cleared) : cleared;
         k.mms.setPte(mm, to, pte);
         k.mms.displacePin(mm, from);
         k.arch.movePte(mm, from, to, pte);

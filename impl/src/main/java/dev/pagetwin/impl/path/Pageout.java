@@ -60,8 +60,7 @@ public class Pageout extends KernelPath {
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
-        k.release.keepDirty(pte, pfn);
-        k.mms.setPte(mm, va, PteCodec.NONE);
+        k.release.keepDirty(k.mms.clearPte(mm, va), pfn);
         k.frames.removeRmap(pfn);
         k.release.put(pfn);
         return ResultCode.OK;

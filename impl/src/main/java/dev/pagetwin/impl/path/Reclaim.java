@@ -123,7 +123,7 @@ public class Reclaim extends KernelPath {
         if (failed != null) {
             return ResultCode.failed(failed);
         }
-        unmapPte(mm, va, pte, pfn, k.swap.entry(slot, exclusive));
+        unmapPte(mm, va, pfn, k.swap.entry(slot, exclusive));
         return ResultCode.OK;
     }
 
@@ -190,8 +190,8 @@ public class Reclaim extends KernelPath {
         k.release.swapFree(slot);
     }
 
-    protected void unmapPte(int mm, @VpnNo int va, long pte, @PfnNo int pfn, long nonPresent) {
-        keepDirty(pte, pfn);
+    protected void unmapPte(int mm, @VpnNo int va, @PfnNo int pfn, long nonPresent) {
+        keepDirty(k.mms.clearPte(mm, va), pfn);
         k.mms.setPte(mm, va, nonPresent);
         k.frames.removeRmap(pfn);
         k.release.put(pfn);

@@ -18,10 +18,7 @@ public class Smmu extends KernelPath {
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
-        if (!k.mms.permits(mm, va, /* write= */ false)) {
-            k.mms.setAccessFlags(mm, va, PteCodec.mkYoung(k.mms.pte(mm, va)));
-        }
-        return k.mms.permits(mm, va, /* write= */ false) ? ResultCode.OK : ResultCode.failed(Errno.EAGAIN);
+        return k.mms.resolveFlagFault(mm, va, /* write= */ false) ? ResultCode.OK : ResultCode.failed(Errno.EAGAIN);
     }
 
     /** A device write, including any access or dirty flag fault. Fails with EAGAIN if the fault would repeat. */
@@ -30,10 +27,7 @@ public class Smmu extends KernelPath {
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
-        if (!k.mms.permits(mm, va, /* write= */ true)) {
-            k.mms.setAccessFlags(mm, va, PteCodec.mkYoung(PteCodec.mkDirty(k.mms.pte(mm, va))));
-        }
-        if (!k.mms.permits(mm, va, /* write= */ true)) {
+        if (!k.mms.resolveFlagFault(mm, va, /* write= */ true)) {
             // The device would fault forever.
             return ResultCode.failed(Errno.EAGAIN);
         }

@@ -70,9 +70,8 @@ public class Zap extends KernelPath {
     }
 
     protected void zapOnePte(int mm, @VpnNo int va, ZapReason reason) {
-        long pte = k.mms.pte(mm, va);
-        k.arch.zapPte(mm, va, pte);
-        clear(mm, va, reason);
+        k.arch.zapPte(mm, va, k.mms.pte(mm, va));
+        long pte = clear(mm, va, reason);
         k.mms.displacePin(mm, va);
         if (PteCodec.isPresent(pte)) {
             zapPresent(pte, PteCodec.pfn(pte));
@@ -84,8 +83,8 @@ public class Zap extends KernelPath {
     }
 
     /** {@code ptep_get_and_clear_full}. */
-    protected void clear(int mm, @VpnNo int va, ZapReason reason) {
-        k.mms.setPte(mm, va, PteCodec.NONE);
+    protected long clear(int mm, @VpnNo int va, ZapReason reason) {
+        return k.mms.clearPte(mm, va);
     }
 
     protected void zapPresent(long pte, @PfnNo int pfn) {

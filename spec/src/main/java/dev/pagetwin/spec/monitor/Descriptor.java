@@ -62,6 +62,16 @@ public record Descriptor(
                 && (other.dirty || !dirty);
     }
 
+    /** Whether the other differs as a fold or an unfold makes it: in {@code PTE_CONT}, and by the dirty state of the block. */
+    boolean isRefoldedAs(Descriptor other) {
+        return frame == other.frame
+                && !table
+                && !other.table
+                && contiguous != other.contiguous
+                && permitsLike(other)
+                && allowsNoMoreThan(other);
+    }
+
     boolean permitsLike(Descriptor other) {
         return tagged == other.tagged
                 && user == other.user

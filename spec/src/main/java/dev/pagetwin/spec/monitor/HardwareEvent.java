@@ -49,6 +49,23 @@ public sealed interface HardwareEvent {
             @Nullable Translation now) implements HardwareEvent {}
 
     /**
+     * Hardware updated a PTE for an access of another CPU.
+     *
+     * @param dirty whether the access was a store
+     * @param contiguous whether the PTE had {@code PTE_CONT}
+     */
+    record Marked(Va va, boolean dirty, boolean contiguous) implements HardwareEvent {}
+
+    /** After a step with a racing store, the implementation lacks a dirty bit of each outcome that is allowed. */
+    record EndedClean() implements HardwareEvent {}
+
+    /** A valid value that a PTE had while a lockless reader was in its block. */
+    record Held(Va va, Translation pte, boolean young) implements HardwareEvent {}
+
+    /** {@code ptep_get_lockless} returned a valid PTE. */
+    record ReadLockless(Va va, Translation pte, boolean young) implements HardwareEvent {}
+
+    /**
      * The translations of a range were flushed ({@code TLBI} and {@code DSB}).
      *
      * @param agents the walkers whose TLBs were flushed

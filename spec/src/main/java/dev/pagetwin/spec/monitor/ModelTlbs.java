@@ -1,5 +1,6 @@
 package dev.pagetwin.spec.monitor;
 
+import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.monitor.HardwareEvent.Flushed;
 import dev.pagetwin.spec.monitor.HardwareEvent.PteWritten;
 import dev.pagetwin.spec.monitor.HardwareEvent.Translation;
@@ -19,17 +20,20 @@ final class ModelTlbs {
 
     private ModelTlbs() {}
 
-    /** The breaches of a rule, for any {@link Agent}. {@code block} is the number of PTEs in a contpte block. */
-    static List<Breach> breaches(MmuRule rule, List<HardwareEvent> step, int block) {
+    /** The breaches of a rule, for any {@link Agent}. */
+    static List<Breach> breaches(MmuRule rule, List<HardwareEvent> step, Bounds bounds) {
         List<Breach> breaches = new ArrayList<>();
         boolean agentsDiffer = step.stream()
                 .anyMatch(event ->
                         event instanceof Flushed flush && flush.agents().size() < Agent.values().length);
         for (Agent agent : agentsDiffer ? List.of(Agent.values()) : List.of(Agent.CPU)) {
-            List<MmuEvent> events = seenBy(agent, step, block);
+            List<MmuEvent> events = seenBy(agent, step, bounds.contPtes());
             if (!events.isEmpty()) {
                 events.add(new Returned(0, 0));
-                breaches.addAll(MmuChecks.of(events, 0, Set.of()).breaches());
+                // A local flush is enough where the other CPUs' entries are only stricter.
+                Set<Exemption> granted = agent == Agent.OTHER_CPU ? Set.of(Exemption.SPURIOUS_FAULT) : Set.of();
+                breaches.addAll(MmuChecks.of(events, bounds.profile().cpu().bbmLevel(), granted)
+                        .breaches());
             }
         }
         breaches.removeIf(breach -> breach.rule() != rule);

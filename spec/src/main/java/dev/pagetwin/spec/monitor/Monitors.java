@@ -17,7 +17,9 @@ public final class Monitors {
             TlbMonitors.CONTPTE_BLOCK_IS_ONE_FOLIO,
             TagMonitors.CACHES_ARE_CLEAN_AT_CHANGE_OF_USE,
             TagMonitors.TAGS_ARE_WRITTEN_IN_STORAGE,
-            TagMonitors.NO_SLEEP_UNDER_SPINLOCK);
+            TagMonitors.NO_SLEEP_UNDER_SPINLOCK,
+            RaceMonitors.NO_LOST_DIRTY_BIT,
+            RaceMonitors.LOCKLESS_READ_IS_CONSISTENT);
 
     private Monitors() {}
 }

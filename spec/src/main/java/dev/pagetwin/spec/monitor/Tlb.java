@@ -1,5 +1,6 @@
 package dev.pagetwin.spec.monitor;
 
+import dev.pagetwin.spec.id.Cpu;
 import dev.pagetwin.spec.monitor.MmuEvent.Barrier;
 import dev.pagetwin.spec.monitor.MmuEvent.Filled;
 import dev.pagetwin.spec.monitor.MmuEvent.Invalidated;
@@ -20,8 +21,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * with none.
  */
 final class Tlb {
-    /** From this level of FEAT_BBM on, a change of size needs no break. Level 2 may raise an abort that Linux does not handle. */
-    private static final int BBM_WITHOUT_ABORTS = 3;
 
     private final MmuChecks checks;
     private final int bbmLevel;
@@ -155,6 +154,9 @@ final class Tlb {
 
     /** Whether it does no harm if a TLB holds one descriptor while the page table has the other. */
     private boolean isHarmlessInTlb(Descriptor held, @Nullable Descriptor now) {
+        if (now != null && bbmLevel >= Cpu.BBM_WITHOUT_ABORTS && held.isRefoldedAs(now)) {
+            return true;
+        }
         return now != null
                 && held.mapsLike(now)
                 && (held.old().equals(now.old())
@@ -165,7 +167,7 @@ final class Tlb {
         for (StaleTranslation stale : near) {
             if (!stale.restored
                     && stale.conflictsWith(store.entry(), installed)
-                    && !(bbmLevel >= BBM_WITHOUT_ABORTS && stale.differsOnlyInSize(store.entry(), installed))
+                    && !(bbmLevel >= Cpu.BBM_WITHOUT_ABORTS && stale.differsOnlyInSize(store.entry(), installed))
                     && !(stale.mayOutlast(store, installed) && checks.exempts(Exemption.DEFERRED_FLUSH))) {
                 return stale.breach(MmuRule.BREAK_BEFORE_MAKE, store);
             }

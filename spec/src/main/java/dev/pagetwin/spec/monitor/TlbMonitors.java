@@ -43,7 +43,7 @@ final class TlbMonitors {
             "an access to {0} uses a stale TLB entry",
             (before, events, checks) -> {
                 int block = before.bounds().contPtes();
-                List<Breach> breaches = ModelTlbs.breaches(MmuRule.NO_STALE_TRANSLATION, events, block);
+                List<Breach> breaches = ModelTlbs.breaches(MmuRule.NO_STALE_TRANSLATION, events, before.bounds());
                 Set<Entry> checked = new HashSet<>();
                 for (HardwareEvent event : events) {
                     if (event instanceof PteWritten written) {
@@ -85,7 +85,7 @@ final class TlbMonitors {
                     Translation now = written.now();
                     if (now != null && applies.test(now)) {
                         if (breaches == null) {
-                            breaches = ModelTlbs.breaches(rule, events, block);
+                            breaches = ModelTlbs.breaches(rule, events, before.bounds());
                         }
                         MmuEvent store = ModelTlbs.stored(written, block);
                         checks.expect(

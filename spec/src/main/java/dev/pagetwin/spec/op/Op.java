@@ -135,7 +135,9 @@ public sealed interface Op
                 TagInit,
                 WritableSwapIn,
                 LargeReuse,
-                TagHeap {
+                TagHeap,
+                ReplaceFolio,
+                Raced {
 
     /** The first failed precondition, or null if the step is enabled. Arguments must be within the bounds. */
     @Nullable

@@ -186,7 +186,7 @@ public final class OpKind {
          */
         public @Nullable Object of(Op op) {
             try {
-                return component.getAccessor().invoke(op);
+                return component.getAccessor().invoke(Raced.without(op));
             } catch (ReflectiveOperationException e) {
                 throw new IllegalStateException(name(), e);
             }

@@ -12,6 +12,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public final class Ops {
     /** In the order in which {@link Op} permits them, in which they are listed and tried. */
     public static final List<OpKind> KINDS = Arrays.stream(Op.class.getPermittedSubclasses())
+            .filter(type -> type != Raced.class)
             .map(type -> new OpKind(type.asSubclass(Op.class)))
             .toList();
 
@@ -22,9 +23,9 @@ public final class Ops {
 
     private Ops() {}
 
-    /** The kind of an operation. */
+    /** The kind of an operation. A race does not change it. */
     public static OpKind kindOf(Op op) {
-        return kindOf(op.getClass());
+        return kindOf(Raced.without(op).getClass());
     }
 
     /**

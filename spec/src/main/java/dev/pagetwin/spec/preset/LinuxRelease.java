@@ -93,7 +93,8 @@ public enum LinuxRelease {
     private Preset held(Preset preset) {
         Profile generic = preset.bounds().profile();
         boolean waits = generic.slotCache() && !never.contains("flush-slot");
-        Profile own = new Profile(generic.save(), waits, generic.device(), generic.scrub(), generic.claim());
+        Profile own =
+                new Profile(generic.save(), waits, generic.device(), generic.scrub(), generic.claim(), generic.cpu());
         Set<String> frozen = new HashSet<>(preset.frozen());
         frozen.addAll(never);
         return new Preset(

@@ -1,6 +1,7 @@
 package dev.pagetwin.spec.preset;
 
 import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.id.Cpu;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Ops;
@@ -64,6 +65,21 @@ public record Preset(String name, String theme, Bounds bounds, Set<String> paths
     /** This preset with other bounds. */
     public Preset withBounds(Bounds value) {
         return new Preset(name, theme, value, paths, frozen);
+    }
+
+    /** This preset on another CPU, under the same name. */
+    public Preset on(Cpu cpu) {
+        return withBounds(bounds.withProfile(bounds.profile().withCpu(cpu)));
+    }
+
+    /** This preset with a name that asks for one CPU, such as {@code contpte+zap@bbml3}. */
+    public Preset onlyOn(Cpu cpu) {
+        return new Preset(name + "@" + cpu.text(), theme, bounds, paths, frozen).on(cpu);
+    }
+
+    /** Whether the CPU matters, and the name leaves it open. */
+    public boolean runsOnAnyCpu() {
+        return bounds.cont() > 1 && !name.contains("@" + bounds.profile().cpu().text());
     }
 
     /** The enabled operations by kind; empty for a disabled kind. */

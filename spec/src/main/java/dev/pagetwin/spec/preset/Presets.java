@@ -1,5 +1,6 @@
 package dev.pagetwin.spec.preset;
 
+import dev.pagetwin.spec.id.Cpu;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -46,13 +47,21 @@ public final class Presets {
         return names;
     }
 
-    /** The preset with this name and optional release suffix ({@code @linux-6.12}), or null. */
+    /** The preset with this name, or null. Suffixes choose a release ({@code @linux-6.12}) and a CPU ({@code @bbml3}). */
     public static @Nullable Preset named(String name) {
-        String plain = name.replaceFirst("@.*", "");
-        Preset generic = withoutRelease(TABLE.resolve(plain));
-        return generic == null || plain.equals(name)
-                ? generic
-                : LinuxRelease.held(generic, name.substring(plain.length() + 1));
+        int at = name.lastIndexOf('@');
+        if (at < 0) {
+            return withoutRelease(TABLE.resolve(name));
+        }
+        Preset generic = named(name.substring(0, at));
+        if (generic == null) {
+            return null;
+        }
+        Cpu cpu = Cpu.named(name.substring(at + 1));
+        if (cpu != null) {
+            return generic.runsOnAnyCpu() ? generic.onlyOn(cpu) : null;
+        }
+        return generic.name().contains("@linux") ? null : LinuxRelease.held(generic, name.substring(at + 1));
     }
 
     private static @Nullable Preset withoutRelease(String name) {

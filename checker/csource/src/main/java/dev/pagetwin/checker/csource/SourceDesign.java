@@ -182,10 +182,7 @@ public final class SourceDesign implements Design {
         if (adi != null) {
             return new Profile(SaveAt.UNMAP, profile.slotCache(), profile.device(), /* scrub= */ true);
         }
-        return tags == null
-                ? profile
-                : new Profile(
-                        SaveAt.WRITEBACK, profile.slotCache(), profile.device(), /* scrub= */ false, profile.claim());
+        return tags == null ? profile : profile.withTagHandling(SaveAt.WRITEBACK, /* scrubs= */ false);
     }
 
     @Override

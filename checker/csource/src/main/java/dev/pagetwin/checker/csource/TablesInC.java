@@ -155,9 +155,8 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
     }
 
     @Override
-    public void clearAll(int mm, @VpnNo int va, int count) {
-        clear.call(mm, va, count);
-        flushed(mm, va, count);
+    public long getAndClear(int mm, @VpnNo int va) {
+        return getAndClearAll(mm, va, 1);
     }
 
     @Override
@@ -180,13 +179,8 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
     }
 
     @Override
-    public void clearYoungDirtyAll(int mm, @VpnNo int va, int count, int flags, IntConsumer races) {
-        hardware = races;
-        try {
-            clean.call(mm, va, count, flags);
-        } finally {
-            hardware = NO_RACE;
-        }
+    public void clearYoungDirtyAll(int mm, @VpnNo int va, int count, int flags) {
+        clean.call(mm, va, count, flags);
         flushed(mm, va, count);
     }
 

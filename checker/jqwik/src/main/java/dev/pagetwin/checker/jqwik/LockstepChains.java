@@ -16,6 +16,7 @@ import dev.pagetwin.impl.arch.DesignHooks;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.op.Raced;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
 import java.nio.file.Path;
@@ -150,7 +151,7 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     /** Uses only the operations that match, such as {@code op -> !(op instanceof Mmap mmap) || mmap.mte()}. */
     public LockstepChains where(Predicate<Op> condition) {
         LockstepChains copy = copy();
-        copy.allowed = allowed.and(condition);
+        copy.allowed = allowed.and(op -> condition.test(Raced.without(op)));
         return copy;
     }
 

@@ -106,7 +106,7 @@ public abstract class LockstepContract {
         Design design = LockstepChains.load(design());
         List<Preset> asked = PresetSelection.of("preset", presets().isEmpty() ? DEFAULT_EXHAUSTED : presets());
         DesignPresets.notes(asked, design).forEach(note -> System.out.println("pagetwin: " + note));
-        List<Preset> presets = DesignPresets.applying(asked, design).stream()
+        List<Preset> presets = DesignPresets.onEachCpu(DesignPresets.applying(asked, design), design).stream()
                 .map(preset -> DesignPresets.forExhaustiveSearch(preset, design))
                 .toList();
         try {

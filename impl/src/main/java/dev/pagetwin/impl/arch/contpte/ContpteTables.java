@@ -9,7 +9,6 @@ import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.impl.page.Frames;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.VpnNo;
-import java.util.function.IntConsumer;
 
 /**
  * arm64's contpte layer, transparent to core mm. An aligned block of PTEs that maps one folio contiguously has
@@ -34,11 +33,6 @@ public class ContpteTables extends PageTables {
     }
 
     // ---- words
-
-    /** {@code CONT_PTES}. */
-    protected final int block() {
-        return block;
-    }
 
     protected final int first(int va) {
         return va & -block;
@@ -103,22 +97,12 @@ public class ContpteTables extends PageTables {
         int first = first(va);
         long start = PteCodec.advance(PteCodec.withoutCont(pte), first - va);
         long word = cont ? PteCodec.withCont(start) : start;
-        boolean young = keepsYoung(mm, first);
-        boolean dirty = clearBlock(mm, first);
+        long gathered = clearBlock(mm, first, word);
         flushBlock(mm, first);
         for (int i = 0; i < block; i++) {
-            long pagePte = PteCodec.advance(word, i);
-            syncTags(mm, first + i, pagePte);
-            if (young) {
-                pagePte = PteCodec.mkYoung(pagePte);
-            }
-            write(mm, first + i, dirty ? dirtied(pagePte) : pagePte);
+            syncTags(mm, first + i, PteCodec.advance(word, i));
+            write(mm, first + i, PteCodec.advance(gathered, i));
         }
-    }
-
-    /** Whether the block that is converted stays young. */
-    protected boolean keepsYoung(int mm, int first) {
-        return anyYoung(mm, first);
     }
 
     /** Whether any PTE of the contpte block is young. */
@@ -136,24 +120,18 @@ public class ContpteTables extends PageTables {
         arch.setPte(mm, Ids.vpn(va), pte);
     }
 
-    /** Clears the contpte block. Returns whether any PTE was dirty. */
-    protected boolean clearBlock(int mm, int first) {
-        boolean dirty = false;
+    /** Clears the contpte block. Returns {@code pte}, young or dirty if any PTE was when it was cleared. */
+    protected long clearBlock(int mm, int first, long pte) {
+        long gathered = pte;
         for (int i = first; i < first + block; i++) {
-            dirty |= PteCodec.isDirty(word(mm, i));
-            write(mm, i, PteCodec.NONE);
+            gathered = PteCodec.withFlagsOf(gathered, exchange(mm, i, PteCodec.NONE));
         }
-        return dirty;
+        return gathered;
     }
 
     /** The TLB flush of break-before-make. */
     protected void flushBlock(int mm, int first) {
         flushed(mm, first, block);
-    }
-
-    private static long dirtied(long word) {
-        long dirty = PteCodec.mkDirty(word);
-        return PteCodec.isCont(word) ? PteCodec.withCont(dirty) : dirty;
     }
 
     // ---- one PTE
@@ -166,13 +144,39 @@ public class ContpteTables extends PageTables {
 
     /** {@code contpte_ptep_get}: gathers young and dirty from the whole block. Keeps {@code PTE_CONT}. */
     protected long gathered(int mm, int va, long word) {
-        long pte = anyYoung(mm, first(va)) ? PteCodec.mkYoung(word) : word;
+        long pte = word;
         for (int i = first(va); i < first(va) + block; i++) {
-            if (PteCodec.isDirty(word(mm, i))) {
-                return dirtied(pte);
-            }
+            pte = PteCodec.withFlagsOf(pte, word(mm, i));
         }
         return PteCodec.canonical(pte);
+    }
+
+    /** {@code contpte_ptep_get_lockless}: starts again whenever a PTE turns out not to be of the block that it began with. */
+    @Override
+    public long getLockless(int mm, @VpnNo int va) {
+        long pte = word(mm, va);
+        int next = first(va);
+        while (PteCodec.isCont(pte) && next < first(va) + block) {
+            long neighbour = word(mm, next);
+            if (isOfSameBlock(neighbour, PteCodec.advance(pte, next - va))) {
+                pte = PteCodec.withFlagsOf(pte, neighbour);
+                next++;
+            } else {
+                pte = word(mm, va);
+                next = first(va);
+            }
+        }
+        return pte;
+    }
+
+    protected boolean isOfSameBlock(long neighbour, long expected) {
+        return PteCodec.isCont(neighbour) && PteCodec.common(neighbour) == PteCodec.common(expected);
+    }
+
+    @Override
+    public long getAndClear(int mm, @VpnNo int va) {
+        tryUnfold(mm, va);
+        return super.getAndClear(mm, va);
     }
 
     @Override
@@ -193,20 +197,17 @@ public class ContpteTables extends PageTables {
     @Override
     public void setAccessFlags(int mm, @VpnNo int va, long pte) {
         if (!PteCodec.isCont(word(mm, va))) {
-            write(mm, va, stripped(pte));
-            flushed(mm, va, 1);
+            super.setAccessFlags(mm, va, stripped(pte));
         } else if (grants(mm, va, pte)) {
             return;
         } else if (PteCodec.prot(word(mm, va)) == PteCodec.prot(pte)) {
             for (int i = first(va); i < first(va) + block; i++) {
-                long word = PteCodec.isDirty(pte) ? dirtied(word(mm, i)) : word(mm, i);
-                write(mm, i, PteCodec.isYoung(pte) ? PteCodec.mkYoung(word) : word);
+                update(mm, i, word -> PteCodec.withFlagsOf(word, pte));
             }
             flushFlags(mm, va);
         } else {
             tryUnfold(mm, va);
-            write(mm, va, stripped(pte));
-            flushed(mm, va, 1);
+            super.setAccessFlags(mm, va, stripped(pte));
         }
     }
 
@@ -276,12 +277,9 @@ public class ContpteTables extends PageTables {
     }
 
     @Override
-    public void clearAll(int mm, @VpnNo int va, int count) {
+    public long getAndClearAll(int mm, @VpnNo int va, int count) {
         unfoldToClear(mm, va, count);
-        for (int i = va; i < va + count; i++) {
-            write(mm, i, PteCodec.NONE);
-        }
-        flushed(mm, va, count);
+        return super.getAndClearAll(mm, va, count);
     }
 
     protected void unfoldToClear(int mm, int va, int count) {
@@ -315,7 +313,7 @@ public class ContpteTables extends PageTables {
     protected final void wrprotectBlocks(int mm, @VpnNo int va, int count) {
         unfoldToProtect(mm, va, count);
         for (int i = va; i < va + count; i++) {
-            write(mm, i, wrprotected(word(mm, i)));
+            update(mm, i, this::wrprotected);
         }
         flushed(mm, va, count);
     }
@@ -327,12 +325,12 @@ public class ContpteTables extends PageTables {
     }
 
     @Override
-    public void clearYoungDirtyAll(int mm, @VpnNo int va, int count, int flags, IntConsumer hardware) {
+    public void clearYoungDirtyAll(int mm, @VpnNo int va, int count, int flags) {
         int from = PteCodec.isCont(word(mm, va)) ? first(va) : va;
         int last = end(va, count) - 1;
         int to = PteCodec.isCont(word(mm, last)) ? first(last) + block : last + 1;
         for (int i = from; i < to; i++) {
-            clearFlags(mm, i, flags, hardware);
+            clearFlags(mm, i, flags);
         }
         flushed(mm, from, to - from);
     }
@@ -355,14 +353,14 @@ public class ContpteTables extends PageTables {
     /** {@code contpte_ptep_test_and_clear_young}: clears young in the whole block without unfolding it. */
     protected void clearYoungOfBlock(int mm, int va) {
         for (int i = first(va); i < first(va) + block; i++) {
-            write(mm, i, PteCodec.mkOld(word(mm, i)));
+            update(mm, i, PteCodec::mkOld);
         }
     }
 
     @Override
     public void onPmdMapped(int mm, @VpnNo int va, int count) {
         for (int i = va; i < va + count; i++) {
-            words()[at(mm, i)] = PteCodec.withoutCont(word(mm, i));
+            setHuge(mm, Ids.vpn(i), words()[at(mm, i)]);
         }
     }
 

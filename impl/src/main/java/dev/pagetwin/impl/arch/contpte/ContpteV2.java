@@ -25,9 +25,11 @@ public class ContpteV2 extends PerPageTables {
     }
 
     /** {@code ptep_get_and_clear_full} with {@code full} set: clears one PTE without unfolding. */
-    public void clearFull(int mm, @VpnNo int va) {
+    public long clearFull(int mm, @VpnNo int va) {
+        long pte = get(mm, va);
         write(mm, va, PteCodec.NONE);
         flushed(mm, va, 1);
+        return pte;
     }
 
     @Override

@@ -33,11 +33,26 @@ public final class HookedPageTables extends ContpteTables {
     }
 
     @Override
-    public void set(int mm, @VpnNo int va, long pte) {
-        long old = word(mm, va);
-        if (PteCodec.isValid(old) && PteCodec.isValid(pte) && !PteCodec.isSamePage(old, pte)) {
+    public long getLockless(int mm, @VpnNo int va) {
+        return design.getLockless(mm, va);
+    }
+
+    @Override
+    public long getAndClear(int mm, @VpnNo int va) {
+        long pte = words()[at(mm, va)];
+        if (PteCodec.isMapped(pte)) {
+            pte = design.getAndClear(mm, va);
+        } else {
             design.set(mm, va, PteCodec.NONE);
-            flushed(mm, va, 1);
+        }
+        flushed(mm, va, 1);
+        return PteCodec.canonical(pte);
+    }
+
+    @Override
+    public void set(int mm, @VpnNo int va, long pte) {
+        if (PteCodec.isMapped(words()[at(mm, va)])) {
+            getAndClear(mm, va);
         }
         design.set(mm, va, pte);
         flushed(mm, va, 1);
@@ -50,9 +65,10 @@ public final class HookedPageTables extends ContpteTables {
     }
 
     @Override
-    public void clearAll(int mm, @VpnNo int va, int count) {
-        design.clearAll(mm, va, count);
+    public long getAndClearAll(int mm, @VpnNo int va, int count) {
+        long pte = design.getAndClearAll(mm, va, count);
         flushed(mm, va, count);
+        return PteCodec.canonical(PteCodec.withoutCont(pte));
     }
 
     @Override
@@ -88,6 +104,33 @@ public final class HookedPageTables extends ContpteTables {
         @Override
         public void write(int mm, int va, long pte) {
             HookedPageTables.this.write(mm, Objects.checkIndex(va, vas()), pte);
+        }
+
+        /** @throws IndexOutOfBoundsException if {@code va} is outside the address space */
+        @Override
+        public long exchange(int mm, int va, long pte) {
+            return HookedPageTables.this.exchange(mm, Objects.checkIndex(va, vas()), pte);
+        }
+
+        /** @throws IndexOutOfBoundsException if {@code va} is outside the address space */
+        @Override
+        public long compareAndExchange(int mm, int va, long expected, long pte) {
+            return HookedPageTables.this.compareAndExchange(mm, Objects.checkIndex(va, vas()), expected, pte);
+        }
+
+        @Override
+        public int bbmLevel() {
+            return cpu().bbmLevel();
+        }
+
+        @Override
+        public boolean managesDirty() {
+            return cpu().managesDirty();
+        }
+
+        @Override
+        public void flushLocal(int mm, int va, int count) {
+            flushedLocally(mm, va, Math.min(count, vas() - va));
         }
 
         @Override

@@ -27,17 +27,19 @@ public class PerPageTables extends ContpteTables {
 
     /** {@code ptep_get_and_clear} for each PTE. */
     @Override
-    public void clearAll(int mm, @VpnNo int va, int count) {
-        for (int i = va; i < va + count; i++) {
-            set(mm, Ids.vpn(i), PteCodec.NONE);
+    public long getAndClearAll(int mm, @VpnNo int va, int count) {
+        long pte = getAndClear(mm, va);
+        for (int i = va + 1; i < va + count; i++) {
+            pte = PteCodec.withFlagsOf(pte, getAndClear(mm, Ids.vpn(i)));
         }
+        return pte;
     }
 
     /** {@code ptep_set_wrprotect} for each PTE. */
     @Override
     public void wrprotectAll(int mm, @VpnNo int va, int count) {
         for (int i = va; i < va + count; i++) {
-            set(mm, Ids.vpn(i), wrprotected(get(mm, Ids.vpn(i))));
+            set(mm, Ids.vpn(i), wrprotected(getAndClear(mm, Ids.vpn(i))));
         }
     }
 }

@@ -117,7 +117,8 @@ public record ExhaustiveCheck(
 
     private List<Question> questions() {
         List<Question> questions = new ArrayList<>();
-        for (Preset preset : DesignPresets.applying(selectedPresets(), design)) {
+        List<Preset> applying = DesignPresets.applying(selectedPresets(), design);
+        for (Preset preset : specOnly || wanted != null ? applying : DesignPresets.onEachCpu(applying, design)) {
             Preset fitting = wanted == null
                     ? DesignPresets.forExhaustiveSearch(preset, design)
                     : DesignPresets.fitting(preset, design);

@@ -9,6 +9,7 @@ import dev.pagetwin.spec.op.Ksm;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.op.Raced;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Va;
 import java.util.ArrayList;
@@ -104,6 +105,9 @@ record Action(int number, List<Op> ops, Machine before, Machine after) {
         String reason = ActionSteps.whyImpossible(kind);
         if (reason != null) {
             throw impossible(reason);
+        }
+        if (first() instanceof Raced) {
+            throw impossible("it needs an access of another CPU inside a PTE accessor");
         }
         // KSM can be offered pages that it must not merge.
         if (result instanceof Result.Rejected rejected && !(first() instanceof Ksm.Merge)) {

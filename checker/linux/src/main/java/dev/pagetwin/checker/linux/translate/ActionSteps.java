@@ -37,6 +37,7 @@ import dev.pagetwin.spec.op.Ptrace;
 import dev.pagetwin.spec.op.Punch;
 import dev.pagetwin.spec.op.Readahead;
 import dev.pagetwin.spec.op.Reclaim;
+import dev.pagetwin.spec.op.ReplaceFolio;
 import dev.pagetwin.spec.op.Shmem;
 import dev.pagetwin.spec.op.Smmu;
 import dev.pagetwin.spec.op.SoftOffline;
@@ -185,6 +186,7 @@ final class ActionSteps {
                 TagInit.class);
         impossible("replay does not inject this failure", Large.WritebackFails.class);
         impossible("no call stores this pattern of tags", TagHeap.class);
+        impossible("it is two calls in one step", ReplaceFolio.class);
         impossible("the signal would have to come between two PTEs", Swapoff.Interrupt.class);
         impossible("replay does not turn use_zero_pages on", Ksm.MergeZero.class);
         impossible("it cannot be triggered separately from the pin", Unshare.Reuse.class, Unshare.Copy.class);

@@ -6,7 +6,6 @@ import static dev.pagetwin.checker.model.bug.SeededBug.AGREEMENT;
 import dev.pagetwin.impl.arch.contpte.ContpteTables;
 import dev.pagetwin.impl.mm.PteCodec;
 import java.util.List;
-import java.util.function.IntConsumer;
 
 /**
  * Bugs in the young and dirty bits of contpte blocks. Reporting the bits only for the first PTE cleared in a block is
@@ -28,10 +27,8 @@ final class ContpteAgeBugs {
                     .from("review of " + Subjects.LAZYFREE)
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
-                        protected void clearFlags(int mm, int va, int flags, IntConsumer hardware) {
-                            long was = word(mm, va);
-                            hardware.accept(va);
-                            write(mm, va, cleared(was, flags));
+                        protected void clearFlags(int mm, int va, int flags) {
+                            write(mm, va, cleared(word(mm, va), flags));
                         }
                     }),
             contpte("madv-free-stops-at-first-block", "tiny-contpte-age-blocks", AGREEMENT)
@@ -45,8 +42,8 @@ final class ContpteAgeBugs {
             contpte("convert-forgets-young", "contpte+mprotect", AGREEMENT)
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
-                        protected boolean keepsYoung(int mm, int first) {
-                            return false;
+                        protected long clearBlock(int mm, int first, long pte) {
+                            return PteCodec.withFlagsOf(pte, PteCodec.mkOld(super.clearBlock(mm, first, pte)));
                         }
                     }),
             contpte("ptep-get-forgets-young", "contpte+aging", AGREEMENT)
@@ -76,7 +73,7 @@ final class ContpteAgeBugs {
                         @Override
                         public long getAndClearAll(int mm, int va, int count) {
                             long pte = PteCodec.withoutCont(get(mm, va));
-                            clearAll(mm, va, count);
+                            super.getAndClearAll(mm, va, count);
                             return pte;
                         }
                     }));

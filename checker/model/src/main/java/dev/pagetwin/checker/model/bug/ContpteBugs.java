@@ -9,9 +9,8 @@ import dev.pagetwin.impl.mm.PteCodec;
 import java.util.List;
 
 /**
- * Bugs in folding and unfolding contpte blocks; see also {@link ContpteAgeBugs}. Not seeded, because the model cannot
- * detect them: lockless walks during a conversion, kernel page tables, break-before-make without hardware dirty bit
- * management, hugetlb, and redundant fold attempts.
+ * Bugs in folding and unfolding contpte blocks; see also {@link ContpteAgeBugs} and {@link ContpteRaceBugs}. Not seeded, because the model cannot
+ * detect them: kernel page tables, hugetlb, and redundant fold attempts.
  */
 final class ContpteBugs {
     private ContpteBugs() {}
@@ -55,9 +54,8 @@ final class ContpteBugs {
             contpte("convert-forgets-dirty", "contpte+mprotect", AGREEMENT)
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
-                        protected boolean clearBlock(int mm, int first) {
-                            super.clearBlock(mm, first);
-                            return false;
+                        protected long clearBlock(int mm, int first, long pte) {
+                            return PteCodec.withFlagsOf(pte, PteCodec.clean(super.clearBlock(mm, first, pte)));
                         }
                     }),
             contpte("convert-forgets-flush", "contpte+zap", "BreakBeforeMake")

@@ -27,6 +27,7 @@ public final class SeededBugs {
                     SwapDeviceBugs.ALL,
                     ContpteBugs.ALL,
                     ContpteAgeBugs.ALL,
+                    ContpteRaceBugs.ALL,
                     BlockBugs.ALL,
                     StorageBugs.ALL,
                     ParkedTagsBugs.ALL,

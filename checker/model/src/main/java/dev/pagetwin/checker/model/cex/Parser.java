@@ -12,6 +12,7 @@ import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.Profile.Claim;
 import dev.pagetwin.spec.Profile.Device;
 import dev.pagetwin.spec.Profile.SaveAt;
+import dev.pagetwin.spec.id.Cpu;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.Va;
@@ -44,7 +45,7 @@ final class Parser {
 
     private static final int MAX_OFFSETS = 1024;
 
-    static final List<String> PROFILE = List.of("save", "slotcache", "device", "scrub", "claim");
+    static final List<String> PROFILE = List.of("save", "slotcache", "device", "scrub", "claim", "cpu");
     private static final Claim[] LATER_CLAIMS = {Claim.WHEN_TAGGED, Claim.ALWAYS};
     private static final int MAX_RATIO = 64;
 
@@ -201,11 +202,14 @@ final class Parser {
         if (scrub) {
             Fields.choice(words.value(PROFILE, 3), new String[] {"on"}, on -> on);
         }
-        Claim claim = words.hasMore()
+        Claim claim = words.hasMore() && !words.hasKey("cpu")
                 ? Fields.choice(words.value(PROFILE, 4), LATER_CLAIMS, ValueText::text)
                 : Claim.ON_DEMAND;
+        Cpu cpu = words.hasKey("cpu")
+                ? Fields.choice(words.value(PROFILE, 5), Cpu.ALL.toArray(Cpu[]::new), Cpu::text)
+                : Cpu.DEFAULT;
         words.end();
-        return new Profile(save, slotCache.equals("on"), device, scrub, claim);
+        return new Profile(save, slotCache.equals("on"), device, scrub, claim, cpu);
     }
 
     private List<String> breaks() throws CexException {

@@ -6,6 +6,7 @@ import dev.pagetwin.checker.model.twin.ValueText;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.Profile.Claim;
+import dev.pagetwin.spec.id.Cpu;
 import dev.pagetwin.spec.op.Ops;
 import dev.pagetwin.spec.tagstorage.RegionText;
 import java.util.List;
@@ -71,7 +72,8 @@ public final class Printer {
     public static String profile(Profile p) {
         return "save=" + ValueText.text(p.save()) + " slotcache=" + (p.slotCache() ? "on" : "off") + " device="
                 + ValueText.text(p.device()) + (p.scrub() ? " scrub=on" : "")
-                + (p.claim() == Claim.ON_DEMAND ? "" : " claim=" + ValueText.text(p.claim()));
+                + (p.claim() == Claim.ON_DEMAND ? "" : " claim=" + ValueText.text(p.claim()))
+                + (p.cpu().equals(Cpu.DEFAULT) ? "" : " cpu=" + p.cpu().text());
     }
 
     private void steps(Counterexample cex) {

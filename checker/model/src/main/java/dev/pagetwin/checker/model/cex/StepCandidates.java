@@ -8,6 +8,8 @@ import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.op.PteRace;
+import dev.pagetwin.spec.op.Raced;
 import dev.pagetwin.spec.state.Id;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -35,7 +37,10 @@ final class StepCandidates {
     /** The values to try for each argument, in order of preference. */
     private final List<List<@Nullable Object>> domains;
 
-    private StepCandidates(OpKind kind, List<List<@Nullable Object>> domains) {
+    private final @Nullable PteRace race;
+
+    private StepCandidates(OpKind kind, List<List<@Nullable Object>> domains, @Nullable PteRace race) {
+        this.race = race;
         this.kind = kind;
         this.domains = domains;
     }
@@ -55,7 +60,8 @@ final class StepCandidates {
             }
             domains.add(values);
         }
-        return new StepCandidates(step.kind(), domains);
+        Word race = step.arguments().get(Raced.ARGUMENT);
+        return new StepCandidates(step.kind(), domains, race == null ? null : RaceReader.read(race, bounds));
     }
 
     private static List<@Nullable Object> defaults(OpKind.Arg arg, Bounds bounds) {
@@ -99,7 +105,7 @@ final class StepCandidates {
             for (OpKind.Arg arg : kind.args()) {
                 domains.add(isLocation(arg) ? arg.domain(machine.bounds()) : defaults(arg, machine.bounds()));
             }
-            Op op = new StepCandidates(kind, domains).first(candidate -> candidate.guard(machine) == null);
+            Op op = new StepCandidates(kind, domains, null).first(candidate -> candidate.guard(machine) == null);
             if (op != null) {
                 steps.add(abbreviated(op));
             }
@@ -145,6 +151,7 @@ final class StepCandidates {
             values.add(0, domain.get(remaining % domain.size()));
             remaining /= domain.size();
         }
-        return kind.make(values);
+        Op op = kind.make(values);
+        return race == null ? op : new Raced(op, race);
     }
 }

@@ -11,6 +11,7 @@ import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.op.Raced;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -124,6 +125,11 @@ public final class StepFile {
             Rejection reason = op.guard(twin.machine());
             if (reason != null && !Objects.equals(new Result.Rejected(reason), expected)) {
                 throw impossible(step, op, reason, twin.machine());
+            }
+            if (op instanceof Raced raced && !raced.race().isPossible(twin.machine())) {
+                throw new BadInput(
+                        name + ":" + step.line()
+                                + ": found a race that cannot happen, expected a PTE of a running process, and for a load or store a CPU that manages the dirty bit");
             }
             Divergence divergence = twin.step(op);
             ops.add(op);

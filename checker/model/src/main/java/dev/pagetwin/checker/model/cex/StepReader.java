@@ -9,6 +9,7 @@ import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.op.Raced;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -129,7 +130,10 @@ final class StepReader {
             boolean given = arg.implied() == null || words.hasKey(arg.name());
             values.add(given ? choices(arg).read(words.value(keys, values.size())) : arg.implied());
         }
-        return kind.make(values);
+        Op op = kind.make(values);
+        return words.hasKey(Raced.ARGUMENT)
+                ? new Raced(op, RaceReader.read(words.value(List.of(Raced.ARGUMENT), 0), bounds))
+                : op;
     }
 
     static Result result(Word phrase) throws CexException {

@@ -67,6 +67,7 @@ final class StepSettings {
     /** The given profile settings that this profile does not have. */
     List<String> missingFrom(Profile actual) {
         Map<String, String> values = pairs(Printer.profile(actual));
+        values.put("cpu", actual.cpu().text());
         List<String> missing = new ArrayList<>();
         profile.forEach((key, given) -> {
             if (!given.text().equals(values.get(key))) {

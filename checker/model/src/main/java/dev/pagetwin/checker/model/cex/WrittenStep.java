@@ -2,6 +2,7 @@ package dev.pagetwin.checker.model.cex;
 
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.op.OpKind;
+import dev.pagetwin.spec.op.Raced;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -30,7 +31,7 @@ record WrittenStep(
         Map<String, Word> arguments = new HashMap<>();
         Word word = words.next();
         while (!word.isEnd() && !word.is("=")) {
-            word.assignTo(arguments, keys);
+            word.assignTo(arguments, word.text().startsWith(Raced.ARGUMENT + "=") ? List.of(Raced.ARGUMENT) : keys);
             word = words.next();
         }
         for (String key : keys) {

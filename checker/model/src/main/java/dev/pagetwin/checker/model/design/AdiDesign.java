@@ -55,7 +55,7 @@ public record AdiDesign(String name, Supplier<ArchHooks> hooks, Paths paths) imp
 
     @Override
     public Profile profile(Profile profile) {
-        return new Profile(SaveAt.UNMAP, profile.slotCache(), profile.device(), /* scrub= */ true, profile.claim());
+        return profile.withTagHandling(SaveAt.UNMAP, /* scrubs= */ true);
     }
 
     @Override

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.model.design;
 
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.impl.Kernel;
+import dev.pagetwin.impl.arch.contpte.ContpteBbml3;
 import dev.pagetwin.impl.arch.contpte.ContpteTables;
 import dev.pagetwin.impl.arch.contpte.ContpteV2;
 import dev.pagetwin.impl.arch.contpte.PerPageTables;
@@ -10,8 +11,10 @@ import dev.pagetwin.impl.path.Core;
 import dev.pagetwin.impl.path.Paths;
 import dev.pagetwin.impl.path.Zap;
 import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.id.Cpu;
 import dev.pagetwin.spec.id.VpnNo;
 import dev.pagetwin.spec.id.ZapReason;
+import java.util.List;
 import java.util.function.Function;
 
 /**
@@ -20,21 +23,27 @@ import java.util.function.Function;
  *
  * @param name the variant's name, which seeded bugs keep
  * @param paths creates the core mm code
+ * @param cpus the CPUs that the design tells apart
  */
-public record ContpteDesign(String name, Paths paths) implements Design {
+public record ContpteDesign(String name, Paths paths, List<Cpu> cpus) implements Design {
     /** contpte as merged: transparent to core mm. */
     public static final ContpteDesign MERGED = on("mte-contpte", k -> new ContpteTables(k.geometry, k.frames, k.arch));
+
+    /** contpte without the flush in a fold or an unfold, where the CPU allows that. */
+    public static final ContpteDesign BBML3 = new ContpteDesign(
+            "contpte-bbml3",
+            Paths.REFERENCE.with(PageTables.class, k -> new ContpteBbml3(k.geometry, k.frames, k.arch)),
+            Cpu.ALL);
 
     /** Version 2 of the contpte patch series. */
     public static final ContpteDesign V2 = on("contpte-v2", k -> new ContpteV2(k.geometry, k.frames, k.arch))
             .with(Zap.class, k -> new Zap(k) {
                 @Override
-                protected void clear(int mm, @VpnNo int va, ZapReason reason) {
+                protected long clear(int mm, @VpnNo int va, ZapReason reason) {
                     if (reason == ZapReason.EXIT && k.mms.tables() instanceof ContpteV2 tables) {
-                        tables.clearFull(mm, va);
-                    } else {
-                        super.clear(mm, va, reason);
+                        return tables.clearFull(mm, va);
                     }
+                    return super.clear(mm, va, reason);
                 }
             });
 
@@ -43,12 +52,12 @@ public record ContpteDesign(String name, Paths paths) implements Design {
             on("contpte-per-page", k -> new PerPageTables(k.geometry, k.frames, k.arch));
 
     private static ContpteDesign on(String name, Function<Core, PageTables> tables) {
-        return new ContpteDesign(name, Paths.REFERENCE.with(PageTables.class, tables));
+        return new ContpteDesign(name, Paths.REFERENCE.with(PageTables.class, tables), Cpu.STRICTEST);
     }
 
     /** A copy with one kernel component replaced. */
     public <P extends Object> ContpteDesign with(Class<P> part, Function<Core, ? extends P> other) {
-        return new ContpteDesign(name, paths.with(part, other));
+        return new ContpteDesign(name, paths.with(part, other), cpus);
     }
 
     /** The contiguous bits are extra state. */

@@ -4,6 +4,7 @@ import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.id.Cpu;
 import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Ops;
 import dev.pagetwin.spec.preset.Preset;
@@ -57,6 +58,12 @@ public final class DesignPresets {
         long changed = applying(presets, design).stream()
                 .filter(preset -> !fitting(preset, design).equals(preset))
                 .count();
+        if (design.cpus().size() > 1 && presets.stream().anyMatch(Preset::runsOnAnyCpu)) {
+            notes.add("contpte runs with and without hardware dirty management, "
+                    + (design.cpus().equals(Cpu.ALL)
+                            ? "at each level of break-before-make"
+                            : "at break-before-make level 0, the strictest; the design never asks for the level"));
+        }
         if (changed > 0) {
             notes.add("in " + Phrases.count(changed, "preset")
                     + ", tags are saved and zeroed where the design does it, not where the preset says");
@@ -95,6 +102,18 @@ public final class DesignPresets {
                 paths,
                 preset.frozen());
         return List.of(withAllTags(fitting, GRANULES, 2), fitting, withAllTags(fitting, 1, 2), realPages);
+    }
+
+    /** Each preset, followed by itself on the design's other CPUs if those make a difference. */
+    public static List<Preset> onEachCpu(List<Preset> presets, Design design) {
+        List<Preset> expanded = new ArrayList<>();
+        for (Preset preset : presets) {
+            expanded.add(preset);
+            if (preset.runsOnAnyCpu()) {
+                design.cpus().stream().skip(1).map(preset::onlyOn).forEach(expanded::add);
+            }
+        }
+        return expanded;
     }
 
     /** The preset with every operation, and with room for another process and folio. */

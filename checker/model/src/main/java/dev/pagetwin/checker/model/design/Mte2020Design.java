@@ -41,8 +41,7 @@ public record Mte2020Design(String name, Supplier<ArchHooks> hooks, Paths paths)
 
     @Override
     public Profile profile(Profile profile) {
-        return new Profile(
-                SaveAt.WRITEBACK, profile.slotCache(), profile.device(), /* scrub= */ false, profile.claim());
+        return profile.withTagHandling(SaveAt.WRITEBACK, /* scrubs= */ false);
     }
 
     /** A swap cache page may be tagged before it is mapped, which is extra state. */

@@ -51,7 +51,8 @@ public record Reference(String name, Function<Profile, ArchHooks> hooks, Paths p
         Tuning tuning = new Tuning(
                 profile.slotCache(),
                 profile.device() == Device.SYNC,
-                Tuning.Claim.valueOf(profile.claim().name()));
+                Tuning.Claim.valueOf(profile.claim().name()),
+                profile.cpu());
         Geometry geometry = geometry(bounds);
         return new Kernel(geometry, tuning, hooks, paths);
     }

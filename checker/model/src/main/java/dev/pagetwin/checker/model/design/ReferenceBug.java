@@ -32,8 +32,7 @@ public final class ReferenceBug extends IllegalStateException {
         // The reference zeroes the tags of every page only where it also saves them at unmap.
         Profile profile = bounds.profile();
         boolean scrubs = profile.scrub() && profile.save() == Profile.SaveAt.UNMAP;
-        Bounds supported = bounds.withProfile(
-                new Profile(profile.save(), profile.slotCache(), profile.device(), scrubs, profile.claim()));
+        Bounds supported = bounds.withProfile(profile.withTagHandling(profile.save(), scrubs));
         Run run = Twin.run(supported, Designs.reference(), Compare.STATE, ops);
         Divergence divergence = run.divergence();
         if (divergence != null) {

@@ -57,8 +57,7 @@ public record StoreDesign(String name, boolean atUnmap, Function<Profile, ArchHo
     public Profile profile(Profile profile) {
         return atUnmap || profile.save() == SaveAt.WRITEBACK
                 ? profile
-                : new Profile(
-                        SaveAt.WRITEBACK, profile.slotCache(), profile.device(), /* scrub= */ false, profile.claim());
+                : profile.withTagHandling(SaveAt.WRITEBACK, /* scrubs= */ false);
     }
 
     @Override

@@ -20,8 +20,11 @@ import dev.pagetwin.impl.path.Paths;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.Profile.SaveAt;
+import dev.pagetwin.spec.id.Cpu;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
 import java.net.MalformedURLException;
 import java.net.URISyntaxException;
 import java.net.URL;
@@ -92,6 +95,7 @@ public final class UserDesign implements Design {
                     + ", PageTableHooks or TagStorageHooks");
         }
         try {
+            requireHooks(type);
             Constructor<? extends DesignHooks> constructor =
                     type.asSubclass(DesignHooks.class).getConstructor();
             return new UserDesign(constructor, classpath, loader);
@@ -101,6 +105,16 @@ public final class UserDesign implements Design {
             throw e;
         } catch (Throwable e) {
             throw unloadable(name, e);
+        }
+    }
+
+    /** A class that was compiled for an earlier version may lack a hook. */
+    private static void requireHooks(Class<?> type) throws DesignException {
+        for (Method hook : type.getMethods()) {
+            if (Modifier.isAbstract(hook.getModifiers()) && !Modifier.isAbstract(type.getModifiers())) {
+                throw new DesignException("design " + type.getName() + ": found no " + hook.getName()
+                        + "(), expected every required hook; compile it with this version");
+            }
         }
     }
 
@@ -184,7 +198,7 @@ public final class UserDesign implements Design {
             return profile;
         }
         SaveAt save = savesAtUnmap ? SaveAt.UNMAP : SaveAt.WRITEBACK;
-        return new Profile(save, profile.slotCache(), profile.device(), scrubs, profile.claim());
+        return profile.withTagHandling(save, scrubs);
     }
 
     /** The design's internal state is unknown. */
@@ -212,6 +226,14 @@ public final class UserDesign implements Design {
             return null;
         }
         return sample instanceof PageTableHooks ? "there are no contpte blocks" : "tag storage is not dynamic";
+    }
+
+    @Override
+    public List<Cpu> cpus() {
+        if (!(sample instanceof PageTableHooks)) {
+            return Design.super.cpus();
+        }
+        return lineCoverage.mayCall("bbmLevel()I") ? Cpu.ALL : Cpu.STRICTEST;
     }
 
     @Override

@@ -8,6 +8,7 @@ import dev.pagetwin.spec.id.FolioLock;
 import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.id.SlotState;
 import dev.pagetwin.spec.id.TagSpan;
+import dev.pagetwin.spec.op.Age;
 import dev.pagetwin.spec.op.Batch;
 import dev.pagetwin.spec.op.Collapse;
 import dev.pagetwin.spec.op.Cow;
@@ -119,6 +120,11 @@ final class Goals {
         if (page != null && m.folio(page).large() && preset.isOn("split") && random.oneIn(3)) {
             return split(m.head(page), m.folio(page).order());
         }
+        if (page != null && m.bounds().cont() > 1 && random.oneIn(3)) {
+            return perhapsClean(
+                    mm,
+                    Va.of(Math.max(0, va.index() - (page.index() - m.head(page).index()))));
+        }
         if (page == null || random.oneIn(3)) {
             return random.oneIn(3) ? access(mm, va, /* write= */ false) : write(mm, va);
         }
@@ -144,6 +150,15 @@ final class Goals {
     /** Faults a page in, and stores to it. */
     Goal write(MmId mm, Va va) {
         return access(mm, va, /* write= */ true).then(store(mm, va));
+    }
+
+    /** Hardware can race only with PTEs that are clean or old, and a fault maps a contpte block dirty and young. */
+    Goal perhapsClean(MmId mm, Va va) {
+        if (preset.bounds().cont() <= 1 || !preset.isOn("batch") || random.nextBoolean()) {
+            return Goal.REACHED;
+        }
+        Goal clean = step(new Batch.Free(mm, va));
+        return preset.isOn("age") && random.oneIn(4) ? clean.then(step(new Age.Touch(mm, va))) : clean;
     }
 
     /** Stores tags and perhaps data, if the page is writable. */

@@ -11,6 +11,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * A run in progress: takes steps on a twin, and records them. It is over at the first divergence or at its limit, and
@@ -29,6 +30,7 @@ public final class LiveRun {
     private final List<Op> opsAndProbes = new ArrayList<>();
     private int stepsPerComparison = 1;
     private boolean suspect;
+    private @Nullable RandomRaces races;
 
     /**
      * @param twin a twin that has just booted
@@ -78,6 +80,13 @@ public final class LiveRun {
         stepsPerComparison = steps;
     }
 
+    /** From now on, another CPU may race with the steps, if the machine has contpte. */
+    void addRaces(RandomNumbers random) {
+        if (machine().bounds().cont() > 1 && !comparesOnlyResults()) {
+            races = new RandomRaces(random);
+        }
+    }
+
     /** Compares the whole states, and judges every invariant. */
     void compare() {
         suspect = suspect || !ops.isEmpty() && twin.compareNow() != null;
@@ -91,10 +100,12 @@ public final class LiveRun {
     }
 
     /** Takes a step if it is allowed, enabled or not. Returns whether it had its effect, and the run goes on. */
-    boolean take(Op op) {
-        if (isOver() || !allowed.test(op)) {
+    boolean take(Op chosen) {
+        if (isOver() || !allowed.test(chosen)) {
             return false;
         }
+        Machine before = machine();
+        Op op = races == null ? chosen : races.addTo(chosen, before);
         ops.add(op);
         opsAndProbes.add(op);
         suspect = (ops.size() % stepsPerComparison == 0 ? twin.stepAndCompare(op) : twin.stepBriefly(op)) != null;

@@ -4,6 +4,7 @@ import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.Fault;
 import dev.pagetwin.spec.op.Large;
 import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.Raced;
 import dev.pagetwin.spec.op.Stg;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.state.MmId;
@@ -27,6 +28,7 @@ public final class ShortRun {
         this.draws = generator.randomRun(random.nextLong(), run.allowed());
         this.goals = new Goals(generator.preset(), run.allowed(), random);
         this.testsRejections = testsRejections;
+        run.addRaces(random);
     }
 
     /** Takes a scenario's steps as they are, and ends the run. */
@@ -74,7 +76,8 @@ public final class ShortRun {
     /** A shrunk scenario stores at most the tag 1. Here its pages get other tags too, so that there is something to lose. */
     private void follow(List<Op> steps) {
         for (Op op : steps) {
-            if (!run.takeIfEnabled(op) || random.oneIn(3)) {
+            if (!run.takeIfEnabled(op instanceof Raced raced && random.nextBoolean() ? raced.alone() : op)
+                    || random.oneIn(3)) {
                 continue;
             }
             if (op instanceof Stg stg) {
@@ -83,6 +86,7 @@ public final class ShortRun {
                 run.reach(goals.store(fault.mm(), fault.va()));
             } else if (op instanceof Large.Fault fault) {
                 run.reach(goals.store(fault.mm(), fault.va().plus(random.nextInt(1 << fault.order()))));
+                run.reach(goals.perhapsClean(fault.mm(), fault.va()));
             }
         }
     }

@@ -82,6 +82,7 @@ public final class Wave {
 
     /** Takes all steps, with the ending. */
     public void run() {
+        run.addRaces(random);
         run.compareEvery(ModelSize.stepsPerComparison(bounds));
         ending.call(mmap(Va.of(start), size.pages()));
         // The limit on the rounds ends a wave whose steps the user has ruled out.
@@ -243,6 +244,7 @@ public final class Wave {
             run.finishCalls(goals);
         } else if (run.machine().mm(mm).firstPopulated(va, va.plus(pages - 1)) != null) {
             if (pages > 1 && !random.oneIn(4)) {
+                run.reach(goals.perhapsClean(mm, va));
                 // One page goes first, which breaks its block or folio up.
                 ending.discard(mm, va.plus(random.nextInt(pages)), 1);
             }

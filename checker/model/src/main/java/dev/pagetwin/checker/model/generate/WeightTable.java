@@ -39,6 +39,7 @@ import dev.pagetwin.spec.op.Ptrace;
 import dev.pagetwin.spec.op.Punch;
 import dev.pagetwin.spec.op.Readahead;
 import dev.pagetwin.spec.op.Reclaim;
+import dev.pagetwin.spec.op.ReplaceFolio;
 import dev.pagetwin.spec.op.Shmem;
 import dev.pagetwin.spec.op.Smmu;
 import dev.pagetwin.spec.op.SoftOffline;
@@ -99,6 +100,7 @@ final class WeightTable {
             entry(Large.Fault.class, 12),
             entry(Large.WritebackFails.class, 4),
             entry(LargeReuse.class, USUAL),
+            entry(ReplaceFolio.class, 2),
             entry(LargeSwapIn.Map.class, 12),
             entry(LargeSwapIn.Read.class, 12),
             entry(LazyFree.Discard.class, 4),

@@ -3,6 +3,7 @@ package dev.pagetwin.checker.model.report;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.monitor.Agent;
 import dev.pagetwin.spec.monitor.HardwareEvent;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Va;
@@ -58,7 +59,8 @@ final class ContpteLanes {
             List<String> ranges = new ArrayList<>();
             for (HardwareEvent event : recording.after(step).events()) {
                 if (event instanceof HardwareEvent.Flushed flush) {
-                    ranges.add(range(flush.mm(), flush.first(), flush.last()));
+                    ranges.add(range(flush.mm(), flush.first(), flush.last())
+                            + (flush.agents().contains(Agent.OTHER_CPU) ? "" : " on this CPU"));
                 }
             }
             if (!ranges.isEmpty()) {

@@ -85,7 +85,7 @@ final class HookText {
             abridge(
                     inner,
                     withoutRereads(hook.services(), HookText::readsPte),
-                    service -> call(inner, "env." + service.text(), service.place()));
+                    service -> call(inner, (service.isOfOtherCpu() ? "" : "env.") + service.text(), service.place()));
         }
         leftOut(inner, hook.unrecorded(), "more service call");
         hook.changes().stream().limit(CHANGES_SHOWN).forEach(change -> wrap(inner, change));

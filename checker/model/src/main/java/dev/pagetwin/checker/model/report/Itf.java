@@ -9,6 +9,7 @@ import dev.pagetwin.checker.model.twin.ValueText;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.op.Raced;
 import dev.pagetwin.spec.state.Id;
 import dev.pagetwin.spec.state.IdMap;
 import java.util.ArrayList;
@@ -70,6 +71,9 @@ public final class Itf {
         Map<String, String> arguments = new LinkedHashMap<>();
         for (OpKind.Arg arg : Ops.kindOf(op).args()) {
             arguments.put(arg.name(), OpText.value(arg, arg.of(op)));
+        }
+        if (op instanceof Raced raced) {
+            arguments.put(Raced.ARGUMENT, raced.race().text());
         }
         return arguments;
     }

@@ -9,6 +9,7 @@ import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.op.Raced;
 import java.util.ArrayList;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -54,6 +55,14 @@ final class DescriptionDraft {
         String text = kind.text();
         for (OpKind.Arg arg : kind.args()) {
             text = text.replace("{" + arg.name() + "}", ValueText.text(arg.of(op)));
+        }
+        if (op instanceof Raced raced) {
+            text += switch (raced.race().access()) {
+                        case LOAD -> " while a load marks ";
+                        case STORE -> " while a store marks ";
+                        case GUP -> " while GUP-fast reads ";
+                    }
+                    + raced.race().va();
         }
         if (result instanceof Result.Failed) {
             return text + " (fails)";

@@ -25,6 +25,7 @@ import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.Raced;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
 import java.util.HashSet;
@@ -255,7 +256,9 @@ public final class Hunt {
                             bounds,
                             design,
                             compare,
-                            list.stream().filter(enabled::contains).toList()),
+                            list.stream()
+                                    .filter(op -> enabled.contains(Raced.without(op)))
+                                    .toList()),
                     ReplayCost.shrinking(bounds, ops.size()));
         } catch (NoFailureToShrink e) {
             throw design.notRepeated();

@@ -11,6 +11,7 @@ import dev.pagetwin.checker.model.generate.WaveSize;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.ModelSize;
+import dev.pagetwin.spec.id.Cpu;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
@@ -50,6 +51,7 @@ public final class RunSchedule {
     private final List<Start> replayed;
     private final List<Start> continued;
     private final int waveSizes;
+    private final boolean variesCpu;
 
     /**
      * Runs from boot in one preset, exactly as it is given.
@@ -57,7 +59,7 @@ public final class RunSchedule {
      * @throws BadInput if the preset does not apply to the design
      */
     static RunSchedule ofExactly(Design design, Compare compare, Preset preset) {
-        return new RunSchedule(design, compare, List.of(preset), List.of(), List::of);
+        return new RunSchedule(design, compare, List.of(preset), List.of(), /* exact= */ true);
     }
 
     /**
@@ -67,15 +69,14 @@ public final class RunSchedule {
      * @throws BadInput if no preset applies to the design
      */
     public RunSchedule(Design design, Compare compare, List<Preset> presets, List<KnownScenario> scenarios) {
-        this(design, compare, presets, scenarios, preset -> DesignPresets.forRandomRuns(preset, design));
+        this(design, compare, presets, scenarios, /* exact= */ false);
     }
 
     private RunSchedule(
-            Design design,
-            Compare compare,
-            List<Preset> presets,
-            List<KnownScenario> scenarios,
-            Function<Preset, List<Preset>> variants) {
+            Design design, Compare compare, List<Preset> presets, List<KnownScenario> scenarios, boolean exact) {
+        Function<Preset, List<Preset>> variants =
+                preset -> exact ? List.of(preset) : DesignPresets.forRandomRuns(preset, design);
+        this.variesCpu = !exact;
         boolean whole = presets.equals(Presets.DEFAULT);
         this.design = design;
         this.compare = compare;
@@ -195,7 +196,7 @@ public final class RunSchedule {
         RandomNumbers choices = RandomNumbers.of(~seed);
         Start start = choose(starts, turn, choices);
         int variant = choices.nextInt(start.variants.size());
-        Preset preset = start.variants.get(variant);
+        Preset preset = onSomeCpu(start.variants.get(variant), choices);
         return new PlannedRun(origin, design, compare, preset, start.ops.size() + MAX_SHORT_STEPS, run -> {
             ShortRun shortRun =
                     new ShortRun(start.generator(variant), run, seed, /* testsRejections= */ !design.hasOnlyHooks());
@@ -205,6 +206,14 @@ public final class RunSchedule {
                 shortRun.around(start.ops);
             }
         });
+    }
+
+    /** Most races need a CPU that manages the dirty bit, so those get three runs in four. The reference meets the others here. */
+    private Preset onSomeCpu(Preset preset, RandomNumbers random) {
+        if (!variesCpu || !preset.runsOnAnyCpu()) {
+            return preset;
+        }
+        return preset.on(new Cpu(random.pick(design.cpus()).bbmLevel(), /* managesDirty= */ !random.oneIn(4)));
     }
 
     /** Each start has its turn. A store of saved tags does little without swap, so it gets every second run in a preset that swaps. */
@@ -221,11 +230,13 @@ public final class RunSchedule {
     private PlannedRun wave(long turn, long seed) {
         int scale = turn / waveSizes % 2 == 0 ? 1 : 2;
         WaveSize size = waveSizes(design, RandomNumbers.of(~seed), scale).get((int) (turn % waveSizes));
+        // The first lap is on the strictest CPU.
+        Preset preset = turn < waveSizes ? size.preset() : onSomeCpu(size.preset(), RandomNumbers.of(~seed));
         return new PlannedRun(
                 PlannedRun.Origin.WAVE,
                 design,
                 compare,
-                DesignPresets.fitting(size.preset(), design),
+                DesignPresets.fitting(preset, design),
                 MAX_WAVE_STEPS,
                 run -> new Wave(size, run, RandomNumbers.of(seed)).run());
     }

@@ -1,8 +1,11 @@
 package dev.pagetwin.checker.model.shrink;
 
+import dev.pagetwin.spec.op.Load;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.op.PteRace;
+import dev.pagetwin.spec.op.Raced;
 import dev.pagetwin.spec.state.Id;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -17,6 +20,13 @@ final class Edit {
 
     /** Applies a function to every argument of an operation. */
     static Op map(Op op, BiFunction<OpKind.Arg, @Nullable Object, @Nullable Object> change) {
+        if (op instanceof Raced raced) {
+            PteRace race = raced.race();
+            Load place = (Load) map(new Load(race.mm(), race.va()), change);
+            return new Raced(
+                    map(raced.alone(), change),
+                    new PteRace(race.access(), place.mm(), place.va(), race.beforeWrite(), race.number()));
+        }
         OpKind kind = Ops.kindOf(op);
         List<@Nullable Object> values = new ArrayList<>();
         boolean same = true;
@@ -68,6 +78,9 @@ final class Edit {
                 if (arg.of(op) instanceof Id id) {
                     ids.add(id);
                 }
+            }
+            if (op instanceof Raced raced) {
+                ids.addAll(List.of(raced.race().mm(), raced.race().va()));
             }
         }
         return List.copyOf(ids);

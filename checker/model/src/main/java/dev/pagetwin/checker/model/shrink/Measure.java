@@ -3,6 +3,8 @@ package dev.pagetwin.checker.model.shrink;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.op.PteRace;
+import dev.pagetwin.spec.op.Raced;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -14,7 +16,7 @@ import java.util.Set;
  *
  * @param length the number of operations
  * @param ids the number of distinct ids
- * @param weight the sum of the ranks of all other values; a null id counts as 1
+ * @param weight the sum of the ranks of all other values; a null id counts as 1, and a race by its moment and address
  * @param order the concatenated sort keys of the operations
  */
 record Measure(int length, int ids, long weight, List<Integer> order) implements Comparable<Measure> {
@@ -32,6 +34,12 @@ record Measure(int length, int ids, long weight, List<Integer> order) implements
                 } else {
                     ids.add(value);
                 }
+            }
+            if (op instanceof Raced raced) {
+                PteRace race = raced.race();
+                weight += 2L * race.number()
+                        + (race.beforeWrite() ? 0 : 1)
+                        + race.va().index();
             }
             order.addAll(simplicity.key(op));
         }

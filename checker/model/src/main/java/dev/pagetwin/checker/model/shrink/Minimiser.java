@@ -23,6 +23,7 @@ public final class Minimiser {
         Values values = new Values(simplicity);
         List<Pass> cheap = List.of(
                 Drop::chunks,
+                Values::races,
                 Rename::byFirstUse,
                 Rename::pairs,
                 values::singleArguments,

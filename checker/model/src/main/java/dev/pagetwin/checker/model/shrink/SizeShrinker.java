@@ -14,6 +14,7 @@ import dev.pagetwin.spec.op.Mmap;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.op.Raced;
 import dev.pagetwin.spec.op.Shmem;
 import dev.pagetwin.spec.op.Stg;
 import dev.pagetwin.spec.op.TagHeap;
@@ -135,6 +136,9 @@ public final class SizeShrinker {
 
     /** Returns a run with the same failure at its last step. A replay with every check may find the failure earlier. */
     public SizedRun shrink() {
+        offer(best.withOnlyTheLastRace());
+        offer(new SizedRun(
+                best.bounds(), best.ops().stream().map(Raced::without).toList()));
         SizedRun before = null;
         while (best != before) {
             before = best;

@@ -4,6 +4,7 @@ import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.op.Raced;
 import dev.pagetwin.spec.state.Id;
 import dev.pagetwin.spec.state.Offset;
 import dev.pagetwin.spec.state.Pfn;
@@ -19,6 +20,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Steps with the bounds that they run in, and the edits that change both. */
 public record SizedRun(Bounds bounds, List<Op> ops) {
+    /** The run without the races of all steps but the last. */
+    SizedRun withOnlyTheLastRace() {
+        return new SizedRun(
+                bounds, Edit.with(ops.stream().map(Raced::without).toList(), ops.size() - 1, ops.get(ops.size() - 1)));
+    }
+
     /** The steps in other bounds. A number that no longer fits becomes the highest that does. */
     SizedRun within(Bounds other) {
         Map<OpKind.Arg, List<@Nullable Object>> domains = new HashMap<>();
@@ -31,8 +38,10 @@ public record SizedRun(Bounds bounds, List<Op> ops) {
             if (exists) {
                 Op clamped = Edit.map(
                         op,
-                        (arg, old) ->
-                                clamp(movedWithTagStorage(old, other), domains.getOrDefault(arg, List.of()), arg));
+                        (arg, old) -> clamp(
+                                movedWithTagStorage(old, other),
+                                domains.computeIfAbsent(arg, key -> key.domain(other)),
+                                arg));
                 fitted.add(withLengthInRange(clamped, other));
             }
         }

@@ -3,7 +3,10 @@ package dev.pagetwin.checker.model.shrink;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.op.PteRace;
+import dev.pagetwin.spec.op.Raced;
 import dev.pagetwin.spec.state.Id;
+import dev.pagetwin.spec.state.Va;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -67,6 +70,32 @@ final class Values {
             }
         }
         return taken;
+    }
+
+    /** Drops a race, or moves it to an earlier moment or a lower address. */
+    static boolean races(ShortestRun best) {
+        boolean taken = false;
+        for (int i = 0; i < best.size(); i++) {
+            if (best.ops().get(i) instanceof Raced raced) {
+                int place = i;
+                taken |= simpler(raced).stream().anyMatch(op -> best.offer(Edit.with(best.ops(), place, op)));
+            }
+        }
+        return taken;
+    }
+
+    private static List<Op> simpler(Raced raced) {
+        PteRace race = raced.race();
+        List<Op> simpler = new ArrayList<>(List.of(raced.alone()));
+        for (int number = 1; number <= Math.min(FEW, race.number()); number++) {
+            for (int va : List.of(0, race.va().index() / 2, race.va().index())) {
+                for (boolean beforeWrite : List.of(true, race.beforeWrite())) {
+                    simpler.add(new Raced(
+                            raced.alone(), new PteRace(race.access(), race.mm(), Va.of(va), beforeWrite, number)));
+                }
+            }
+        }
+        return simpler;
     }
 
     /** Changes two arguments of one operation, such as a page fault's page and write flag. */

@@ -105,15 +105,17 @@ final class Abstraction {
      * cached the translation before the flag was cleared.
      */
     static HardwareEvent.@Nullable Translation translation(Bounds bounds, long word) {
-        return !PteCodec.isValid(word)
-                ? null
-                : new HardwareEvent.Translation(
-                        PteCodec.isZero(word) ? zeroPage(bounds) : Pfn.of(PteCodec.pfn(word)),
-                        PteCodec.isCont(word),
-                        PteCodec.prot(word) == Prot.RW,
-                        PteCodec.permits(word),
-                        PteCodec.isTagged(word),
-                        PteCodec.isDirty(word));
+        return PteCodec.isValid(word) ? validTranslation(bounds, word) : null;
+    }
+
+    static HardwareEvent.Translation validTranslation(Bounds bounds, long word) {
+        return new HardwareEvent.Translation(
+                PteCodec.isZero(word) ? zeroPage(bounds) : Pfn.of(PteCodec.pfn(word)),
+                PteCodec.isCont(word),
+                PteCodec.prot(word) == Prot.RW,
+                PteCodec.permits(word),
+                PteCodec.isTagged(word),
+                PteCodec.isDirty(word));
     }
 
     /** The PFN of the zero page in hardware events: one past the last frame. */

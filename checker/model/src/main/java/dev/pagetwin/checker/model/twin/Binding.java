@@ -4,6 +4,7 @@ import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.Raced;
 import dev.pagetwin.spec.state.Id;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -27,13 +28,13 @@ public abstract class Binding {
      * @throws IllegalStateException if the operation has no matching method
      */
     public static Binding of(Op op) {
-        return BY_TYPE.get(op.getClass());
+        return BY_TYPE.get(Raced.without(op).getClass());
     }
 
-    /** Calls the method with the operation's arguments, and returns its {@code ResultCode}. */
+    /** Calls the method with the operation's arguments but without its race, and returns its {@code ResultCode}. */
     final long ask(Kernel kernel, Op op) {
         HangDetector.begin(kernel.geometry());
-        return call(kernel, op);
+        return call(kernel, Raced.without(op));
     }
 
     /** {@link #ask} without a new limit for the {@link HangDetector}. */

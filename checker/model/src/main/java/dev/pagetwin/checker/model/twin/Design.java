@@ -3,6 +3,7 @@ package dev.pagetwin.checker.model.twin;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
+import dev.pagetwin.spec.id.Cpu;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -21,6 +22,11 @@ public interface Design {
      */
     default boolean savesTagsBySlot() {
         return true;
+    }
+
+    /** The CPUs on which the design is tested with contpte. One that has the reference's page tables needs only the default. */
+    default List<Cpu> cpus() {
+        return List.of(Cpu.DEFAULT);
     }
 
     /** Why these bounds do not apply to the design; null if they do. */

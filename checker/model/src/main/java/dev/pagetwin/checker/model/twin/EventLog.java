@@ -1,16 +1,23 @@
 package dev.pagetwin.checker.model.twin;
 
 import dev.pagetwin.impl.HardwareListener;
+import dev.pagetwin.impl.KernelView;
+import dev.pagetwin.impl.mm.OtherCpu;
+import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.id.RacingAccess;
 import dev.pagetwin.spec.monitor.Agent;
 import dev.pagetwin.spec.monitor.HardwareEvent;
+import dev.pagetwin.spec.op.PteRace;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Va;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import org.checkerframework.checker.nullness.qual.Nullable;
 import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
 
 /** The hardware events of one step, as numbers. Many steps have the same log, so an exhaustive search decodes and judges it once. */
@@ -26,7 +33,11 @@ final class EventLog implements HardwareListener {
         STORAGE_FREED,
         MIGHT_SLEEP,
         PTE_WRITTEN,
-        FLUSHED
+        FLUSHED,
+        FLUSHED_LOCALLY,
+        MARKED,
+        HELD,
+        READ_LOCKLESS
     }
 
     /** An event is its type and four arguments. */
@@ -35,6 +46,8 @@ final class EventLog implements HardwareListener {
     private final Bounds bounds;
     private final Abstraction abstraction;
     private final LongArrayList log = new LongArrayList();
+
+    StepListener stepListener = StepListener.NONE;
 
     EventLog(Bounds bounds, Abstraction abstraction) {
         this.bounds = bounds;
@@ -69,6 +82,44 @@ final class EventLog implements HardwareListener {
         }
         events.addAll(blocks);
         return events;
+    }
+
+    /** The hardware update for another CPU's access, or null if there was none. */
+    HardwareEvent.@Nullable Marked mark() {
+        for (int at = 0; at < log.size(); at += EVENT_WORDS) {
+            if (log.get(at) == EventType.MARKED.ordinal()) {
+                return (HardwareEvent.Marked) decode(at);
+            }
+        }
+        return null;
+    }
+
+    /** The races that could matter to the step, each at its first moment: those in the blocks that it has written. */
+    Set<PteRace> races(KernelView view) {
+        Set<PteRace> races = new LinkedHashSet<>();
+        int lastBlock = -1;
+        for (int at = 0; at < log.size(); at += EVENT_WORDS) {
+            if (log.get(at) == EventType.PTE_WRITTEN.ordinal()) {
+                MmId mm = MmId.of((int) log.get(at + 1));
+                Va written = Va.of((int) log.get(at + 2));
+                addRaces(mm, written, log.get(at + 3), races);
+                int block = mm.index() * bounds.vas() + (written.index() & -bounds.contPtes());
+                if (block != lastBlock) {
+                    lastBlock = block;
+                    PteRace.blockAround(bounds, written)
+                            .forEach(va -> addRaces(mm, va, view.rawPte(mm.index(), va.index()), races));
+                }
+            }
+        }
+        return races;
+    }
+
+    private static void addRaces(MmId mm, Va va, long pte, Set<PteRace> races) {
+        for (RacingAccess access : RacingAccess.values()) {
+            if (access == RacingAccess.GUP ? PteCodec.isValid(pte) : OtherCpu.updated(pte, access) != pte) {
+                races.add(new PteRace(access, mm, va, /* beforeWrite= */ true, 1));
+            }
+        }
     }
 
     /** Appends all that {@link #decode()} depends on. */
@@ -108,7 +159,17 @@ final class EventLog implements HardwareListener {
                         MmId.of(first),
                         Va.of(second),
                         Va.of((int) third),
-                        fourth == 1 ? Set.of(Agent.values()) : Set.of(Agent.CPU));
+                        fourth == 1 ? Set.of(Agent.values()) : Set.of(Agent.CPU, Agent.OTHER_CPU));
+            case FLUSHED_LOCALLY ->
+                new HardwareEvent.Flushed(
+                        MmId.of(first), Va.of(second), Va.of((int) third), Set.of(Agent.CPU, Agent.DEVICE));
+            case MARKED -> new HardwareEvent.Marked(Va.of(first), second == 1, PteCodec.isCont(third));
+            case HELD ->
+                new HardwareEvent.Held(
+                        Va.of(first), Abstraction.validTranslation(bounds, third), PteCodec.isYoung(third));
+            case READ_LOCKLESS ->
+                new HardwareEvent.ReadLockless(
+                        Va.of(first), Abstraction.validTranslation(bounds, third), PteCodec.isYoung(third));
         };
     }
 
@@ -177,5 +238,30 @@ final class EventLog implements HardwareListener {
     @Override
     public void flushed(int mm, int first, int last, boolean devices) {
         add(EventType.FLUSHED, mm, first, last, devices ? 1 : 0);
+    }
+
+    @Override
+    public void flushedLocally(int mm, int first, int last) {
+        add(EventType.FLUSHED_LOCALLY, mm, first, last, 0);
+    }
+
+    @Override
+    public void marked(int mm, int va, boolean dirty, long now) {
+        add(EventType.MARKED, va, dirty ? 1 : 0, now, 0);
+        stepListener.hardwareMarks(MmId.of(mm), Va.of(va), dirty);
+    }
+
+    @Override
+    public void held(int va, long pte) {
+        if (PteCodec.isValid(pte)) {
+            add(EventType.HELD, va, 0, pte, 0);
+        }
+    }
+
+    @Override
+    public void readLockless(int va, long pte) {
+        if (PteCodec.isValid(pte)) {
+            add(EventType.READ_LOCKLESS, va, 0, pte, 0);
+        }
     }
 }

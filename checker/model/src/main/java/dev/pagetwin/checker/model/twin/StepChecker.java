@@ -3,6 +3,7 @@ package dev.pagetwin.checker.model.twin;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.RepError;
 import dev.pagetwin.impl.Snapshot;
+import dev.pagetwin.impl.mm.OtherCpu;
 import dev.pagetwin.spec.Accounting;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
@@ -11,6 +12,8 @@ import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.monitor.HardwareEvent;
 import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.PteRace;
+import dev.pagetwin.spec.op.Raced;
 import dev.pagetwin.spec.refinement.DesignPromise;
 import dev.pagetwin.spec.refinement.Refinement;
 import dev.pagetwin.spec.state.Pte;
@@ -18,9 +21,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
+import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
 
 /**
  * Checks a model kernel against the specification step by step: results, states, invariants and hardware event
@@ -44,6 +50,9 @@ public final class StepChecker {
     private List<HardwareEvent> events = List.of();
     private StepListener stepListener = StepListener.NONE;
     private @Nullable LivenessCheck<Snapshot> liveness;
+
+    /** Whether the last step's race came to its moment. */
+    private boolean overlapped;
 
     /** The result code of the last step on a fast path. */
     private long quickAnswer;
@@ -91,6 +100,7 @@ public final class StepChecker {
     /** Sets the listener for the steps of a run. The trials of the fast paths and of the progress check are no such steps. */
     public void setStepListener(StepListener listener) {
         stepListener = listener;
+        log.stepListener = listener;
     }
 
     /** Runs a step without comparison. Returns its result. */
@@ -102,9 +112,22 @@ public final class StepChecker {
         log.clear();
         events = List.of();
         stepListener.stepBegins();
-        Result answer = Abstraction.result(binding.ask(kernel, op));
+        Result answer = Abstraction.result(ask(binding, op));
         stepListener.stepEnds();
         events = log.decode();
+        return answer;
+    }
+
+    private long ask(Binding binding, Op op) {
+        if (!(op instanceof Raced raced)) {
+            return binding.ask(kernel, op);
+        }
+        PteRace race = raced.race();
+        OtherCpu other =
+                kernel.otherCpu(race.access(), race.mm().index(), race.va().index(), race.beforeWrite(), race.number());
+        HangDetector.begin(kernel.geometry());
+        long answer = other.raceWith(() -> binding.ask(kernel, op));
+        overlapped = other.overlapped();
         return answer;
     }
 
@@ -187,6 +210,78 @@ public final class StepChecker {
         return impl;
     }
 
+    // ---- races
+
+    /** Like {@link #step}, for a step with a possible race. The specification takes the order that the implementation has. */
+    public Refined race(Raced op, Machine before, long step, Compare compare) {
+        return race(op, before, step, compare, Scrutiny.INVARIANTS);
+    }
+
+    Refined race(Raced op, Machine before, long step, Compare compare, Scrutiny scrutiny) {
+        Refined refined = refine(op, before, step, scrutiny == Scrutiny.FRAMES ? Scrutiny.STATE : scrutiny);
+        if (refined.divergence() != null || !refined.differs() || compare != Compare.STATE) {
+            return refined;
+        }
+        // Refinement allows more than the strict comparison.
+        Result answer = refined.outcome().result();
+        Outcome spec = ordered(op, before, answer, op::apply);
+        Divergence strict = explain(spec, answer, observe(spec.machine()), List.of(), step);
+        return strict.differences().isEmpty()
+                ? new Refined(new Outcome(answer, adopted(spec.machine())), /* differs= */ false, null)
+                : new Refined(spec, /* differs= */ true, strict);
+    }
+
+    /** The allowed outcome that the implementation has reached, or else the first. */
+    private Outcome ordered(Raced op, Machine before, Result answer, Function<Machine, Outcome> alone) {
+        HardwareEvent.Marked mark = log.mark();
+        if (mark == null) {
+            return alone.apply(before);
+        }
+        List<Outcome> allowed = op.outcomes(before, mark.contiguous(), alone);
+        boolean clean = true;
+        for (Outcome outcome : allowed) {
+            Machine actual = abstraction.machine(outcome.machine());
+            if (outcome.result().equals(answer) && Refinement.brokenBy(outcome.machine(), actual) == null) {
+                return outcome;
+            }
+            clean &= op.lacksDirtyBit(actual, outcome.machine());
+        }
+        if (clean) {
+            events.add(0, new HardwareEvent.EndedClean());
+        }
+        return allowed.get(0);
+    }
+
+    /**
+     * A step with a race, after the fast checks.
+     *
+     * @param monitorsMet as from {@link #quickStep}
+     * @param mark the hardware update, or null if the access changed no PTE
+     * @param overlapped whether the race came to its moment, so that there may be a later one
+     */
+    public record QuickRace(Result result, int monitorsMet, HardwareEvent.@Nullable Marked mark, boolean overlapped) {}
+
+    /** Like {@link #quickStep}, for a step whose result depends on its race. */
+    public QuickRace quickRace(Raced op, Machine before) {
+        try {
+            Result answer = Abstraction.result(runQuickly(Binding.of(op), op));
+            return new QuickRace(answer, monitors.judge(before, log), log.mark(), overlapped);
+        } catch (Throwable e) {
+            quickFailure = Thrown.caught(e);
+            return new QuickRace(Result.OK, WRONG, null, /* overlapped= */ false);
+        }
+    }
+
+    /** The races in the blocks that the last step has written, each at its first moment. */
+    public Set<PteRace> racesOfLastStep() {
+        return log.isEmpty() ? Set.of() : log.races(kernel.view());
+    }
+
+    /** Appends the last step's writes, and the blocks that they have left. */
+    public void appendLastStep(LongArrayList key) {
+        log.appendTo(key);
+    }
+
     // ---- refinement
 
     /**
@@ -229,6 +324,9 @@ public final class StepChecker {
             Result answer = implementation.get();
             boolean sameResult = answer.equals(specified.result());
             Outcome allowed = sameResult ? specified : Refinement.outcome(op, before, answer);
+            if (op instanceof Raced raced) {
+                allowed = ordered(raced, before, answer, m -> Refinement.outcome(raced.alone(), m, answer));
+            }
             Machine spec = allowed.machine();
             Machine accepted = answer.equals(allowed.result()) ? acceptQuickly(before, spec, scrutiny) : null;
             if (accepted != null) {
@@ -392,7 +490,7 @@ public final class StepChecker {
     private long runQuickly(Binding binding, Op op) {
         log.clear();
         quickFailure = null;
-        quickAnswer = binding.ask(kernel, op);
+        quickAnswer = ask(binding, op);
         return quickAnswer;
     }
 

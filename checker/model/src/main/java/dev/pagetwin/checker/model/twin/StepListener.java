@@ -1,5 +1,8 @@
 package dev.pagetwin.checker.model.twin;
 
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Va;
+
 /** Tells the implementation's work in a step from the checker's reading of its state. Both call a design's hooks. */
 public interface StepListener {
     /** Ignores the steps. */
@@ -10,4 +13,7 @@ public interface StepListener {
 
     /** The implementation has returned from the step. Not called if it throws. */
     default void stepEnds() {}
+
+    /** Hardware has made a PTE young, and perhaps dirty, for another CPU. */
+    default void hardwareMarks(MmId mm, Va va, boolean dirty) {}
 }

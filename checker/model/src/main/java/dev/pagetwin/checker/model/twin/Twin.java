@@ -8,6 +8,7 @@ import dev.pagetwin.spec.Outcome;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.op.Fork;
 import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.Raced;
 import dev.pagetwin.spec.state.MmId;
 import java.util.ArrayList;
 import java.util.List;
@@ -178,10 +179,14 @@ public final class Twin {
             throw new IllegalStateException("the run is over");
         }
         steps++;
+        // A race that cannot happen in this state has no effect, as in a file that was written for another design.
+        boolean races = op instanceof Raced raced && raced.race().isPossible(machine) && op.guard(machine) == null;
+        Op effective = races ? op : Raced.without(op);
         Divergence divergence = switch (compare) {
-            case STATE, RESULTS -> compareStrictly(op, scrutiny);
-            case REFINEMENT -> refine(op, scrutiny);
-            case PROGRESS -> refineAndCheckProgress(op);
+            case STATE -> races ? refine(op, scrutiny) : compareStrictly(effective, scrutiny);
+            case RESULTS -> compareStrictly(Raced.without(op), scrutiny);
+            case REFINEMENT -> refine(effective, scrutiny);
+            case PROGRESS -> refineAndCheckProgress(effective);
         };
         return divergence == null && scrutiny == Scrutiny.FRAMES ? null : conclude(divergence);
     }
@@ -205,7 +210,9 @@ public final class Twin {
     }
 
     private @Nullable Divergence refine(Op op, Scrutiny scrutiny) {
-        StepChecker.Refined refined = other.refine(op, machine, steps, scrutiny);
+        StepChecker.Refined refined = op instanceof Raced raced
+                ? other.race(raced, machine, steps, compare, scrutiny)
+                : other.refine(op, machine, steps, scrutiny);
         result = refined.outcome().result();
         observer.stepped(machine, op, result);
         adopt(refined);

@@ -9,6 +9,7 @@ import dev.pagetwin.impl.arch.contpte.HookedPageTables;
 import dev.pagetwin.impl.arch.tagstorage.HookedTagStorage;
 import dev.pagetwin.impl.arch.tagstorage.TagStorage;
 import dev.pagetwin.impl.mm.PageTables;
+import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.impl.path.Paths;
 import java.util.function.Consumer;
 
@@ -29,6 +30,8 @@ public final class Wiring {
                 Unfolded unfolded = new Unfolded();
                 HookedPageTables tables =
                         new HookedPageTables(k.geometry, k.frames, k.arch, k.geometry.cont() > 1 ? hooks : unfolded);
+                // A design may ask for the CPU while it is attached.
+                tables.setCpu(k.tuning.cpu());
                 PageTableEnv env = tables.newEnv();
                 services.accept(env);
                 unfolded.attach(env);
@@ -67,6 +70,11 @@ public final class Wiring {
         @Override
         public void set(int mm, int va, long pte) {
             env.write(mm, va, pte);
+        }
+
+        @Override
+        public long getAndClear(int mm, int va) {
+            return env.exchange(mm, va, PteCodec.NONE);
         }
     }
 }

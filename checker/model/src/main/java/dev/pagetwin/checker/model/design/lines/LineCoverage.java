@@ -34,6 +34,7 @@ public final class LineCoverage {
     private final Map<String, byte[]> instrumented = new HashMap<>();
     private final List<DesignCode.ClassFile> classes = new ArrayList<>();
     private final Set<DesignMethod> testable = new HashSet<>();
+    private final Set<String> called = new HashSet<>();
     private final List<String> problems = new ArrayList<>();
 
     /**
@@ -52,6 +53,9 @@ public final class LineCoverage {
             return;
         }
         testable.addAll(TestableMethods.of(design, code));
+        code.methods()
+                .forEach(method ->
+                        method.callees(method.instructions()).forEach(callee -> called.add(callee.signature())));
         code.classes().forEach(this::instrument);
     }
 
@@ -102,6 +106,11 @@ public final class LineCoverage {
     /** The class file to load: with probes if it is part of the design, else as given. */
     public synchronized byte[] withProbes(String className, byte[] classFile) {
         return instrumented.getOrDefault(className, classFile);
+    }
+
+    /** Whether the design's code calls a method of this name and descriptor, or could not be read. */
+    public synchronized boolean mayCall(String signature) {
+        return called.contains(signature) || !problems.isEmpty();
     }
 
     /** Forgets what has run so far, because its results were not checked. */

@@ -4,9 +4,12 @@ import dev.pagetwin.checker.model.design.inspect.FieldValues;
 import dev.pagetwin.checker.model.twin.StepListener;
 import dev.pagetwin.impl.arch.ArchHooks;
 import dev.pagetwin.impl.arch.DesignHooks;
+import dev.pagetwin.impl.arch.PageTableEnv;
 import dev.pagetwin.impl.arch.PageTableHooks;
 import dev.pagetwin.impl.arch.TagStorageHooks;
 import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Va;
 import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -47,12 +50,15 @@ public final class HookRecorder implements StepListener {
     private final Set<TracedCall> queries = new LinkedHashSet<>();
 
     /** The services that the running hook has called. */
-    private final List<TracedCall> services = new ArrayList<>();
+    private List<TracedCall> services = new ArrayList<>();
 
     private int unrecorded;
     private Level level = Level.NOTHING;
     private boolean inStep;
     private boolean inHook;
+
+    /** Whether a service is running in which another CPU can call hooks. */
+    private boolean inService;
 
     /** A recorder for a kernel of this size. */
     public HookRecorder(Bounds bounds) {
@@ -84,6 +90,14 @@ public final class HookRecorder implements StepListener {
         inStep = false;
     }
 
+    @Override
+    public void hardwareMarks(MmId mm, Va va, boolean dirty) {
+        if (level != Level.NOTHING) {
+            String event = "hardware makes " + mm + " " + va + (dirty ? " young and dirty" : " young");
+            (inHook ? services : hooks).add(TracedCall.ofOtherCpu(event));
+        }
+    }
+
     /**
      * Returns the hooks that the kernel must call in place of the design's.
      *
@@ -106,7 +120,7 @@ public final class HookRecorder implements StepListener {
     }
 
     private boolean isRecorded(Invocation hook) {
-        if (level == Level.NOTHING || inHook || SETTINGS.contains(hook.name())) {
+        if (level == Level.NOTHING || inHook && !inService || SETTINGS.contains(hook.name())) {
             return false;
         }
         return inStep || level == Level.QUERIES && QUERIES.contains(hook.name());
@@ -118,7 +132,7 @@ public final class HookRecorder implements StepListener {
             return callDefault(call);
         }
         FieldValues before = inStep && level != Level.CALLS ? FieldValues.of(design) : null;
-        services.clear();
+        services = new ArrayList<>();
         unrecorded = 0;
         inHook = true;
         Invocation.Ending ending = call.on(design);
@@ -138,7 +152,7 @@ public final class HookRecorder implements StepListener {
         return ending;
     }
 
-    /** A default that calls other hooks, as that of {@code clearAll} does, is not missing. Only those are recorded. */
+    /** A default that calls other hooks, as that of {@code getAndClearAll} does, is not missing. Only those are recorded. */
     private Invocation.Ending callDefault(Invocation call) {
         int hooksBefore = hooks.size();
         Invocation.Ending ending = call.onDefault();
@@ -149,7 +163,17 @@ public final class HookRecorder implements StepListener {
     }
 
     private Invocation.Ending callService(DesignHooks design, Object env, Invocation call) {
+        List<TracedCall> earlier = services;
+        boolean calledByHook = inHook;
+        int hooksBefore = hooks.size();
+        inService = env instanceof PageTableEnv;
         Invocation.Ending ending = call.on(env);
+        inService = false;
+        inHook = calledByHook;
+        services = earlier;
+        if (hooks.size() > hooksBefore) {
+            services.add(TracedCall.ofOtherCpu("here runs what is shown above this hook"));
+        }
         if (!inHook || SETTINGS.contains(call.name())) {
             return ending;
         }

@@ -22,4 +22,16 @@ public record TracedCall(
         boolean threw,
         List<TracedCall> services,
         int unrecorded,
-        List<String> changes) {}
+        List<String> changes) {
+
+    /** Something that another CPU does between two calls. */
+    static TracedCall ofOtherCpu(String text) {
+        return new TracedCall(
+                "", text, "another CPU", /* byUser= */ false, /* threw= */ false, List.of(), 0, List.of());
+    }
+
+    /** Whether this is no call, but an event on another CPU. */
+    public boolean isOfOtherCpu() {
+        return name.isEmpty();
+    }
+}

@@ -4,7 +4,6 @@ import dev.pagetwin.checker.model.engine.Model;
 import dev.pagetwin.checker.model.engine.Options;
 import dev.pagetwin.checker.model.engine.Search;
 import dev.pagetwin.checker.model.engine.SearchResult;
-import dev.pagetwin.checker.model.engine.ShortestTrace;
 import dev.pagetwin.checker.model.engine.TraceNotRepeated;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.spec.op.Op;
@@ -66,7 +65,6 @@ public final class Exploration {
         if (violation == null) {
             return null;
         }
-        List<ShortestTrace.Step> steps = violation.trace().steps();
-        return steps.stream().map(step -> model.op(step.action())).toList();
+        return model.steps(violation.trace());
     }
 }

@@ -14,11 +14,26 @@ import dev.pagetwin.impl.Snapshot;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
+import dev.pagetwin.spec.id.RacingAccess;
 import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.monitor.HardwareEvent;
+import dev.pagetwin.spec.monitor.Monitor;
+import dev.pagetwin.spec.monitor.Monitors;
 import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.op.PteRace;
+import dev.pagetwin.spec.op.Raced;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.BiConsumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
+import org.eclipse.collections.impl.list.mutable.primitive.IntArrayList;
+import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
 
 /**
  * Expands combined states of the specification and an implementation. A state encodes its depth (if limited), the
@@ -28,6 +43,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * rejects run on the implementation as one batch, followed by a single check that nothing changed.
  */
 final class PairExpander extends MachineExpander {
+    private static final int MAX_REMEMBERED_CHANGES = 1 << 15;
+    private static final int READER_MONITOR =
+            1 << Monitors.ALL.stream().map(Monitor::name).toList().indexOf("LocklessReadIsConsistent");
+
     private final Design design;
     private final Kernel kernel;
     private final StepChecker judge;
@@ -50,6 +69,15 @@ final class PairExpander extends MachineExpander {
 
     /** The state after the current step, if the fast checks have not accepted it. */
     private @Nullable Machine doubted;
+
+    /** The race of the step that is being taken, or null. */
+    private @Nullable Raced raced;
+
+    /** The changes that every lockless reader has survived: a step's writes, and the design's state before it. */
+    private final Map<LongArrayList, Integer> safeForReaders = new HashMap<>();
+
+    /** The design's part of the loaded state, if there are races. */
+    private long[] designBefore = {};
 
     PairExpander(Question question, ActionTable moves, Design design, CheckedStateCache judged) {
         super(question, moves, judged);
@@ -111,6 +139,9 @@ final class PairExpander extends MachineExpander {
             sink.count(CoverageCounters.CUT);
             return;
         }
+        if (machine.bounds().cont() > 1) {
+            designBefore = kernel.designState().save();
+        }
         descent.begin(machine, sink);
         if (!moves.rejectsAlike(judge, machine, reasons) || !kernel.isAt(snapshot)) {
             checkEachRejection(sink);
@@ -165,14 +196,110 @@ final class PairExpander extends MachineExpander {
         moved = true;
         Outcome spec = moves.op(action).step(machine);
         int monitorsMet = judge.quickStep(moves.get(action), moves.op(action), machine, spec.result());
+        Set<PteRace> races = machine.bounds().cont() > 1 ? judge.racesOfLastStep() : Set.of();
+        LongArrayList change = races.isEmpty() ? null : lastChange();
         if (monitorsMet != StepChecker.WRONG && arrives(action, spec.machine(), sink)) {
             countMonitors(monitorsMet, sink);
             descent.see(machine, action, spec.machine());
         } else {
             stuck = false;
-            disagree(action, sink);
+            if (!disagree(action, sink)) {
+                return;
+            }
+        }
+        if (change != null) {
+            stepWithRaces(action, races, change, sink);
         }
     }
+
+    /** The step that the sink is being told about. */
+    Op currentStep(int action) {
+        return raced == null ? moves.op(action) : raced;
+    }
+
+    // ---- races
+
+    private LongArrayList lastChange() {
+        LongArrayList change = new LongArrayList();
+        judge.appendLastStep(change);
+        change.addAll(designBefore);
+        return change;
+    }
+
+    /** Takes the step again with each race at each moment. All of them count as the step's own action. */
+    private void stepWithRaces(int action, Set<PteRace> races, LongArrayList change, Sink sink) {
+        List<PteRace> readers = new ArrayList<>();
+        for (PteRace race : races) {
+            if (race.isPossible(machine) && race.access() == RacingAccess.GUP) {
+                readers.add(race);
+            } else if (race.isPossible(machine)) {
+                Set<List<Object>> endings = new HashSet<>();
+                atEachMoment(action, race, (op, run) -> judgeAccess(action, op, run, endings, sink));
+            }
+        }
+        change.add(Ops.KINDS.size() * readers.size() + moves.kind(action));
+        Integer known = safeForReaders.get(change);
+        countMonitors(known == null ? judgeReaders(action, readers, change, sink) : known, sink);
+    }
+
+    private void atEachMoment(int action, PteRace race, BiConsumer<Raced, StepChecker.QuickRace> judgeRun) {
+        for (boolean beforeWrite : List.of(true, false)) {
+            boolean overlapped = true;
+            for (int number = 1; overlapped; number++) {
+                Raced op = new Raced(
+                        moves.op(action), new PteRace(race.access(), race.mm(), race.va(), beforeWrite, number));
+                raced = op;
+                kernel.restore(snapshot);
+                StepChecker.QuickRace run = judge.quickRace(op, machine);
+                judgeRun.accept(op, run);
+                overlapped = run.overlapped();
+            }
+        }
+        raced = null;
+        moved = true;
+    }
+
+    /** Many moments end alike. Each ending is one transition. */
+    private void judgeAccess(int action, Raced op, StepChecker.QuickRace run, Set<List<Object>> endings, Sink sink) {
+        HardwareEvent.Marked mark = run.mark();
+        if (run.monitorsMet() != StepChecker.WRONG) {
+            if (mark == null || !endings.add(List.of(run.result(), mark, kernel.snapshot(snapshot)))) {
+                return;
+            }
+            for (Outcome allowed : op.outcomes(machine, mark.contiguous(), op::apply)) {
+                if (allowed.result().equals(run.result()) && arrives(action, allowed.machine(), sink)) {
+                    countMonitors(run.monitorsMet(), sink);
+                    return;
+                }
+                doubted = null;
+            }
+        }
+        disagree(action, sink);
+    }
+
+    /** A reader leads to no new state. Returns the monitors whose preconditions the readers have met. */
+    private int judgeReaders(int action, List<PteRace> readers, LongArrayList change, Sink sink) {
+        IntArrayList verdicts = new IntArrayList();
+        for (PteRace reader : readers) {
+            atEachMoment(action, reader, (op, run) -> {
+                verdicts.add(run.monitorsMet());
+                if (run.monitorsMet() == StepChecker.WRONG) {
+                    disagree(action, sink);
+                }
+            });
+        }
+        if (verdicts.contains(StepChecker.WRONG)) {
+            return 0;
+        }
+        if (safeForReaders.size() == MAX_REMEMBERED_CHANGES) {
+            safeForReaders.clear();
+        }
+        int monitorsMet = verdicts.primitiveStream().reduce(0, (first, second) -> first | second) & READER_MONITOR;
+        safeForReaders.put(change, monitorsMet);
+        return monitorsMet;
+    }
+
+    // ---- successors
 
     /** Emits the step's resulting state; returns false if the two sides differ. */
     private boolean arrives(int action, Machine spec, Sink sink) {
@@ -199,29 +326,33 @@ final class PairExpander extends MachineExpander {
         }
     }
 
-    /** Judges a step that the fast checks did not accept. Reports a failure if it matches the filter. */
-    private void disagree(int action, Sink sink) {
+    /** Judges a step that the fast checks did not accept. Reports a failure if it matches the filter. Returns whether the step is right after all. */
+    private boolean disagree(int action, Sink sink) {
         Machine doubtedState = doubted;
         doubted = null;
-        Op op = moves.op(action);
+        Op op = currentStep(action);
         Divergence divergence;
         if (refines) {
             StepChecker.Refined refined = judge.refineQuickStep(op, machine, depth + 1);
             divergence = refined.divergence();
             if (divergence == null) {
                 countMonitors(judge.oracle().monitorsMet(), sink);
-                descent.see(machine, action, refined.outcome().machine());
+                if (raced == null) {
+                    descent.see(machine, action, refined.outcome().machine());
+                }
                 emitRefined(action, refined, sink);
                 if (doubtedState != null && isCorrect(doubtedState)) {
                     // A method such as expectedTags has given two answers in one state.
                     throw design.notRepeated();
                 }
                 kernel.restore(snapshot);
-                return;
+                return true;
             }
         } else {
             kernel.restore(snapshot);
-            divergence = judge.step(op, machine, op.apply(machine), depth + 1, Compare.STATE);
+            divergence = op instanceof Raced withRace
+                    ? judge.race(withRace, machine, depth + 1, Compare.STATE).divergence()
+                    : judge.step(op, machine, op.apply(machine), depth + 1, Compare.STATE);
         }
         if (divergence == null) {
             throw design.notRepeated();
@@ -232,6 +363,7 @@ final class PairExpander extends MachineExpander {
             sink.count(CoverageCounters.UNWANTED);
         }
         kernel.restore(snapshot);
+        return false;
     }
 
     /** Emits a state; returns false if the two sides differ. */

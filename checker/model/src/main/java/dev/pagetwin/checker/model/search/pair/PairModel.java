@@ -2,6 +2,7 @@ package dev.pagetwin.checker.model.search.pair;
 
 import dev.pagetwin.checker.model.engine.Expander;
 import dev.pagetwin.checker.model.engine.Model;
+import dev.pagetwin.checker.model.engine.ShortestTrace;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.spec.op.Op;
 import java.util.List;
@@ -81,5 +82,13 @@ public final class PairModel implements Model {
     /** The operation that an action stands for. */
     public Op op(int action) {
         return moves.op(action);
+    }
+
+    /** The operations of a trace, with their races. */
+    List<Op> steps(ShortestTrace trace) {
+        if (question.preset().bounds().cont() > 1 && expander() instanceof PairExpander pair) {
+            return StepFinder.stepsOf(trace, pair);
+        }
+        return trace.steps().stream().map(step -> op(step.action())).toList();
     }
 }

@@ -1,0 +1,39 @@
+package dev.pagetwin.checker.model.cex;
+
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.id.RacingAccess;
+import dev.pagetwin.spec.op.PteRace;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Va;
+import java.util.Locale;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Parses the argument {@code race=}, which any step may have. */
+final class RaceReader {
+    private static final Pattern FORMAT =
+            Pattern.compile("(load|store|gup):([A-Z]):v(0|[1-9][0-9]{0,5}):(read|write)([1-9][0-9]{0,6})");
+
+    private RaceReader() {}
+
+    static PteRace read(Word word, Bounds bounds) throws CexException {
+        Matcher parts = FORMAT.matcher(word.text());
+        if (!parts.matches()) {
+            throw word.unexpected("load, store or gup, a PTE and a moment, as in store:A:v1:write2");
+        }
+        if (bounds.cont() <= 1) {
+            throw word.unexpected("race= without contpte", "cont= in the bounds");
+        }
+        int mm = parts.group(2).charAt(0) - 'A';
+        int va = Integer.parseInt(parts.group(3));
+        if (mm >= bounds.mms() || va >= bounds.vas()) {
+            throw word.unexpected("a PTE up to " + MmId.of(bounds.mms() - 1) + ":" + Va.of(bounds.vas() - 1));
+        }
+        return new PteRace(
+                RacingAccess.valueOf(parts.group(1).toUpperCase(Locale.ROOT)),
+                MmId.of(mm),
+                Va.of(va),
+                parts.group(4).equals("write"),
+                Integer.parseInt(parts.group(5)));
+    }
+}

@@ -1,0 +1,59 @@
+package dev.pagetwin.spec.monitor;
+
+import dev.pagetwin.spec.monitor.HardwareEvent.Held;
+import dev.pagetwin.spec.monitor.HardwareEvent.ReadLockless;
+import dev.pagetwin.spec.monitor.HardwareEvent.Translation;
+import java.util.List;
+
+/** What a step owes to another CPU that uses the page table meanwhile. {@code Raced} says what that CPU may do. */
+final class RaceMonitors {
+    static final Monitor NO_LOST_DIRTY_BIT = new Monitor(
+            MmuRule.NO_LOST_DIRTY_BIT.title(),
+            MmuRule.NO_LOST_DIRTY_BIT.sentence(),
+            "a store that hardware recorded at {0} is forgotten, so reclaim may discard it",
+            (before, events, checks) -> {
+                for (HardwareEvent event : events) {
+                    if (event instanceof HardwareEvent.Marked mark && mark.dirty()) {
+                        checks.expect(!events.contains(new HardwareEvent.EndedClean()), mark.va());
+                    }
+                }
+            });
+
+    /** The reader may retry, see no PTE, or leave out the flags of the block's other PTEs. */
+    static final Monitor LOCKLESS_READ_IS_CONSISTENT = new Monitor(
+            "LocklessReadIsConsistent",
+            "A lockless reader returns a value that the PTE had, with no flags of another mapping.",
+            "GUP-fast acts on a PTE that {0} never had",
+            (before, events, checks) -> {
+                for (HardwareEvent event : events) {
+                    if (event instanceof ReadLockless read) {
+                        checks.expect(isConsistent(read, events), read.va());
+                    }
+                }
+            });
+
+    private RaceMonitors() {}
+
+    private static boolean isConsistent(ReadLockless read, List<HardwareEvent> events) {
+        boolean existed = false;
+        boolean young = false;
+        boolean dirty = false;
+        for (HardwareEvent event : events) {
+            if (event instanceof Held held && isOfSameMapping(held, read)) {
+                existed |= held.va().equals(read.va());
+                young |= held.young();
+                dirty |= held.pte().dirty();
+            }
+        }
+        return existed && (young || !read.young()) && (dirty || !read.pte().dirty());
+    }
+
+    /** Whether the PTE is the reader's own, or one that could be in a contpte block with it. */
+    private static boolean isOfSameMapping(Held held, ReadLockless read) {
+        Translation pte = held.pte();
+        return pte.page().index() - held.va().index()
+                        == read.pte().page().index() - read.va().index()
+                && pte.writable() == read.pte().writable()
+                && pte.tagged() == read.pte().tagged();
+    }
+}
