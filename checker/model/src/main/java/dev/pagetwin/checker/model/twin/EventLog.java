@@ -34,10 +34,7 @@ final class EventLog implements HardwareListener {
         MIGHT_SLEEP,
         PTE_WRITTEN,
         FLUSHED,
-        FLUSHED_LOCALLY,
-        MARKED,
-        HELD,
-        READ_LOCKLESS
+        FLUSHED_LOCALLY
     }
 
     /** An event is its type and four arguments. */
@@ -47,7 +44,10 @@ final class EventLog implements HardwareListener {
     private final Abstraction abstraction;
     private final LongArrayList log = new LongArrayList();
 
-    StepListener stepListener = StepListener.NONE;
+    /** What another CPU did. These events differ for each moment of a race, while the log seldom does. */
+private final List<HardwareEvent> raceEvents = new ArrayList<>();
+
+StepListener stepListener = StepListener.NONE;
 
     EventLog(Bounds bounds, Abstraction abstraction) {
         this.bounds = bounds;
@@ -56,13 +56,25 @@ final class EventLog implements HardwareListener {
 
     void clear() {
         log.clear();
+raceEvents.clear();
     }
 
     boolean isEmpty() {
         return log.isEmpty();
     }
 
-    /** The events in order, then the current state of each contpte block that they wrote. */
+    List<HardwareEvent> raceEvents() {
+return raceEvents;
+}
+
+/** The events of another CPU, and then those of {@link #decode()}. */
+List<HardwareEvent> all() {
+List<HardwareEvent> events = decode();
+events.addAll(0, raceEvents);
+return events;
+}
+
+/** The events in order, then the current state of each contpte block that they wrote. */
     List<HardwareEvent> decode() {
         List<HardwareEvent> events = new ArrayList<>();
         List<HardwareEvent> blocks = new ArrayList<>();
@@ -86,12 +98,7 @@ final class EventLog implements HardwareListener {
 
     /** The hardware update for another CPU's access, or null if there was none. */
     HardwareEvent.@Nullable Marked mark() {
-        for (int at = 0; at < log.size(); at += EVENT_WORDS) {
-            if (log.get(at) == EventType.MARKED.ordinal()) {
-                return (HardwareEvent.Marked) decode(at);
-            }
-        }
-        return null;
+return !raceEvents.isEmpty() && raceEvents.get(0) instanceof HardwareEvent.Marked mark ? mark : null;
     }
 
     /** The races that could matter to the step, each at its first moment: those in the blocks that it has written. */
@@ -163,13 +170,7 @@ final class EventLog implements HardwareListener {
             case FLUSHED_LOCALLY ->
                 new HardwareEvent.Flushed(
                         MmId.of(first), Va.of(second), Va.of((int) third), Set.of(Agent.CPU, Agent.DEVICE));
-            case MARKED -> new HardwareEvent.Marked(Va.of(first), second == 1, PteCodec.isCont(third));
-            case HELD ->
-                new HardwareEvent.Held(
-                        Va.of(first), Abstraction.validTranslation(bounds, third), PteCodec.isYoung(third));
-            case READ_LOCKLESS ->
-                new HardwareEvent.ReadLockless(
-                        Va.of(first), Abstraction.validTranslation(bounds, third), PteCodec.isYoung(third));
+            
         };
     }
 
@@ -247,21 +248,21 @@ final class EventLog implements HardwareListener {
 
     @Override
     public void marked(int mm, int va, boolean dirty, long now) {
-        add(EventType.MARKED, va, dirty ? 1 : 0, now, 0);
+        raceEvents.add(new HardwareEvent.Marked(Va.of(va), dirty, PteCodec.isCont(now)));
         stepListener.hardwareMarks(MmId.of(mm), Va.of(va), dirty);
     }
 
     @Override
     public void held(int va, long pte) {
         if (PteCodec.isValid(pte)) {
-            add(EventType.HELD, va, 0, pte, 0);
+            raceEvents.add(new HardwareEvent.Held(Va.of(va), Abstraction.validTranslation(bounds, pte), PteCodec.isYoung(pte)));
         }
     }
 
     @Override
     public void readLockless(int va, long pte) {
         if (PteCodec.isValid(pte)) {
-            add(EventType.READ_LOCKLESS, va, 0, pte, 0);
+            raceEvents.add(new HardwareEvent.ReadLockless(Va.of(va), Abstraction.validTranslation(bounds, pte), PteCodec.isYoung(pte)));
         }
     }
 }

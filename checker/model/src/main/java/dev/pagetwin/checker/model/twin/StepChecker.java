@@ -114,7 +114,7 @@ public final class StepChecker {
         stepListener.stepBegins();
         Result answer = Abstraction.result(ask(binding, op));
         stepListener.stepEnds();
-        events = log.decode();
+        events = log.all();
         return answer;
     }
 
@@ -255,7 +255,7 @@ public final class StepChecker {
     /**
      * A step with a race, after the fast checks.
      *
-     * @param monitorsMet as from {@link #quickStep}
+     * @param monitorsMet as from {@link #quickStep}, but only those that the race itself meets
      * @param mark the hardware update, or null if the access changed no PTE
      * @param overlapped whether the race came to its moment, so that there may be a later one
      */
@@ -265,7 +265,8 @@ public final class StepChecker {
     public QuickRace quickRace(Raced op, Machine before) {
         try {
             Result answer = Abstraction.result(runQuickly(Binding.of(op), op));
-            return new QuickRace(answer, monitors.judge(before, log), log.mark(), overlapped);
+            boolean holds = monitors.judge(before, log) != WRONG && oracle.judge(before, log.raceEvents()).isEmpty();
+return new QuickRace(answer, holds ? oracle.monitorsMet() : WRONG, log.mark(), overlapped);
         } catch (Throwable e) {
             quickFailure = Thrown.caught(e);
             return new QuickRace(Result.OK, WRONG, null, /* overlapped= */ false);
@@ -313,7 +314,7 @@ public final class StepChecker {
             if (quickFailure != null) {
                 throw Thrown.rethrow(quickFailure);
             }
-            events = log.decode();
+            events = log.all();
             return Abstraction.result(quickAnswer);
         });
     }

@@ -44,8 +44,7 @@ import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
  */
 final class PairExpander extends MachineExpander {
     private static final int MAX_REMEMBERED_CHANGES = 1 << 15;
-    private static final int READER_MONITOR =
-            1 << Monitors.ALL.stream().map(Monitor::name).toList().indexOf("LocklessReadIsConsistent");
+    
 
     private final Design design;
     private final Kernel kernel;
@@ -294,7 +293,7 @@ final class PairExpander extends MachineExpander {
         if (safeForReaders.size() == MAX_REMEMBERED_CHANGES) {
             safeForReaders.clear();
         }
-        int monitorsMet = verdicts.primitiveStream().reduce(0, (first, second) -> first | second) & READER_MONITOR;
+        int monitorsMet = verdicts.primitiveStream().reduce(0, (first, second) -> first | second) ;
         safeForReaders.put(change, monitorsMet);
         return monitorsMet;
     }
