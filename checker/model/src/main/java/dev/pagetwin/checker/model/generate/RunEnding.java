@@ -13,6 +13,7 @@ import dev.pagetwin.spec.op.Mprotect;
 import dev.pagetwin.spec.op.Munmap;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.Punch;
+import dev.pagetwin.spec.op.Store;
 import dev.pagetwin.spec.op.Swapoff;
 import dev.pagetwin.spec.op.Swapon;
 import dev.pagetwin.spec.op.Teardown;
@@ -121,7 +122,8 @@ final class RunEnding {
         return began;
     }
 
-    private void tearDown() {
+    /** Frees all memory. Only the last process remains, without VMAs. */
+    void tearDown() {
         Op op = Teardown.next(run.machine());
         while (op != null && (call(wholeRange(op)) || call(op))) {
             op = Teardown.next(run.machine());
@@ -168,6 +170,8 @@ final class RunEnding {
             if (Objects.equals(frame, run.machine().blockAround(frame))
                     && blocks.test(frame)
                     && call(new Fault(mm, va, /* write= */ true, frame))) {
+                // The store dirties the block again if the design has cleaned it at the allocation.
+                run.takeIfEnabled(new Store(mm, va, 0));
                 discard(mm, va, 1);
             }
         }

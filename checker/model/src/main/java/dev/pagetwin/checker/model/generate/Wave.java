@@ -15,6 +15,7 @@ import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.Shmem;
 import dev.pagetwin.spec.op.Store;
 import dev.pagetwin.spec.op.Swapoff;
+import dev.pagetwin.spec.op.Unpin;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Offset;
 import dev.pagetwin.spec.state.Pfn;
@@ -34,6 +35,7 @@ public final class Wave {
     private static final MmId PARENT = MmId.of(0);
     private static final int RANDOM_STEPS = 20;
     private static final int FEWEST_STEPS_PER_ROUND = 20;
+    private static final int ROUNDS_PER_CHANGE_OF_USE = 4;
 
     private enum Drain {
         /** The pages are zapped where they are. */
@@ -94,7 +96,7 @@ public final class Wave {
             disturb();
             run.compare();
             drain(random.pick(List.of(Drain.values())));
-            ending.reuseTagStorage(block -> random.oneIn(3));
+            giveTagStorageToData(round);
             run.compare();
         }
         ending.append();
@@ -219,6 +221,35 @@ public final class Wave {
             }
         });
         ending.endSwapoff();
+    }
+
+    /**
+     * A drain seldom leaves a block idle, since one page of any process keeps it, and random steps may have mapped every
+     * address. So some rounds free everything first.
+     */
+    private void giveTagStorageToData(int round) {
+        if (run.machine().managed() && (round + 1) % ROUNDS_PER_CHANGE_OF_USE == 0) {
+            freeEverything();
+            ending.reuseTagStorage(block -> true);
+            ending.call(mmap(Va.of(start), size.pages()));
+        } else {
+            ending.reuseTagStorage(block -> random.oneIn(3));
+        }
+    }
+
+    private void freeEverything() {
+        for (MmId mm : run.machine().mms().keys()) {
+            for (Va pinned : run.machine().mm(mm).pins().keys()) {
+                ending.call(new Unpin(mm, pinned));
+            }
+            if (!mm.equals(PARENT)) {
+                ending.call(new Exit(mm));
+            }
+        }
+        // Teardown spares only the last process, and the wave needs the parent.
+        if (run.machine().mms().size() == 1) {
+            ending.tearDown();
+        }
     }
 
     /** The aligned addresses in rising, falling or random order: all, or about half of them. */

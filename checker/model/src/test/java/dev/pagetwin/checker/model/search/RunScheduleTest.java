@@ -110,7 +110,6 @@ class RunScheduleTest {
         "ByteRefcount, many-pages",
         "TrustsHashCode, many-pages",
         "WordIsSentinel, history",
-        "CleansOnce, tag-block-history",
         "OneWordOfBlocks, contpte-blocks",
         "ByteCounts, full-tag-blocks",
         "SixtyFourBlocks, many-tag-blocks",
@@ -123,6 +122,22 @@ class RunScheduleTest {
         LiveRun run = start(planned, planned.boot(Observer.NONE));
         planned.script().accept(run);
         assertThat(run.isSuspect()).isTrue();
+    }
+
+    @Test
+    @Tag("slow")
+    void blocksAlternateBetweenTagsAndDataWithEverySeed() throws Exception {
+        RunSchedule schedule = new RunSchedule(design("CleansOnce"), Compare.REFINEMENT, Presets.DEFAULT, List.of());
+        int number = IntStream.range(0, TRIES)
+                .filter(candidate -> schedule.run(candidate, 0).preset().name().equals("wave-tag-block-history"))
+                .findFirst()
+                .orElseThrow();
+        for (int seed = 0; seed < 12; seed++) {
+            PlannedRun planned = schedule.run(number, seed);
+            LiveRun run = start(planned, planned.boot(Observer.NONE));
+            planned.script().accept(run);
+            assertThat(run.isSuspect()).as("seed %d", seed).isTrue();
+        }
     }
 
     @ParameterizedTest
