@@ -53,6 +53,15 @@ public interface ArchEnv {
     /** Tests a flag as the model holds it between steps: a lock that is taken and dropped within a step is not seen. */
     boolean has(@PfnNo int pfn, PageFlag flag);
 
+    // ---- folios
+
+    /** The first frame of the folio that has this frame. A free frame counts as a folio of one page. */
+    @PfnNo
+    int folioHead(@PfnNo int pfn);
+
+    /** The number of pages in the folio that has this frame. */
+    int folioPages(@PfnNo int pfn);
+
     // ---- allocation and swap state
 
     /**

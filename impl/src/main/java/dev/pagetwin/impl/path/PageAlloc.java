@@ -62,6 +62,9 @@ public class PageAlloc extends KernelPath {
         k.storage.free(head, pages);
         for (int i = 0; i < pages; i++) {
             k.arch.freePagesPrepare(Ids.pfn(head + i));
+        }
+        // The folio stays whole until the hook has seen each of its pages.
+        for (int i = 0; i < pages; i++) {
             k.frames.release(Ids.pfn(head + i));
         }
     }

@@ -172,6 +172,16 @@ public final class TagAccess implements ArchEnv {
         };
     }
 
+    @Override
+    public @PfnNo int folioHead(@PfnNo int pfn) {
+        return frames.head(pfn);
+    }
+
+    @Override
+    public int folioPages(@PfnNo int pfn) {
+        return frames.pages(pfn);
+    }
+
     /** @throws IllegalStateException if the running hook must not sleep or cannot fail */
     @Override
     public boolean allocTagBuffer() {

@@ -12,6 +12,8 @@ import dev.pagetwin.impl.arch.mte.MteSwapTags;
 import dev.pagetwin.spec.id.Errno;
 import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.id.Rejection;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** A folio of four pages, of which the last has no tags. */
@@ -60,6 +62,28 @@ class LargeTest {
             assertThat(k.ldg.ldg(0, va, 2)).isEqualTo(ResultCode.value(va + 1));
             assertThat(k.load.load(0, va)).isEqualTo(ResultCode.value(va));
         }
+    }
+
+    @Test
+    void tagHooksSeeTheWholeFolioFromItsAllocationToItsFree() {
+        List<String> seen = new ArrayList<>();
+        Kernel k = new Kernel(SMALL, new Tuning(/* slotCache= */ false, /* syncDevice= */ true), new MteSwapTags() {
+            @Override
+            public void prepNewPage(int pfn, boolean zero, boolean zeroTags) {
+                seen.add(env().folioHead(pfn) + "+" + env().folioPages(pfn));
+            }
+
+            @Override
+            public void freePagesPrepare(int pfn) {
+                int head = env().folioHead(pfn);
+                seen.add(head + "+" + env().folioPages(head));
+            }
+        });
+        ok(k.mmap.mmap(0, 0, 4, Prot.RW, /* mte= */ false));
+        ok(k.large.fault(0, 0, 2, 4));
+        ok(k.bulk().munmap(0, 0, 4));
+        assertThat(seen).hasSize(8).containsOnly("4+4");
+        assertThat(k.tagAccess().folioPages(5)).isEqualTo(1);
     }
 
     @Test
