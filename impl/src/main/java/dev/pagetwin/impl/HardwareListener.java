@@ -17,17 +17,19 @@ public interface HardwareListener {
     /** Tags of the page were written though no tag storage is reserved for it. */
     default void tagsWrittenWithoutStorage(@PfnNo int pfn) {}
 
-    /** The data cache lines of a tag storage block, identified by its first PFN, were invalidated. */
-    default void dataInvalidated(@PfnNo int block) {}
+    /**
+     * Tags may now be written to a tag storage block, identified by its first PFN.
+     *
+     * @param dirtyData whether the block has dirty data cache lines
+     */
+    default void blockReserved(@PfnNo int block, boolean dirtyData) {}
 
-    /** The tag storage block was reserved for tags. */
-    default void blockReserved(@PfnNo int block) {}
-
-    /** The page's tag cache lines were invalidated. */
-    default void tagsInvalidated(@PfnNo int pfn) {}
-
-    /** The page's tag storage was released. */
-    default void storageFreed(@PfnNo int pfn) {}
+    /**
+     * A tag storage block went back to the page allocator.
+     *
+     * @param dirtyPage a page with dirty tag cache lines in the block, or {@link Ids#NO_PFN}
+     */
+    default void blockReleased(@PfnNo int block, @PfnNo int dirtyPage) {}
 
     /**
      * {@code might_sleep}.

@@ -31,9 +31,15 @@ public interface TagStorageEnv {
      */
     void releaseBlock(@PfnNo int block);
 
-    /** {@code dcache_inval_poc}: drops a block's data cache lines. Needed just before it is taken. */
+    /**
+     * Cleans and invalidates a block's data cache lines. They are dirty at boot, and after a frame of the block is
+     * allocated or written. They must be clean when {@link TagStorageHooks#reserve} returns.
+     */
     void invalidateData(@PfnNo int block);
 
-    /** Drops the cached tags of a data page. Needed when it is freed. */
+    /**
+     * Cleans and invalidates the tag cache lines of a data page, which may be free. They are dirty after any of its tags
+     * is written. They must be clean before {@link #releaseBlock} of the page's block.
+     */
     void invalidateTags(@PfnNo int pfn);
 }

@@ -53,6 +53,7 @@ public final class Frames {
     private final byte[] reserved;
 
     private final @Nullable Interconnect interconnect;
+    private final DirtyLines dirtyLines;
     private boolean carvedOut;
 
     private @Nullable HardwareListener listener;
@@ -68,6 +69,7 @@ public final class Frames {
         tags = new TagMemory(geometry);
         interconnect = geometry.regions().isEmpty() ? null : new Interconnect(geometry);
         reserved = new byte[interconnect == null ? 0 : n];
+        dirtyLines = new DirtyLines(geometry);
         if (geometry.slots() - 1 > FrameWords.LAST_SLOT) {
             throw new IllegalArgumentException(
                     geometry.slots() + " slots, expected " + (FrameWords.LAST_SLOT + 1) + " at most");
@@ -279,7 +281,7 @@ public final class Frames {
     public void setTags(@PfnNo int pfn, byte[] packed) {
         tags.write(pfn, packed);
         if (interconnect != null) {
-            corruptData(interconnect, pfn);
+            writeToTagStorage(interconnect, pfn);
         }
     }
 
@@ -384,6 +386,7 @@ public final class Frames {
     public void setData(@PfnNo int pfn, int value) {
         frames.setData(pfn, value);
         if (interconnect != null) {
+            dirtyLines.dataWritten(pfn);
             corruptTags(interconnect, pfn);
         }
     }
@@ -397,6 +400,11 @@ public final class Frames {
 
     public void setReserved(@PfnNo int pfn, boolean value) {
         reserved[pfn] = (byte) (value ? 1 : 0);
+    }
+
+    /** The caches in front of dynamic tag storage. */
+    public DirtyLines dirtyLines() {
+        return dirtyLines;
     }
 
     /** Dedicates all tag storage to tags, so that no page needs a reservation. */
@@ -413,13 +421,15 @@ public final class Frames {
         }
     }
 
-    /** A tag write corrupts the data in its tag storage frame, if that is allocated. */
-    private void corruptData(Interconnect to, @PfnNo int pfn) {
+    /** A tag write dirties cache lines, and corrupts the data in its tag storage frame, if that is allocated. */
+    private void writeToTagStorage(Interconnect to, @PfnNo int pfn) {
         int holder = to.holder(pfn);
         if (holder >= 0 && has(Ids.pfn(holder), ALLOCATED)) {
             frames.setData(holder, NOISE);
         }
-        if (listener != null && !carvedOut && reserved[pfn] == 0) {
+        if (reserved(pfn)) {
+            dirtyLines.tagsWritten(pfn);
+        } else if (listener != null && !carvedOut) {
             listener.tagsWrittenWithoutStorage(pfn);
         }
     }
@@ -435,7 +445,7 @@ public final class Frames {
     public void setTag(@PfnNo int pfn, int granule, int tag) {
         tags.set(pfn, granule, tag);
         if (interconnect != null) {
-            corruptData(interconnect, pfn);
+            writeToTagStorage(interconnect, pfn);
         }
     }
 
@@ -464,7 +474,7 @@ public final class Frames {
 
     private void reportTagsWritten(@PfnNo int pfn) {
         if (interconnect != null) {
-            corruptData(interconnect, pfn);
+            writeToTagStorage(interconnect, pfn);
         }
         if (listener != null) {
             listener.tagsWritten(pfn);
@@ -522,6 +532,7 @@ public final class Frames {
         migrationTo.save(out);
         tags.save(out);
         out.put(reserved);
+        dirtyLines.save(out);
     }
 
     public void load(Snapshot.Reader in) {
@@ -530,13 +541,14 @@ public final class Frames {
         migrationTo.load(in);
         tags.load(in);
         in.get(reserved);
+        dirtyLines.load(in);
     }
 
     // ---- memory usage
 
     /** Heap usage in bytes, excluding tags. */
     public long bytes() {
-        return frames.bytes() + pincount.bytes() + migrationTo.bytes() + reserved.length;
+        return frames.bytes() + pincount.bytes() + migrationTo.bytes() + reserved.length + dirtyLines.bytes();
     }
 
     /** The tag memory behind the frames. */

@@ -22,17 +22,19 @@ public sealed interface HardwareEvent {
     /** Tags of the page were written though no tag storage is reserved for it. */
     record TagsWrittenWithoutStorage(Pfn page) implements HardwareEvent {}
 
-    /** The data cache lines of a tag storage block were invalidated. */
-    record DataInvalidated(Pfn block) implements HardwareEvent {}
+    /**
+     * Tags may now be written to the tag storage block.
+     *
+     * @param dirtyData whether the block has dirty data cache lines
+     */
+    record BlockReserved(Pfn block, boolean dirtyData) implements HardwareEvent {}
 
-    /** The tag storage block was reserved for tags. */
-    record BlockReserved(Pfn block) implements HardwareEvent {}
-
-    /** The tag cache lines of a page were invalidated. */
-    record TagsInvalidated(Pfn page) implements HardwareEvent {}
-
-    /** The page's tag storage is freed. */
-    record StorageFreed(Pfn page) implements HardwareEvent {}
+    /**
+     * The tag storage block went back to the page allocator.
+     *
+     * @param dirtyPage a page with dirty tag cache lines in the block, or null
+     */
+    record BlockReleased(Pfn block, @Nullable Pfn dirtyPage) implements HardwareEvent {}
 
     /**
      * A function that may sleep was called.

@@ -35,22 +35,21 @@ final class TagMonitors {
             });
 
     /**
-     * Data and tag cache lines for the same memory are not coherent, so a late writeback corrupts the new content. The
-     * invalidation must be in the same step as the switch.
+     * Data and tag cache lines for the same memory are not coherent, so a late writeback corrupts the new content. A line
+     * is dirty from a write until it is cleaned, in whichever step. At boot, the data lines of every block are dirty.
      */
     static final Monitor CACHES_ARE_CLEAN_AT_CHANGE_OF_USE = new Monitor(
             "CachesAreCleanAtChangeOfUse",
-            "Caches are invalidated when a tag storage block switches between data and tags.",
-            "stale cache lines of block {0} overwrite its new content",
+            "No dirty cache line of the old use survives a tag storage block's switch between data and tags.",
+            "dirty cache lines with {1} overwrite the new content of block {0}",
             (before, events, checks) -> {
-                Set<HardwareEvent> seen = new HashSet<>();
                 for (HardwareEvent event : events) {
-                    if (event instanceof HardwareEvent.BlockReserved taken) {
-                        checks.expect(seen.contains(new HardwareEvent.DataInvalidated(taken.block())), taken.block());
-                    } else if (event instanceof HardwareEvent.StorageFreed freed) {
-                        checks.expect(seen.contains(new HardwareEvent.TagsInvalidated(freed.page())), freed.page());
+                    if (event instanceof HardwareEvent.BlockReserved reserved) {
+                        checks.expect(!reserved.dirtyData(), reserved.block(), "old data");
+                    } else if (event instanceof HardwareEvent.BlockReleased released) {
+                        Pfn dirtyPage = released.dirtyPage();
+                        checks.expect(dirtyPage == null, released.block(), "the tags of " + dirtyPage);
                     }
-                    seen.add(event);
                 }
             });
 

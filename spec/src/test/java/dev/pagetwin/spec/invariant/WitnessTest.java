@@ -25,14 +25,12 @@ import dev.pagetwin.spec.monitor.Agent;
 import dev.pagetwin.spec.monitor.HardwareEvent;
 import dev.pagetwin.spec.monitor.HardwareEvent.Allocated;
 import dev.pagetwin.spec.monitor.HardwareEvent.BlockAfterStep;
+import dev.pagetwin.spec.monitor.HardwareEvent.BlockReleased;
 import dev.pagetwin.spec.monitor.HardwareEvent.BlockReserved;
-import dev.pagetwin.spec.monitor.HardwareEvent.DataInvalidated;
 import dev.pagetwin.spec.monitor.HardwareEvent.FlagSet;
 import dev.pagetwin.spec.monitor.HardwareEvent.Flushed;
 import dev.pagetwin.spec.monitor.HardwareEvent.MightSleep;
 import dev.pagetwin.spec.monitor.HardwareEvent.PteWritten;
-import dev.pagetwin.spec.monitor.HardwareEvent.StorageFreed;
-import dev.pagetwin.spec.monitor.HardwareEvent.TagsInvalidated;
 import dev.pagetwin.spec.monitor.HardwareEvent.TagsWritten;
 import dev.pagetwin.spec.monitor.HardwareEvent.TagsWrittenWithoutStorage;
 import dev.pagetwin.spec.monitor.HardwareEvent.Translation;
@@ -1000,37 +998,10 @@ class WitnessTest {
                         BLOCK,
                         block(P1, /* writable= */ true, /* tagged= */ false)),
                 blockAfterStep("ContpteBlockIsUniform", "both writable and tagged", 0, BLOCK, NEXT),
-                stored("CachesAreCleanAtChangeOfUse", "lines of data stay", 1, new BlockReserved(P8)),
-                stored(
-                        "CachesAreCleanAtChangeOfUse",
-                        "lines of data go afterwards",
-                        1,
-                        new BlockReserved(P8),
-                        new DataInvalidated(P8)),
-                stored(
-                        "CachesAreCleanAtChangeOfUse",
-                        "another block's lines",
-                        1,
-                        new DataInvalidated(P8.plus(1)),
-                        new BlockReserved(P8)),
-                stored(
-                        "CachesAreCleanAtChangeOfUse",
-                        "lines of data go first",
-                        0,
-                        new DataInvalidated(P8),
-                        new BlockReserved(P8)),
-                stored(
-                        "CachesAreCleanAtChangeOfUse",
-                        "lines of tags stay",
-                        1,
-                        new TagsInvalidated(P1),
-                        new StorageFreed(P0)),
-                stored(
-                        "CachesAreCleanAtChangeOfUse",
-                        "lines of tags go first",
-                        0,
-                        new TagsInvalidated(P0),
-                        new StorageFreed(P0)),
+                stored("CachesAreCleanAtChangeOfUse", "dirty data", 1, new BlockReserved(P8, /* dirtyData= */ true)),
+                stored("CachesAreCleanAtChangeOfUse", "clean data", 0, new BlockReserved(P8, /* dirtyData= */ false)),
+                stored("CachesAreCleanAtChangeOfUse", "dirty tags", 1, new BlockReleased(P8, P1)),
+                stored("CachesAreCleanAtChangeOfUse", "clean tags", 0, new BlockReleased(P8, null)),
                 stored("TagsAreWrittenInStorage", "somebody's data is spoilt", 1, new TagsWrittenWithoutStorage(P0)),
                 stored("TagsAreWrittenInStorage", "there is storage", 0, new TagsWritten(P0)),
                 stored("NoSleepUnderSpinlock", "under a lock", 1, new MightSleep(true)),

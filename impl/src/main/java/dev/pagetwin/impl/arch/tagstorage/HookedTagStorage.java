@@ -48,6 +48,11 @@ public final class HookedTagStorage extends TagStorage {
     @Override
     protected void setReserved(@PfnNo int head, int pages) {
         design.reserve(head, pages);
+        // No tag is written before the hook returns, so it may clean a block before or after it takes it.
+        visit(head, pages, (block, addedUsers) -> {
+            reportReserved(block);
+            return true;
+        });
         super.setReserved(head, pages);
     }
 
@@ -79,13 +84,13 @@ public final class HookedTagStorage extends TagStorage {
         }
     }
 
-    // The design causes these three events, through its services.
+    // The design does these three things, through its services.
 
     @Override
-    protected void invalidateData(@PfnNo int block) {}
+    protected void switchToTags(@PfnNo int block) {}
 
     @Override
-    protected void blockReserved(@PfnNo int block) {}
+    protected void switchToData(@PfnNo int block) {}
 
     @Override
     protected void invalidateTags(@PfnNo int pfn) {}
@@ -152,7 +157,6 @@ public final class HookedTagStorage extends TagStorage {
                         "takes block p" + block + (empty(block) ? " twice" : ", which holds data"));
             }
             taken[block] = 1;
-            HookedTagStorage.super.blockReserved(block);
         }
 
         /**
@@ -166,20 +170,21 @@ public final class HookedTagStorage extends TagStorage {
                 throw new IllegalStateException("releases block p" + block + ", which is not taken");
             }
             taken[block] = 0;
+            reportReleased(block);
         }
 
         /** @throws IllegalArgumentException if the frame is not the first of a tag storage block */
         @Override
         public void invalidateData(@PfnNo int block) {
             checkBlock(block);
-            HookedTagStorage.super.invalidateData(block);
+            frames.dirtyLines().cleanData(block);
         }
 
         /** @throws IllegalArgumentException if the frame is not a data page of a tag storage region */
         @Override
         public void invalidateTags(@PfnNo int pfn) {
             checkBlock(blockOf(pfn));
-            HookedTagStorage.super.invalidateTags(pfn);
+            frames.dirtyLines().cleanTags(pfn);
         }
 
         private void checkBlock(@PfnNo int block) {

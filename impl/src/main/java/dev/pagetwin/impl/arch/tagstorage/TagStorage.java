@@ -281,16 +281,22 @@ public class TagStorage {
     /** Adds references to a tag storage block, invalidating its data cache lines before the first. */
     protected void take(@PfnNo int block, int more) {
         if (users[block] == 0) {
-            invalidateData(block);
-            blockReserved(block);
+            switchToTags(block);
         }
         users[block] += more;
     }
 
-    /** Reports that a block now holds tags. */
-    protected void blockReserved(@PfnNo int block) {
+    /** Called before a block gets its first user. */
+    protected void switchToTags(@PfnNo int block) {
+        invalidateData(block);
+        reportReserved(block);
+    }
+
+    /** Reports that tags may now be written to a block. */
+    protected final void reportReserved(@PfnNo int block) {
+        boolean dirtyData = frames.dirtyLines().hasDirtyData(block);
         if (listener != null) {
-            listener.blockReserved(block);
+            listener.blockReserved(block, dirtyData);
         }
     }
 
@@ -302,9 +308,7 @@ public class TagStorage {
 
     /** {@code dcache_inval_poc} of a block. */
     protected void invalidateData(@PfnNo int block) {
-        if (listener != null) {
-            listener.dataInvalidated(block);
-        }
+        frames.dirtyLines().cleanData(block);
     }
 
     protected void setReserved(@PfnNo int head, int pages) {
@@ -323,7 +327,6 @@ public class TagStorage {
         if (releases(head, pages)) {
             for (int i = 0; i < pages; i++) {
                 invalidateTags(Ids.pfn(head + i));
-                storageFreed(Ids.pfn(head + i));
             }
             forEachBlock(head, pages, this::release);
         }
@@ -338,21 +341,32 @@ public class TagStorage {
         return frames.reserved(head);
     }
 
-    private void storageFreed(@PfnNo int pfn) {
-        if (listener != null) {
-            listener.storageFreed(pfn);
+    protected void release(@PfnNo int block, int less) {
+        users[block] -= less;
+        if (users[block] == 0) {
+            switchToData(block);
         }
     }
 
-    protected void release(@PfnNo int block, int less) {
-        users[block] -= less;
+    /** Called when a block has lost its last user. */
+    protected void switchToData(@PfnNo int block) {
+        reportReleased(block);
+        // This class cleans a block whether or not data has used it. To tell the two apart would only multiply its
+        // states.
+        frames.dirtyLines().dataWritten(block);
+    }
+
+    /** Reports that the page allocator may now hand a block out for data. */
+    protected final void reportReleased(@PfnNo int block) {
+        @PfnNo int dirtyPage = frames.dirtyLines().firstWithDirtyTags(block);
+        if (listener != null) {
+            listener.blockReleased(block, dirtyPage);
+        }
     }
 
     /** {@code mte_invalidate_tags_poc} of a page. */
     protected void invalidateTags(@PfnNo int pfn) {
-        if (listener != null) {
-            listener.tagsInvalidated(pfn);
-        }
+        frames.dirtyLines().cleanTags(pfn);
     }
 
     // ---- tags saved by PFN

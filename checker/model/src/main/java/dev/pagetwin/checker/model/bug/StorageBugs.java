@@ -204,6 +204,17 @@ final class StorageBugs {
                         @Override
                         protected void invalidateTags(@PfnNo int pfn) {}
                     }),
+            storage("tagstorage-cleans-last-page", "tag-storage+zap", "CachesAreCleanAtChangeOfUse")
+                    .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+                        @Override
+                        protected void invalidateTags(@PfnNo int pfn) {
+                            boolean lastUser = visit(
+                                    frames.head(pfn), frames.pages(pfn), (block, leaving) -> users(block) == leaving);
+                            if (lastUser) {
+                                super.invalidateTags(pfn);
+                            }
+                        }
+                    }),
             storage("tagstorage-prot-none-keeps-cont", "tag-storage+contpte", "ContpteBlockIsWhole")
                     .in(PageTables.class, k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override

@@ -27,10 +27,8 @@ final class EventLog implements HardwareListener {
         TAGS_WRITTEN,
         FLAG_SET,
         TAGS_WRITTEN_WITHOUT_STORAGE,
-        DATA_INVALIDATED,
         BLOCK_RESERVED,
-        TAGS_INVALIDATED,
-        STORAGE_FREED,
+        BLOCK_RELEASED,
         MIGHT_SLEEP,
         PTE_WRITTEN,
         FLUSHED,
@@ -150,10 +148,8 @@ return !raceEvents.isEmpty() && raceEvents.get(0) instanceof HardwareEvent.Marke
             case TAGS_WRITTEN -> new HardwareEvent.TagsWritten(Pfn.of(first));
             case FLAG_SET -> new HardwareEvent.FlagSet(Pfn.of(first));
             case TAGS_WRITTEN_WITHOUT_STORAGE -> new HardwareEvent.TagsWrittenWithoutStorage(Pfn.of(first));
-            case DATA_INVALIDATED -> new HardwareEvent.DataInvalidated(Pfn.of(first));
-            case BLOCK_RESERVED -> new HardwareEvent.BlockReserved(Pfn.of(first));
-            case TAGS_INVALIDATED -> new HardwareEvent.TagsInvalidated(Pfn.of(first));
-            case STORAGE_FREED -> new HardwareEvent.StorageFreed(Pfn.of(first));
+            case BLOCK_RESERVED -> new HardwareEvent.BlockReserved(Pfn.of(first), second == 1);
+            case BLOCK_RELEASED -> new HardwareEvent.BlockReleased(Pfn.of(first), second < 0 ? null : Pfn.of(second));
             case MIGHT_SLEEP -> new HardwareEvent.MightSleep(first == 1);
             case PTE_WRITTEN ->
                 new HardwareEvent.PteWritten(
@@ -207,23 +203,13 @@ return !raceEvents.isEmpty() && raceEvents.get(0) instanceof HardwareEvent.Marke
     }
 
     @Override
-    public void dataInvalidated(int block) {
-        add(EventType.DATA_INVALIDATED, block);
+    public void blockReserved(int block, boolean dirtyData) {
+        add(EventType.BLOCK_RESERVED, block, dirtyData ? 1 : 0, 0, 0);
     }
 
     @Override
-    public void blockReserved(int block) {
-        add(EventType.BLOCK_RESERVED, block);
-    }
-
-    @Override
-    public void tagsInvalidated(int pfn) {
-        add(EventType.TAGS_INVALIDATED, pfn);
-    }
-
-    @Override
-    public void storageFreed(int pfn) {
-        add(EventType.STORAGE_FREED, pfn);
+    public void blockReleased(int block, int dirtyPage) {
+        add(EventType.BLOCK_RELEASED, block, dirtyPage, 0, 0);
     }
 
     @Override
