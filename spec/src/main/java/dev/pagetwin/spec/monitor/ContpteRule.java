@@ -6,18 +6,32 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Arm's rules for a block of PTEs of which one has {@code PTE_CONT}. Hardware may use any of them for any of its pages. */
 public enum ContpteRule {
-    WHOLE("ContpteBlockIsWhole", "If one PTE of a block has PTE_CONT, all do."),
+    WHOLE(
+            "ContpteBlockIsWhole",
+            "If one PTE of a block has PTE_CONT, all do.",
+            "Arm ARM rule RNGLXZ, on a misprogrammed Contiguous bit",
+            "an access to the contpte block at {0} may reach an unmapped page"),
     /** Hardware reads one PFN and derives the others from the address. */
-    ALIGNED("ContpteBlockIsAligned", "A contpte block maps consecutive, naturally aligned frames."),
+    ALIGNED(
+            "ContpteBlockIsAligned",
+            "A contpte block maps consecutive, naturally aligned frames.",
+            "Arm ARM rule RJQQTC; the comment in __contpte_try_fold()",
+            "an access to the contpte block at {0} may reach the wrong page"),
     /** Access flags and dirty bits may differ: hardware sets any one of them for the whole folio. */
-    UNIFORM("ContpteBlockIsUniform", "The PTEs of a contpte block have the same permissions and memory type.");
+    UNIFORM(
+            "ContpteBlockIsUniform",
+            "The PTEs of a contpte block have the same permissions and memory type.",
+            "Arm ARM rule RJQQTC; the comment in contpte_wrprotect_ptes()",
+            "an access to the contpte block at {0} may get the wrong permissions");
 
     private final String title;
     private final String sentence;
+    private final Rationale rationale;
 
-    ContpteRule(String title, String sentence) {
+    ContpteRule(String title, String sentence, String source, String harm) {
         this.title = title;
         this.sentence = sentence;
+        this.rationale = new Rationale(source, harm);
     }
 
     /** The entries in a block, with pages of 2^pageBits bytes, at the level where an entry covers 2^shift bytes. */
@@ -35,6 +49,10 @@ public enum ContpteRule {
 
     public String sentence() {
         return sentence;
+    }
+
+    public Rationale rationale() {
+        return rationale;
     }
 
     /**

@@ -13,7 +13,8 @@ public enum Exemption {
     DEFERRED_FLUSH,
     /**
      * A contiguous block may get other permissions first, if the same call flushes it afterwards. Source: {@code
-     * modify_prot_commit_ptes} and {@code huge_ptep_modify_prot_commit} in Linux 7.
+     * modify_prot_commit_ptes} and {@code huge_ptep_modify_prot_commit} in Linux 7. Without this exemption,
+     * every run on such a kernel would ask for review.
      */
     LATE_BLOCK_FLUSH,
     /**

@@ -4,12 +4,14 @@ import java.util.Arrays;
 
 /**
  * The rule for the invalid entries of a hugetlb page, which no {@link ContpteRule} sees. Linux reads only the page's
- * first entry, so a leftover entry goes unnoticed until small pages use that table. Source: arm64's
- * {@code set_huge_pte_at}.
+ * first entry, so a leftover entry goes unnoticed until small pages use that table.
  */
 public final class HugetlbRule {
     public static final String TITLE = "HugetlbEntriesAgree";
     public static final String SENTENCE = "If the first entry of a hugetlb page is not valid, the others are like it.";
+    public static final Rationale RATIONALE = new Rationale(
+            "set_huge_pte_at(), which writes every entry of a page that is not present",
+            "small pages that use the table later find a leftover entry");
 
     private static final long VALID = 1;
 

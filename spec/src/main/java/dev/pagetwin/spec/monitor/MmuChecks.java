@@ -1,6 +1,7 @@
 package dev.pagetwin.spec.monitor;
 
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -11,6 +12,7 @@ public final class MmuChecks {
     private final long[] reached = new long[MmuRule.values().length];
     private final long[] exempted = new long[Exemption.values().length];
     private final List<Breach> breaches = new ArrayList<>();
+    private final Set<MmuRule> forReview = EnumSet.noneOf(MmuRule.class);
 
     private MmuChecks(Set<Exemption> granted) {
         this.granted = granted;
@@ -55,9 +57,22 @@ public final class MmuChecks {
         }
     }
 
-    /** The violations, in the order in which they became certain. */
+    /** The violations, in the order in which they became certain. A rule that asks for review has only its first. */
     public List<Breach> breaches() {
         return breaches;
+    }
+
+    /** The first violation that is a failure, or null. */
+    public @Nullable Breach firstFailure() {
+        return breaches.stream()
+                .filter(breach -> breach.rule().rationale().justifiesFailure())
+                .findFirst()
+                .orElse(null);
+    }
+
+    /** The titles of the broken rules that only ask for review. */
+    public List<String> forReview() {
+        return forReview.stream().map(MmuRule::title).toList();
     }
 
     /** How often the rule's precondition held. */
@@ -80,7 +95,11 @@ public final class MmuChecks {
 
     /** Records a violation. Always returns true, for use in {@code removeIf}. */
     boolean add(Breach breach) {
-        return breaches.add(breach);
+        // A run goes on after a request for review, so its repetitions must not pile up.
+        if (breach.rule().rationale().justifiesFailure() || forReview.add(breach.rule())) {
+            breaches.add(breach);
+        }
+        return true;
     }
 
     /**

@@ -3,57 +3,78 @@ package dev.pagetwin.spec.monitor;
 /** Arm's rules for changing a page table that is in use. {@link MmuChecks} applies them. */
 public enum MmuRule {
     /** Without the break, a TLB holds two translations of one address, and may use either or raise a conflict abort. */
-    BREAK_BEFORE_MAKE("BreakBeforeMake", "A PTE is cleared and flushed before its page or mapping size changes."),
-    /**
-     * Without the flush, a TLB holds entries of one block that disagree (Arm ARM, "Misprogramming of the Contiguous
-     * bit").
-     */
+    BREAK_BEFORE_MAKE(
+            "BreakBeforeMake",
+            "A PTE is cleared and flushed before its page or mapping size changes.",
+            "Arm ARM rule RNGLXZ, for PTE_CONT; the comments in contpte_convert(),"
+                    + " pgattr_change_is_safe() and wp_page_copy()",
+            "an access to {0} may reach the old or the new page, or abort"),
+    /** Only asks for review. A stale entry that allows more than the new PTE breaks {@link #NO_STALE_TRANSLATION}. */
     BLOCK_FLUSHED_BEFORE_SET(
             "BlockFlushedBeforeSet",
-            "A contiguous block that was cleared is flushed before it is set with other permissions."),
+            "A contiguous block that was cleared is flushed before it is set with other permissions.",
+            "the comment on get_clear_contig() asks for a break, after an early Arm ARM. But by rule"
+                    + " RJQQTC an access just gets the old or the new permissions, and contpte_wrprotect_ptes()"
+                    + " changes them in place",
+            ""),
     /**
      * On a kernel a step ends when the thread that changed the PTE returns to user space, or, if it
      * is a kernel thread, sleeps. Walk caches count too.
      */
-    NO_STALE_TRANSLATION("NoStaleTranslation", "After a step, every translation that a TLB may hold matches the PTE."),
-    /**
-     * A call that finds a PTE already cleared by another thread has nothing of its own to flush. Source:
-     * {@code flush_tlb_batched_pending}.
-     */
+    NO_STALE_TRANSLATION(
+            "NoStaleTranslation",
+            "After a step, every translation that a TLB may hold matches the PTE.",
+            "flush_tlb_range() in Documentation/core-api/cachetlb.rst; for the barriers, the comment"
+                    + " \"TLB Invalidation\" in asm/tlbflush.h",
+            "an access to {0} uses a stale TLB entry"),
+    /** A call that finds a PTE already cleared by another thread has nothing of its own to flush. */
     OWED_FLUSH_IS_AWAITED(
             "OwedFlushIsAwaited",
-            "A call that revokes access completes the flushes that other threads owe for its range."),
-    /** Through a stale translation, a process reaches the frame's next owner, or a walker reads data as descriptors. */
+            "A call that revokes access completes the flushes that other threads owe for its range.",
+            "the comment on flush_tlb_batched_pending()",
+            "a process can still access {0} after the call that revoked this"),
     NO_REUSE_BEFORE_FLUSH(
-            "NoReuseBeforeFlush", "A frame or page table is freed or reused only when no TLB can reach it."),
+            "NoReuseBeforeFlush",
+            "A frame or page table is freed or reused only when no TLB can reach it.",
+            "the comment on mmu_gather in asm-generic/tlb.h",
+            "a process or a table walk reaches the data of the frame's next owner"),
     /** Hardware may make the PTE dirty between the kernel's load and its store. */
-    NO_LOST_DIRTY_BIT("NoLostDirtyBit", "A clean PTE that hardware may make dirty is changed only atomically."),
-    /**
-     * If the dirty state is lost, reclaim drops the page or keeps an older copy. Source: {@code pte_wrprotect},
-     * {@code contpte_convert}.
-     */
+    NO_LOST_DIRTY_BIT(
+            "NoLostDirtyBit",
+            "A clean PTE that hardware may make dirty is changed only atomically, and its dirty bit is never lost.",
+            "the comment and the warnings in __check_safe_pte_update()",
+            "a write to {0} leaves no dirty bit, so reclaim may discard it"),
     DIRTY_STATE_IS_KEPT(
             "DirtyStateIsKept",
-            "When a dirty PTE is protected, moved, folded or split, the new PTE or the folio is dirty."),
-    /**
-     * A CPU or device that cannot update PTEs would otherwise fault on every write, forever. Source:
-     * {@code pte_mkdirty}.
-     */
-    DIRTY_FOR_HARDWARE("DirtyForHardware", "A writable PTE that software has made dirty is dirty for hardware too."),
-    /**
-     * If the PTE comes first, another thread sees the tags of the frame's last owner, or loses the tags that it stores.
-     */
+            "When a dirty PTE is protected, moved, folded or split, the new PTE or the folio is dirty.",
+            "the comments in pte_wrprotect(), pte_modify() and __contpte_try_fold()",
+            "reclaim drops the written page, or keeps an older copy"),
+    /** A CPU or device that cannot update PTEs would otherwise fault on every write, forever. */
+    DIRTY_FOR_HARDWARE(
+            "DirtyForHardware",
+            "A writable PTE that software has made dirty is dirty for hardware too.",
+            "the table of dirty states in asm/pgtable.h; the comments in pte_modify() and"
+                    + " contpte_ptep_set_access_flags()",
+            "a device that writes to {0} faults although the PTE is dirty"),
     TAGS_BEFORE_MAPPING(
-            "TagsBeforeMapping", "A page's tags are initialised or restored before a PTE gives access to them."),
-    /** Without the barrier, another CPU may see the PTE before the tags. Source: {@code mte_sync_tags}. */
-    BARRIER_AFTER_TAGS("BarrierAfterTags", "A barrier orders a page's tags before the PTE that gives access to them.");
+            "TagsBeforeMapping",
+            "A page's tags are initialised or restored before a PTE gives access to them.",
+            "the comments in __sync_cache_and_tags() and mte_sync_tags()",
+            "another thread sees the tags of the frame's last owner, or loses tags that it stores"),
+    BARRIER_AFTER_TAGS(
+            "BarrierAfterTags",
+            "A barrier orders a page's tags before the PTE that gives access to them.",
+            "the comment on the barrier in mte_sync_tags()",
+            "another CPU may see the PTE first, and then the old tags");
 
     private final String title;
     private final String sentence;
+    private final Rationale rationale;
 
-    MmuRule(String title, String sentence) {
+    MmuRule(String title, String sentence, String source, String harm) {
         this.title = title;
         this.sentence = sentence;
+        this.rationale = new Rationale(source, harm);
     }
 
     public String title() {
@@ -62,5 +83,9 @@ public enum MmuRule {
 
     public String sentence() {
         return sentence;
+    }
+
+    public Rationale rationale() {
+        return rationale;
     }
 }

@@ -12,10 +12,13 @@ import java.util.List;
  * A named property of the events within one step and of the resulting page tables.
  *
  * @param sentence the property in one positive sentence
- * @param harm the user-visible effect of a violation, with {@code {0}} and {@code {1}} for its location; empty if there
- *     is no immediate effect
  */
-public record Monitor(String name, String sentence, String harm, Rule rule) {
+public record Monitor(String name, String sentence, Rationale rationale, Rule rule) {
+    /** The model's monitor of a rule that kernels must obey too. */
+    Monitor(MmuRule shared, Rule rule) {
+        this(shared.title(), shared.sentence(), shared.rationale(), rule);
+    }
+
     /**
      * All that a rule sees of the state before the step. The exhaustive search caches verdicts by it.
      *

@@ -4,8 +4,8 @@ import java.util.List;
 
 /** The list of all monitors. */
 public final class Monitors {
-    /** All monitors, in the order of reports. */
-    public static final List<Monitor> ALL = List.of(
+    /** The monitors of both kinds, in the order of reports. */
+    public static final List<Monitor> DECLARED = List.of(
             TagMonitors.FLAG_AFTER_TAGS,
             TlbMonitors.BREAK_BEFORE_MAKE,
             TlbMonitors.NO_STALE_TRANSLATION,
@@ -20,6 +20,16 @@ public final class Monitors {
             TagMonitors.NO_SLEEP_UNDER_SPINLOCK,
             RaceMonitors.NO_LOST_DIRTY_BIT,
             RaceMonitors.LOCKLESS_READ_IS_CONSISTENT);
+
+    /** All monitors that fail a step. */
+    public static final List<Monitor> ALL = DECLARED.stream()
+            .filter(monitor -> monitor.rationale().justifiesFailure())
+            .toList();
+
+    /** The monitors that only ask for review. */
+    public static final List<Monitor> FOR_REVIEW = DECLARED.stream()
+            .filter(monitor -> !monitor.rationale().justifiesFailure())
+            .toList();
 
     private Monitors() {}
 }

@@ -8,9 +8,7 @@ import java.util.List;
 /** What a step owes to another CPU that uses the page table meanwhile. {@code Raced} says what that CPU may do. */
 final class RaceMonitors {
     static final Monitor NO_LOST_DIRTY_BIT = new Monitor(
-            MmuRule.NO_LOST_DIRTY_BIT.title(),
-            MmuRule.NO_LOST_DIRTY_BIT.sentence(),
-            "a store that hardware recorded at {0} is forgotten, so reclaim may discard it",
+            MmuRule.NO_LOST_DIRTY_BIT,
             (before, events, checks) -> {
                 for (HardwareEvent event : events) {
                     if (event instanceof HardwareEvent.Marked mark && mark.dirty()) {
@@ -23,7 +21,7 @@ final class RaceMonitors {
     static final Monitor LOCKLESS_READ_IS_CONSISTENT = new Monitor(
             "LocklessReadIsConsistent",
             "A lockless reader returns a value that the PTE had, with no flags of another mapping.",
-            "GUP-fast acts on a PTE that {0} never had",
+            new Rationale("the comment in contpte_ptep_get_lockless()", "a lockless reader of {0} gets the young or dirty bit of another mapping"),
             (before, events, checks) -> {
                 for (HardwareEvent event : events) {
                     if (event instanceof ReadLockless read) {

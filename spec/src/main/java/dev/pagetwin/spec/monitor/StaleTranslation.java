@@ -19,7 +19,7 @@ final class StaleTranslation {
     boolean restored;
 
     /**
-     * The store that set the contiguous block again, or null. After that store, only a flush retires this translation.
+     * The last store that set the contiguous block again, or null. From then on, only a flush retires this translation.
      */
     @Nullable
     Stored setAgain;
@@ -153,10 +153,14 @@ final class StaleTranslation {
         return held.frame() < first + count && first < held.frame() + frames && (now == null || !now.mapsLike(held));
     }
 
+    /** The breach if no flush has come in time. A block's stale entry that is only stricter costs at most a fault. */
     Breach overdue(MmuEvent due) {
-        return setAgain == null
-                ? breach(MmuRule.NO_STALE_TRANSLATION, due)
-                : breach(MmuRule.BLOCK_FLUSHED_BEFORE_SET, setAgain);
+        Stored refill = setAgain;
+        Descriptor now = refill == null ? null : refill.now();
+        if (refill != null && now != null && held.mapsLike(now) && held.allowsNoMoreThan(now)) {
+            return breach(MmuRule.BLOCK_FLUSHED_BEFORE_SET, refill);
+        }
+        return breach(MmuRule.NO_STALE_TRANSLATION, due);
     }
 
     Breach breach(MmuRule rule, MmuEvent tooEarly) {

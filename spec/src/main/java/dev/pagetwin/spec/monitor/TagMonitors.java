@@ -15,7 +15,9 @@ final class TagMonitors {
     static final Monitor FLAG_AFTER_TAGS = new Monitor(
             "FlagAfterTags",
             "PG_mte_tagged is set only after the page's tags are written.",
-            "a reader of page {0} may see stale tags before they are initialised",
+            new Rationale(
+                    "the comments in set_page_mte_tagged() and page_mte_tagged()",
+                    "a reader of page {0} may see stale tags before they are initialised"),
             (before, events, checks) -> {
                 Set<Pfn> written = new HashSet<>();
                 before.tagStates().forEach((page, state) -> {
@@ -40,8 +42,8 @@ final class TagMonitors {
      */
     static final Monitor CACHES_ARE_CLEAN_AT_CHANGE_OF_USE = new Monitor(
             "CachesAreCleanAtChangeOfUse",
-            "No dirty cache line of the old use survives a tag storage block's switch between data and tags.",
-            "dirty cache lines with {1} overwrite the new content of block {0}",
+"No dirty cache line of the old use survives a tag storage block's switch between data and tags.",
+new Rationale("\"arm64: mte: Perform CMOs for tag blocks\", patch 24 of the tag storage RFC v3", "dirty cache lines with {1} overwrite the new content of block {0}"),
             (before, events, checks) -> {
                 for (HardwareEvent event : events) {
                     if (event instanceof HardwareEvent.BlockReserved reserved) {
@@ -57,7 +59,10 @@ final class TagMonitors {
     static final Monitor TAGS_ARE_WRITTEN_IN_STORAGE = new Monitor(
             "TagsAreWrittenInStorage",
             "The tags of a page are written only while storage is reserved for it.",
-            "the tags of page {0} overwrite another page's data",
+            new Rationale(
+                    "Catalin Marinas's reply of 2023-08-24 to \"Add support for arm64 MTE dynamic tag storage"
+                            + " reuse\": hardware stores each tag at a fixed place",
+                    "the tags of page {0} overwrite another page's data"),
             (before, events, checks) -> {
                 for (HardwareEvent event : events) {
                     if (event instanceof HardwareEvent.TagsWritten written
@@ -75,7 +80,7 @@ final class TagMonitors {
     static final Monitor NO_SLEEP_UNDER_SPINLOCK = new Monitor(
             "NoSleepUnderSpinlock",
             "Functions that may sleep are called only outside atomic context.",
-            "tasks that wait for the lock may deadlock",
+            new Rationale("the comment on might_sleep()", "tasks that wait for the lock may deadlock"),
             (before, events, checks) -> {
                 for (HardwareEvent event : events) {
                     if (event instanceof HardwareEvent.MightSleep sleep) {

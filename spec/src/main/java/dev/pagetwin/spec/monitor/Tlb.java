@@ -143,13 +143,15 @@ final class Tlb {
     }
 
     private void refill(StaleTranslation stale, Stored store, Descriptor now) {
-        if (!stale.isSetAgainBy(store.thread(), now)) {
-            stale.restored = stale.setAgain == null && isHarmlessInTlb(stale.held, now);
-        } else if (checks.exempts(Exemption.LATE_BLOCK_FLUSH)) {
+        boolean setAgain = stale.isSetAgainBy(store.thread(), now);
+        if (setAgain && checks.exempts(Exemption.LATE_BLOCK_FLUSH) || stale.setAgain != null) {
             stale.setAgain = store;
-        } else {
+            return;
+        }
+        if (setAgain) {
             checks.add(stale.breach(MmuRule.BLOCK_FLUSHED_BEFORE_SET, store));
         }
+        stale.restored = isHarmlessInTlb(stale.held, now);
     }
 
     /** Whether it does no harm if a TLB holds one descriptor while the page table has the other. */

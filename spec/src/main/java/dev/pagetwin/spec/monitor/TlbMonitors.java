@@ -14,70 +14,57 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** TLBs never hold a wrong translation, and every contpte block is well formed. */
 final class TlbMonitors {
-    static final Monitor BREAK_BEFORE_MAKE = ofNewPtes(
-            MmuRule.BREAK_BEFORE_MAKE, unused -> true, "an access to {0} may reach the old or the new page, or abort");
-    static final Monitor BLOCK_FLUSHED_BEFORE_SET = ofNewPtes(
-            MmuRule.BLOCK_FLUSHED_BEFORE_SET,
-            Translation::contiguous,
-            "a TLB may hold entries of the block at {0} that disagree");
+    static final Monitor BREAK_BEFORE_MAKE = ofNewPtes(MmuRule.BREAK_BEFORE_MAKE, unused -> true);
+    static final Monitor BLOCK_FLUSHED_BEFORE_SET =
+            ofNewPtes(MmuRule.BLOCK_FLUSHED_BEFORE_SET, Translation::contiguous);
 
-    static final Monitor DIRTY_FOR_HARDWARE = new Monitor(
-            MmuRule.DIRTY_FOR_HARDWARE.title(),
-            MmuRule.DIRTY_FOR_HARDWARE.sentence(),
-            "a device that writes to {0} faults although the PTE is dirty",
-            (before, events, checks) -> {
-                for (HardwareEvent event : events) {
-                    if (event instanceof PteWritten written) {
-                        Translation now = written.now();
-                        if (now != null && now.writable() && now.dirty()) {
-                            checks.expect(now.writes(), written.va());
-                        }
-                    }
+    static final Monitor DIRTY_FOR_HARDWARE = new Monitor(MmuRule.DIRTY_FOR_HARDWARE, (before, events, checks) -> {
+        for (HardwareEvent event : events) {
+            if (event instanceof PteWritten written) {
+                Translation now = written.now();
+                if (now != null && now.writable() && now.dirty()) {
+                    checks.expect(now.writes(), written.va());
                 }
-            });
+            }
+        }
+    });
 
     /** A flush that is deferred to the caller counts as part of the step. */
-    static final Monitor NO_STALE_TRANSLATION = new Monitor(
-            MmuRule.NO_STALE_TRANSLATION.title(),
-            MmuRule.NO_STALE_TRANSLATION.sentence(),
-            "an access to {0} uses a stale TLB entry",
-            (before, events, checks) -> {
-                int block = before.bounds().contPtes();
-                List<Breach> breaches = ModelTlbs.breaches(MmuRule.NO_STALE_TRANSLATION, events, before.bounds());
-                Set<Entry> checked = new HashSet<>();
-                for (HardwareEvent event : events) {
-                    if (event instanceof PteWritten written) {
-                        Entry entry = ModelTlbs.stored(written, block).entry();
-                        if (checked.add(entry)) {
-                            checks.expect(
-                                    breaches.stream()
-                                            .noneMatch(breach ->
-                                                    breach.store().entry().equals(entry)),
-                                    written.va());
-                        }
-                    }
+    static final Monitor NO_STALE_TRANSLATION = new Monitor(MmuRule.NO_STALE_TRANSLATION, (before, events, checks) -> {
+        int block = before.bounds().contPtes();
+        List<Breach> breaches = ModelTlbs.breaches(MmuRule.NO_STALE_TRANSLATION, events, before.bounds());
+        Set<Entry> checked = new HashSet<>();
+        for (HardwareEvent event : events) {
+            if (event instanceof PteWritten written) {
+                Entry entry = ModelTlbs.stored(written, block).entry();
+                if (checked.add(entry)) {
+                    checks.expect(
+                            breaches.stream()
+                                    .noneMatch(breach -> breach.store().entry().equals(entry)),
+                            written.va());
                 }
-            });
+            }
+        }
+    });
 
-    static final Monitor CONTPTE_BLOCK_IS_WHOLE =
-            of(ContpteRule.WHOLE, "an access to the contpte block at {0} may reach an unmapped page");
-    static final Monitor CONTPTE_BLOCK_IS_ALIGNED =
-            of(ContpteRule.ALIGNED, "an access to the contpte block at {0} may reach the wrong page");
-    static final Monitor CONTPTE_BLOCK_IS_UNIFORM =
-            of(ContpteRule.UNIFORM, "an access to the contpte block at {0} may get the wrong permissions");
+    static final Monitor CONTPTE_BLOCK_IS_WHOLE = of(ContpteRule.WHOLE);
+    static final Monitor CONTPTE_BLOCK_IS_ALIGNED = of(ContpteRule.ALIGNED);
+    static final Monitor CONTPTE_BLOCK_IS_UNIFORM = of(ContpteRule.UNIFORM);
 
     /** A block's PTEs share their access and dirty flags, and core mm tracks these per folio. */
     static final Monitor CONTPTE_BLOCK_IS_ONE_FOLIO = new Monitor(
             "ContpteBlockIsOneFolio",
             "A contpte block maps pages of one folio.",
-            "",
+            new Rationale(
+                    "the comments in __contpte_try_fold() and contpte_clear_young_dirty_ptes()",
+                    "cleaning one folio of the contpte block at {0} may lose the dirty bit of another"),
             everyContpteBlock(block -> block.folios().size() == 1));
 
     private TlbMonitors() {}
 
     /** The monitor of a rule that a PTE breaks by being set too early. */
-    private static Monitor ofNewPtes(MmuRule rule, Predicate<Translation> applies, String harm) {
-        return new Monitor(rule.title(), rule.sentence(), harm, (before, events, checks) -> {
+    private static Monitor ofNewPtes(MmuRule rule, Predicate<Translation> applies) {
+        return new Monitor(rule, (before, events, checks) -> {
             int block = before.bounds().contPtes();
             List<Breach> breaches = null;
             for (HardwareEvent event : events) {
@@ -108,8 +95,8 @@ final class TlbMonitors {
         };
     }
 
-    private static Monitor of(ContpteRule rule, String harm) {
-        return new Monitor(rule.title(), rule.sentence(), harm, everyContpteBlock(block -> {
+    private static Monitor of(ContpteRule rule) {
+        return new Monitor(rule.title(), rule.sentence(), rule.rationale(), everyContpteBlock(block -> {
             List<@Nullable Descriptor> ptes = new ArrayList<>();
             block.entries().forEach(pte -> ptes.add(ModelTlbs.descriptor(pte)));
             return rule.holds(ptes, ptes.size());

@@ -11,7 +11,8 @@
  * <li>{@code ContpteBlockIsOneFolio}: one folio per block.
  * <li>{@code BreakBeforeMake}: no conflicting translations in a TLB.
  * <li>{@code NoStaleTranslation}: no stale translation, also after a partial change of a block.
- * <li>{@code BlockFlushedBeforeSet}: a block that was cleared gets other permissions only after its flush.
+ * <li>{@code BlockFlushedBeforeSet}: a block that was cleared gets other permissions only after its flush. This
+ *     one only asks for review: see {@link dev.pagetwin.spec.monitor.Rationale}.
  * <li>{@code DirtyForHardware}: a writable, dirty PTE lets a device write.
  * <li>The comparison of specification and implementation through the PTE getter: folding, unfolding, batching and
  *     moving preserve permissions and access and dirty flags, and clearing affects only its range.

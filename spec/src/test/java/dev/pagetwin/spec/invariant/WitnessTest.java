@@ -1020,7 +1020,7 @@ class WitnessTest {
         return sequences().stream()
                 .map(s -> DynamicTest.dynamicTest(s.monitor() + ": " + s.description(), () -> {
                     Checks checks = new Checks();
-                    Monitor monitor = Monitors.ALL.stream()
+                    Monitor monitor = Monitors.DECLARED.stream()
                             .filter(m -> m.name().equals(s.monitor()))
                             .findFirst()
                             .orElseThrow();
@@ -1032,7 +1032,7 @@ class WitnessTest {
 
     @Test
     void everyMonitorHasABadAndAGoodSequence() {
-        for (Monitor monitor : Monitors.ALL) {
+        for (Monitor monitor : Monitors.DECLARED) {
             assertThat(sequences()).anyMatch(s -> s.monitor().equals(monitor.name()) && s.broken() > 0);
             assertThat(sequences()).anyMatch(s -> s.monitor().equals(monitor.name()) && s.broken() == 0);
         }
@@ -1043,7 +1043,7 @@ class WitnessTest {
     private static Stream<String> sentences() {
         return Stream.concat(
                 Invariants.ALL.stream().map(Invariant::sentence),
-                Monitors.ALL.stream().map(Monitor::sentence));
+                Monitors.DECLARED.stream().map(Monitor::sentence));
     }
 
     @Test

@@ -335,7 +335,22 @@ class MmuChecksTest {
     }
 
     @Test
-    void aClearedBlockNeedsAFlushEvenForMoreAccess() {
+    void anUnflushedBlockFailsOnlyIfItsOldEntryAllowsMore() {
+        Descriptor readOnly = page(1024, "cont");
+        Descriptor writable = page(1024, "cont dirty");
+        Stored clear = store(PTE, writable, null);
+        Stored protect = store(PTE, null, readOnly);
+        assertThat(broken(clear, protect, BACK)).containsExactly(MmuRule.NO_STALE_TRANSLATION);
+        assertThat(broken(clear, protect, store(PTE, readOnly, writable), BACK))
+                .containsExactly(MmuRule.BLOCK_FLUSHED_BEFORE_SET);
+
+        MmuChecks withoutExemptions = MmuChecks.of(List.of(clear, protect, BACK), 0, Set.of());
+        assertThat(withoutExemptions.forReview()).containsExactly("BlockFlushedBeforeSet");
+        assertThat(withoutExemptions.firstFailure().rule()).isEqualTo(MmuRule.NO_STALE_TRANSLATION);
+    }
+
+    @Test
+    void aClearedBlockThatGetsMoreAccessWithoutAFlushNeedsReview() {
         Stored clear = store(PTE, page(1024, "cont"), null);
         Stored set = store(PTE, null, page(1024, "cont dirty"));
         assertThat(broken(clear, set, BACK)).containsExactly(MmuRule.BLOCK_FLUSHED_BEFORE_SET);

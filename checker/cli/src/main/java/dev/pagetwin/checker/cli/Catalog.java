@@ -25,7 +25,9 @@ import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.invariant.Invariants;
 import dev.pagetwin.spec.invariant.Liveness;
+import dev.pagetwin.spec.monitor.HardwareRules;
 import dev.pagetwin.spec.monitor.Monitors;
+import dev.pagetwin.spec.monitor.Rationale;
 import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Ops;
 import dev.pagetwin.spec.preset.Preset;
@@ -44,6 +46,20 @@ import java.util.stream.Stream;
 record Catalog(List<String> lines, List<? extends Object> json) {
     /** {@code modelled} if the model's steps have what it needs. */
     private record Property(String name, String kind, String sentence, boolean modelled) {
+        List<String> lines() {
+            List<String> lines = new ArrayList<>(List.of(name + " (" + kind + ")", sentence));
+            Rationale rationale = HardwareRules.rationale(name);
+            if (rationale != null) {
+                lines.addAll(rationale.lines());
+                if (!rationale.justifiesFailure()) {
+                    lines.add("asks for review, and fails nothing");
+                }
+            }
+            lines.add("checked by " + String.join(", ", targets()) + "; " + onKernels()
+                    + (modelled ? "" : "; for the model see list promises"));
+            return lines;
+        }
+
         List<String> targets() {
             return Stream.concat(
                             modelled ? Stream.of("--design", "--source") : Stream.<String>empty(),
@@ -92,7 +108,7 @@ record Catalog(List<String> lines, List<? extends Object> json) {
         Invariants.ALL.forEach(invariant -> properties.put(
                 invariant.name(),
                 new Property(invariant.name(), "invariant", invariant.sentence(), /* modelled= */ true)));
-        Monitors.ALL.forEach(monitor -> properties.put(
+        Monitors.DECLARED.forEach(monitor -> properties.put(
                 monitor.name(), new Property(monitor.name(), "monitor", monitor.sentence(), /* modelled= */ true)));
         for (Liveness progress : Liveness.values()) {
             properties.put(
@@ -101,14 +117,7 @@ record Catalog(List<String> lines, List<? extends Object> json) {
         }
         RuleRow.ALL.forEach(rule -> properties.putIfAbsent(
                 rule.name(), new Property(rule.name(), "monitor", rule.sentence(), /* modelled= */ false)));
-        return of(
-                List.copyOf(properties.values()),
-                property -> List.of(
-                        property.name() + " (" + property.kind() + ")",
-                        property.sentence(),
-                        "checked by " + String.join(", ", property.targets()) + "; " + property.onKernels()
-                                + (property.modelled() ? "" : "; for the model see list promises")),
-                PropertyJson::of);
+        return of(List.copyOf(properties.values()), Property::lines, PropertyJson::of);
     }
 
     /** The operations, with the number of values that each argument has within the bounds. */
@@ -300,10 +309,24 @@ record Catalog(List<String> lines, List<? extends Object> json) {
         }
     }
 
-    private record PropertyJson(String name, String kind, String sentence, List<String> targets, String onKernels) {
+    private record PropertyJson(
+            String name,
+            String kind,
+            String sentence,
+            List<String> targets,
+            String onKernels,
+            String harm,
+            String source) {
         static PropertyJson of(Property property) {
+            Rationale rationale = HardwareRules.rationale(property.name());
             return new PropertyJson(
-                    property.name(), property.kind(), property.sentence(), property.targets(), property.onKernels());
+                    property.name(),
+                    property.kind(),
+                    property.sentence(),
+                    property.targets(),
+                    property.onKernels(),
+                    rationale == null ? "" : rationale.generalHarm(),
+                    rationale == null ? "" : rationale.source());
         }
     }
 

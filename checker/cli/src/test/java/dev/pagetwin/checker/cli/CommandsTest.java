@@ -20,6 +20,7 @@ import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.spec.invariant.Invariants;
+import dev.pagetwin.spec.monitor.HardwareRules;
 import dev.pagetwin.spec.monitor.Monitors;
 import dev.pagetwin.spec.op.Load;
 import dev.pagetwin.spec.op.Op;
@@ -378,7 +379,9 @@ class CommandsTest {
         String listed = CliRun.of("list", "promises").words();
         for (RuleRow rule : RuleRow.ALL) {
             assertThat(listed).contains(rule.name() + " " + rule.bug(), rule.inModel());
-            assertThat(cases).containsPattern("\\[" + rule.bug() + "]\n(.+\n)*says = 'FAIL: .*" + rule.name());
+            String verdict = HardwareRules.rationale(rule.name()).justifiesFailure() ? "FAIL" : "PASS";
+            assertThat(cases)
+                    .containsPattern("\\[" + rule.bug() + "]\n(.+\n)*says = '" + verdict + ": .*" + rule.name());
             assertThat(rule.modelBug()).matches(bug -> bug.isEmpty() || SeededBugs.named(bug) != null);
         }
     }

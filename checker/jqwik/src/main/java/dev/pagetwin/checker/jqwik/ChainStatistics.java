@@ -75,6 +75,11 @@ final class ChainStatistics implements Observer {
     }
 
     @Override
+    public void needsReview(String monitor) {
+        design.needsReview(monitor);
+    }
+
+    @Override
     public void sometimes(String condition, boolean holds) {
         design.sometimes(condition, holds);
     }
@@ -95,6 +100,7 @@ final class ChainStatistics implements Observer {
         List<String> lines = new ArrayList<>();
         tries.values().forEach(ofDesign -> lines.addAll(ofDesign.notes()));
         lines.addAll(notes);
+        lines.addAll(design.reviewNotes());
         if (!design.differing().isEmpty()) {
             lines.add("chooses otherwise than the reference in " + Phrases.first(3, design.differing())
                     + "; see strict()");

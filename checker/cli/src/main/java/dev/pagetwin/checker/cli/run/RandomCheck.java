@@ -313,6 +313,7 @@ public final class RandomCheck {
                     Locale.ROOT, "ran %,d steps past the budget because coverage was incomplete", extraSteps));
         }
         notes.addAll(DesignPresets.notes(asked, design));
+        notes.addAll(coverage.reviewNotes());
         List<String> differing = coverage.differing();
         if (!differing.isEmpty() && !failed) {
             notes.add("chooses otherwise than the reference in " + Phrases.first(3, differing) + "; see --strict");

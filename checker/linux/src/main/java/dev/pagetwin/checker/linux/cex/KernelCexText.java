@@ -59,6 +59,7 @@ public final class KernelCexText {
         }
         lines.add("");
         lines.addAll(wrap(failure.kind() == Failure.Kind.CHANGE ? "" : "FAIL: ", failure.text()));
+        failure.rationale().forEach(line -> lines.addAll(wrap("      ", line)));
         failure.fullDetail().lines().forEach(line -> lines.addAll(wrap("      ", line)));
         lines.addAll(List.of("", "Legend:"));
         legend(program).forEach((term, meaning) -> lines.addAll(wrap(pad("  " + term + " ", 16), meaning)));

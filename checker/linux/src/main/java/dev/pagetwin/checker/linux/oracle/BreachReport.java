@@ -79,7 +79,9 @@ public final class BreachReport {
                 ? "a walk cache may hold the old table"
                 : "a TLB may hold the old translation";
         return switch (breach.rule()) {
-            case BREAK_BEFORE_MAKE -> "a new translation is made while " + old;
+            case BREAK_BEFORE_MAKE ->
+                "a new translation is made while " + old + ", on a CPU with BBM level "
+                        + origins.apply(breach.store()).bbmLevel();
             case BLOCK_FLUSHED_BEFORE_SET -> "a contiguous block is set again, and not flushed, while " + old;
             case NO_STALE_TRANSLATION ->
                 (breach.other() instanceof MmuEvent.Idle ? "a thread sleeps while " : "the call returns while ") + old;

@@ -11,6 +11,13 @@ import java.util.List;
  * @param failures what the kernel did wrong: a crash, a broken rule or invariant, or leaks
  * @param unfinished the budget that the run has used up; empty if it has ended by itself
  * @param checked what was checked, for the report
+ * @param forReview the broken rules that only ask for review
  */
 public record Execution(
-        String output, String log, long waitStatus, List<Failure> failures, String unfinished, String checked) {}
+        String output,
+        String log,
+        long waitStatus,
+        List<Failure> failures,
+        String unfinished,
+        String checked,
+        List<String> forReview) {}

@@ -1,6 +1,8 @@
 package dev.pagetwin.checker.linux.oracle;
 
+import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.linux.calls.Promise;
+import dev.pagetwin.spec.monitor.HardwareRules;
 import dev.pagetwin.spec.syscall.Violation;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -204,6 +206,21 @@ public record Failure(
         }
         String report = detail.isEmpty() ? "" : detail.stripTrailing() + "\n";
         return report + RACE_SECTION + "\n" + String.join("\n", raceStacks);
+    }
+
+    /** The harm and the source of the hardware rule that was broken; empty for any other failure. */
+    public List<String> rationale() {
+        boolean namesRule = kind == Kind.BREACH || kind == Kind.INVARIANT;
+        return namesRule ? HardwareRules.explain(subject.split(" in ", 2)[0]) : List.of();
+    }
+
+    /** The {@link #rationale} and the {@link #fullDetail}, for a report. A counterexample file has only the latter. */
+    public String explanation() {
+        StringBuilder text = new StringBuilder();
+        for (String paragraph : rationale()) {
+            Wrap.words("", paragraph).forEach(line -> text.append(line).append('\n'));
+        }
+        return text + fullDetail();
     }
 
     /** The title, the call and the message on one line. */

@@ -33,7 +33,12 @@ public final class ProgramMonitor {
     private final Runner runner;
     private final long budget;
     private final LongPredicate goesOn;
-    private final MmuChecks.Feed rules;
+
+    /** Null until the first event, which has the BBM level of the CPU. */
+    private MmuChecks.@Nullable Feed rules;
+
+    private int bbmLevel;
+    private List<String> forReview = List.of();
 
     /** The events whose stacks are kept. */
     private final List<MmuEvent> wanted;
@@ -60,7 +65,6 @@ public final class ProgramMonitor {
         this.budget = budget;
         this.goesOn = goesOn;
         this.wanted = wanted;
-        rules = new MmuChecks.Feed(runner.vm().bootTrace().mmu().bbmLevel(), EnumSet.allOf(Exemption.class));
     }
 
     /**
@@ -102,10 +106,13 @@ public final class ProgramMonitor {
         String firstLog = log.toString();
         String checked = String.format(
                 Locale.ROOT, "%,d instructions, %,d MMU events, %,d states", instructions, events, states);
+        if (rules != null) {
+            checked += "; BBM level " + bbmLevel;
+        }
         if (checksLeaks && passes()) {
             checked += "; " + findLeaks(initial);
         }
-        return new Execution(firstOutput, firstLog, waitStatus, failures, unfinished, checked);
+        return new Execution(firstOutput, firstLog, waitStatus, failures, unfinished, checked, forReview);
     }
 
     private boolean passes() {
@@ -201,13 +208,24 @@ public final class ProgramMonitor {
 
     /** Records the first broken TLB rule. Returns its failure only in the second run, which has the stacks. */
     private @Nullable Failure applyRules(MmuTrace mmu) {
+        if (mmu.events().isEmpty()) {
+            return null;
+        }
         events += mmu.events().size();
         for (int i = 0; !wanted.isEmpty() && i < mmu.events().size(); i++) {
             if (wanted.contains(mmu.events().get(i))) {
                 origins.put(mmu.events().get(i), mmu.origin(i));
             }
         }
-        Breach first = rules.apply(mmu.events()).breaches().stream().findFirst().orElse(null);
+        MmuChecks.Feed feed = rules;
+        if (feed == null) {
+            bbmLevel = mmu.bbmLevel();
+            feed = new MmuChecks.Feed(bbmLevel, EnumSet.allOf(Exemption.class));
+            rules = feed;
+        }
+        MmuChecks checks = feed.apply(mmu.events());
+        forReview = checks.forReview();
+        Breach first = checks.firstFailure();
         breach = first;
         return first == null || wanted.isEmpty() ? null : BreachReport.of(first, this::origin, runner.symbols());
     }

@@ -14,6 +14,7 @@ import java.util.stream.Stream;
  */
 public record RuleRow(String name, String sentence, String bug, String modelBug, String model) {
     private static final String SAME = "by the same rule";
+    private static final String REVIEWED = "it only asks for review";
     private static final String COMPARED = "by comparing PTEs and folios with the specification";
 
     /** A row for each {@link MmuRule}, and one for the rule for hugetlb. */
@@ -34,14 +35,14 @@ public record RuleRow(String name, String sentence, String bug, String modelBug,
     private static RuleRow of(MmuRule rule) {
         return switch (rule) {
             case BREAK_BEFORE_MAKE -> new RuleRow(rule, "contpte-no-flush", "convert-forgets-flush", SAME);
-            case BLOCK_FLUSHED_BEFORE_SET -> new RuleRow(rule, "hugetlb-no-break", "wrprotect-flushes-late", SAME);
+            case BLOCK_FLUSHED_BEFORE_SET -> new RuleRow(rule, "hugetlb-no-break", "", REVIEWED);
             case NO_STALE_TRANSLATION -> new RuleRow(rule, "new-madvise-no-flush", "flags-forget-flush", SAME);
             case OWED_FLUSH_IS_AWAITED ->
                 new RuleRow(rule, "madvise-skips-batched-flush", "", "no flush is owed beyond its step");
             case NO_REUSE_BEFORE_FLUSH ->
                 new RuleRow(rule, rule.title(), "", "a frame is freed and flushed in one step");
             case NO_LOST_DIRTY_BIT ->
-                new RuleRow(rule, "contpte-plain-store", "cold-not-atomic", "only where a write races with ageing");
+                new RuleRow(rule, "contpte-plain-store", "convert-not-atomic", "by a store that races with the step");
             case DIRTY_STATE_IS_KEPT -> new RuleRow(rule, rule.title(), "convert-forgets-dirty", COMPARED);
             case DIRTY_FOR_HARDWARE -> new RuleRow(rule, rule.title(), "set-keeps-rdonly", SAME);
             case TAGS_BEFORE_MAPPING ->
@@ -52,6 +53,9 @@ public record RuleRow(String name, String sentence, String bug, String modelBug,
 
     /** Says how the model is checked for this rule, such as {@code not in the model: it has no hugetlb}. */
     public String inModel() {
+        if (model.equals(REVIEWED)) {
+            return "in the model too; " + model;
+        }
         return modelBug.isEmpty() ? "not in the model: " + model : "in the model " + model + "; bug " + modelBug;
     }
 }

@@ -16,6 +16,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.WeakHashMap;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -51,6 +52,7 @@ public final class Runner implements AutoCloseable {
 
     private final Vm.Image image;
     private final BitSet coverage = new BitSet();
+    private final Set<String> forReview = new TreeSet<>();
 
     /** The booted VMs by their {@link #bootSettings}, with the least recently used first. */
     private final Map<Call, Vm> vms = new LinkedHashMap<>();
@@ -110,6 +112,11 @@ public final class Runner implements AutoCloseable {
     /** The kernel instructions that ran so far, boots included. */
     public BitSet coverage() {
         return coverage;
+    }
+
+    /** The rules that were broken so far, and only ask for review. */
+    public Set<String> forReview() {
+        return forReview;
     }
 
     /** The work done so far, in calls. Unlike time it is the same in every run. */
@@ -439,11 +446,12 @@ public final class Runner implements AutoCloseable {
     private @Nullable Failure crash(Trace trace, int call, Monitoring monitoring) {
         trace.addCoverageTo(coverage);
         Failure crash = Crashes.find(trace, call, stack -> symbols().stack(stack));
-        List<Breach> breaches = monitoring.rules().breaches();
-        if (crash != null || breaches.isEmpty()) {
+        forReview.addAll(monitoring.rules().forReview());
+        Breach breach = monitoring.rules().firstFailure();
+        if (crash != null || breach == null) {
             return crash;
         }
-        return BreachReport.of(breaches.get(0), trace.mmu()::origin, symbols());
+        return BreachReport.of(breach, trace.mmu()::origin, symbols());
     }
 
     /**

@@ -88,6 +88,7 @@ public final class KernelCexPage {
         model.put("title", patch.isEmpty() ? KernelCexText.title(cex) : patch + ": " + failure.title());
         model.put("kernel", patch.isEmpty() ? "" : KernelCexText.kernel(cex));
         model.put("verdict", failure.text());
+        model.put("rationale", failure.rationale());
         model.put("found", value == null ? "" : KernelCexText.value(value, value.found()));
         model.put("expected", value == null ? "" : expected(value));
         model.put("advice", failure.sensitive() ? KernelCexText.SENSITIVE : "");

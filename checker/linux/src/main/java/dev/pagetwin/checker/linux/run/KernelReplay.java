@@ -51,6 +51,7 @@ final class KernelReplay {
             context.progress().at("replaying", i, inputs.size());
             ofBase.addAll(replayInput(inputs.get(i), strict, debugger));
         }
+        summary.review(runner.forReview());
         run.findFixed(ofBase);
     }
 

@@ -100,7 +100,7 @@ record KernelRun(
         } catch (Runner.Crash crash) {
             summary.add(TestResult.of(BOOT, Verdict.FAIL, crash.failure().text())
                     .withSignature("boot: " + crash.failure().title())
-                    .withDetail(crash.failure().detail()));
+                    .withDetail(crash.failure().explanation()));
             // A baseline may accept the crash, but that must not make the run pass.
             summary.add(TestResult.of("run", Verdict.INCONCLUSIVE, "the kernel crashed with no program running"));
         }

@@ -30,9 +30,11 @@ import dev.pagetwin.checker.linux.triage.Finding;
 import dev.pagetwin.checker.linux.triage.Judgement;
 import dev.pagetwin.checker.linux.vm.Layout;
 import dev.pagetwin.checker.linux.vm.VmConfig;
+import dev.pagetwin.spec.monitor.HardwareRules;
 import dev.pagetwin.spec.monitor.MmuRule;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.HashSet;
@@ -90,6 +92,7 @@ final class KernelSummary {
             detail(Topic.SEARCHED, name + ": " + search.extent());
         }
         further.notes.stream().filter(note -> note.topic() == Topic.KNOWN).forEach(notes::add);
+        review(further.searches.group(CounterGroup.REVIEW).keySet());
         // An empty list of changes does not show that anything was compared.
         if (!furtherChanges.isEmpty()) {
             compared(furtherChanges, false);
@@ -154,6 +157,7 @@ final class KernelSummary {
      * @param passed what a pass says about the run; if empty, how much was tested
      */
     KernelReport report(List<TestResult> results, RunContext context, String passed) {
+        describeReviews();
         describeMonitors();
         describePromises();
         if (unreplayed > 0) {
@@ -192,6 +196,18 @@ final class KernelSummary {
                         + (skipped == 0 ? "" : "; " + skipped + " skipped");
     }
 
+    /** Adds rules that were broken outside a search, and only ask for review. */
+    void review(Collection<String> rules) {
+        rules.forEach(rule -> searches.add(CounterGroup.REVIEW, rule, 1));
+    }
+
+    private void describeReviews() {
+        for (String rule : searches.group(CounterGroup.REVIEW).keySet()) {
+            line(Topic.REVIEW, HardwareRules.reviewNote(rule));
+            caveat(rule + " needs review");
+        }
+    }
+
     private void describePromises() {
         if (searches.sum(CounterGroup.PROMISE) + searches.sum(CounterGroup.BROKEN_PROMISE) > 0) {
             Promise.ALL.forEach(promise -> detail(Topic.PROMISES, promise.name() + ": " + statusOf(promise, searches)));
@@ -218,7 +234,9 @@ final class KernelSummary {
         Map<String, Long> invariants = searches.group(CounterGroup.INVARIANT);
         line(
                 Topic.TESTED,
-                checks.size() + " TLB and tag rules"
+                checks.size() + " TLB and tag rules at BBM level "
+                        + String.join(
+                                " and ", searches.group(CounterGroup.BBM_LEVEL).keySet())
                         + (invariants.isEmpty() ? "" : ", " + Phrases.count(invariants.size(), "invariant")));
         for (MmuRule rule : MmuRule.values()) {
             times(Topic.MONITORS, checks.getOrDefault(rule.title(), 0L), rule.title());

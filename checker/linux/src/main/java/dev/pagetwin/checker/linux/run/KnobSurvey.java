@@ -95,7 +95,7 @@ final class KnobSurvey {
         } catch (Runner.Crash crash) {
             return TestResult.of("knobs", Verdict.FAIL, crash.failure().text())
                     .withSignature("knobs: " + crash.failure().title())
-                    .withDetail("while " + activity + "\n" + crash.failure().detail());
+                    .withDetail("while " + activity + "\n" + crash.failure().explanation());
         } catch (GuestException e) {
             return TestResult.of("knobs", Verdict.INCONCLUSIVE, e.getMessage() + ", while " + activity);
         }

@@ -40,6 +40,7 @@ record ProgramReport(CompiledProgram program, ProgramJudge judged) {
         String ownDetail = last.detail().isEmpty() ? "" : last.detail() + "\n";
         run.summary().show(last.withDetail(ownDetail + String.join("\n", detail(run))));
 
+        run.summary().review(judged.run().forReview());
         for (Problem problem : judged.problems()) {
             if (problem.blame() == Blame.KNOWN) {
                 run.summary().line(Topic.KNOWN, program.name() + ": " + text(problem));
@@ -81,7 +82,7 @@ record ProgramReport(CompiledProgram program, ProgramJudge judged) {
             // In a baseline, " with " starts the traits of a signature.
             return test.withSignature(program.name() + ": " + problem.name().replace(" with ", ", "));
         }
-        return test.withSignature(problem.name()).withDetail(isWithheld(problem) ? "" : failure.detail());
+        return test.withSignature(problem.name()).withDetail(isWithheld(problem) ? "" : failure.explanation());
     }
 
     /** Why a problem is no FAIL, or null if it is one. */

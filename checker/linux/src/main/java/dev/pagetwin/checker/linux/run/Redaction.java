@@ -45,7 +45,7 @@ final class Redaction {
                         .withDetail(ADVICE)
                 : TestResult.of(name, verdict, failure.text() + note)
                         .withSignature(bug.signature().toString())
-                        .withDetail(String.join("\n", KernelCex.listing(bug.finding())) + "\n" + failure.fullDetail());
+                        .withDetail(String.join("\n", KernelCex.listing(bug.finding())) + "\n" + failure.explanation());
     }
 
     /** The name of a failure of the base. A signature lists the calls that it needs. */

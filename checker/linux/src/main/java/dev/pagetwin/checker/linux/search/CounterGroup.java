@@ -14,6 +14,10 @@ public enum CounterGroup {
     MONITOR,
     /** Uses of an exemption from those rules, by its name. */
     EXEMPTION,
+    /** Jobs that have broken a rule that only asks for review, by the title of the rule. */
+    REVIEW,
+    /** Programs that those rules have judged, by the BBM level that their CPU reports. */
+    BBM_LEVEL,
     /** Checks of invariants, by the name of the invariant. */
     INVARIANT,
     /** Calls that have passed, by the promise of the ABI that they test. */

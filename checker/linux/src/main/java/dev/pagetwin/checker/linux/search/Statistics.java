@@ -3,6 +3,7 @@ package dev.pagetwin.checker.linux.search;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.linux.observe.Usage;
 import dev.pagetwin.checker.linux.oracle.Outcome;
+import dev.pagetwin.checker.linux.vm.MmuTrace;
 import dev.pagetwin.checker.linux.vm.Trace;
 import dev.pagetwin.spec.monitor.Exemption;
 import dev.pagetwin.spec.monitor.MmuChecks;
@@ -66,6 +67,10 @@ public final class Statistics {
         outcome.monitoring().invariants().reached().forEach((name, count) -> add(CounterGroup.INVARIANT, name, count));
         add(Counter.STATES, outcome.trace().states().size());
         add(Counter.BUSY_STATES, outcome.trace().busyStates());
+        MmuTrace mmu = outcome.trace().mmu();
+        if (!mmu.events().isEmpty()) {
+            add(CounterGroup.BBM_LEVEL, String.valueOf(mmu.bbmLevel()), 1);
+        }
         MmuChecks checks = outcome.monitoring().rules();
         for (MmuRule rule : MmuRule.values()) {
             add(CounterGroup.MONITOR, rule.title(), checks.reached(rule));

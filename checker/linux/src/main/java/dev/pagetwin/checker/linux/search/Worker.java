@@ -51,6 +51,7 @@ public final class Worker implements Stop {
         try (Runner ours = testedRunner;
                 @Nullable Runner theirs = baseRunner) {
             ours.coverage().clear();
+            ours.forReview().clear();
             tested = new Subject(ours, outcome -> {
                 result.statistics().addChecks(outcome);
                 result.branches().addAll(outcome.trace().branches());
@@ -60,6 +61,7 @@ public final class Worker implements Stop {
                 job.run(this);
             }
             result.coverage().or(ours.coverage());
+            ours.forReview().forEach(rule -> result.statistics().add(CounterGroup.REVIEW, rule, 1));
             count(Counter.STEPS, SearchBudget.JOB_OVERHEAD + steps());
         } catch (GuestException e) {
             if (result.failures().isEmpty()) {

@@ -60,8 +60,9 @@ public final class MmuTrace {
      * @param call the next call that returned, or 0 if none did
      * @param stack the instruction, the link register and return addresses; empty for a barrier or a return
      * @param pageSize in bytes
+     * @param bbmLevel the level of FEAT_BBM that the CPU reports
      */
-    public record Origin(int call, long[] stack, int pageSize) {}
+    public record Origin(int call, long[] stack, int pageSize, int bbmLevel) {}
 
     void add(int call, ByteBuffer bytes) {
         messages.add(new Message(call, events.size(), bytes));
@@ -107,7 +108,7 @@ public final class MmuTrace {
                 .mapToLong(i -> message.bytes.getLong(at + STACK + i * Long.BYTES))
                 .takeWhile(address -> address < 0)
                 .toArray();
-        return new Origin(Math.max(0, message.call), stack, 1 << message.bytes.get(at + PAGE_BITS));
+        return new Origin(Math.max(0, message.call), stack, 1 << message.bytes.get(at + PAGE_BITS), bbmLevel());
     }
 
     private static MmuEvent decode(ByteBuffer bytes, int at) {

@@ -43,4 +43,17 @@ class MonitoringTest {
         assertThat(failures("no-flush on mlock; warning made_up on mlock", "mlock"))
                 .containsExactly("WARNING in made_up 0");
     }
+
+    @Test
+    void aRuleWithoutAHarmFailsNothingAndHidesNothing() {
+        assertThat(failures("unflushed-upgrade on mlock", "mlock")).isEmpty();
+        assertThat(failures("unflushed-upgrade on mmap; unflushed-downgrade on mlock", "mlock"))
+                .containsExactly("NoStaleTranslation in zap_one 3");
+    }
+
+    @Test
+    void theLevelOfTheGuestCpuDecidesWhetherAFoldNeedsABreak() {
+        assertThat(failures("fold-in-place 2 on mlock", "mlock")).containsExactly("BreakBeforeMake in zap_one 3");
+        assertThat(failures("fold-in-place 3 on mlock", "mlock")).isEmpty();
+    }
 }

@@ -40,4 +40,24 @@ class ProgramMonitorTest {
     void findsWhatTheProgramCannotSee(String kernel, String title) {
         assertThat(run(kernel, 5000).failures()).extracting(Failure::title).containsExactly(title);
     }
+
+    @Test
+    void judgesByTheLevelOfTheGuestCpu() {
+        assertThat(run("fold-in-place 2 on mmap", 5000).failures())
+                .extracting(Failure::text)
+                .singleElement()
+                .asString()
+                .contains("BreakBeforeMake", "BBM level 2");
+        Execution relaxed = run("fold-in-place 3 on mmap", 5000);
+        assertThat(relaxed.failures()).isEmpty();
+        assertThat(relaxed.checked()).contains("BBM level 3");
+    }
+
+    @Test
+    void goesOnAfterARuleThatAsksForReview() {
+        Execution run = run("unflushed-upgrade on mmap", 5000);
+        assertThat(run.waitStatus()).isZero();
+        assertThat(run.failures()).isEmpty();
+        assertThat(run.forReview()).containsExactly("BlockFlushedBeforeSet");
+    }
 }

@@ -15,6 +15,8 @@ import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.linux.calls.Capabilities;
 import dev.pagetwin.checker.linux.calls.Promise;
+import dev.pagetwin.checker.linux.cex.KernelCex;
+import dev.pagetwin.checker.linux.cex.KernelCexText;
 import dev.pagetwin.checker.linux.coverage.ChangedLine;
 import dev.pagetwin.checker.linux.coverage.CoverageGate;
 import dev.pagetwin.checker.linux.coverage.CoverageReport;
@@ -23,10 +25,15 @@ import dev.pagetwin.checker.linux.coverage.HunkCoverage;
 import dev.pagetwin.checker.linux.coverage.Reason;
 import dev.pagetwin.checker.linux.patch.Overlay;
 import dev.pagetwin.checker.linux.patch.Series;
+import dev.pagetwin.checker.linux.report.KernelCexPage;
 import dev.pagetwin.checker.linux.search.CounterGroup;
+import dev.pagetwin.checker.linux.search.FakeSearch;
 import dev.pagetwin.checker.linux.search.JobResult;
 import dev.pagetwin.checker.linux.search.Statistics;
+import dev.pagetwin.checker.linux.search.Strategy;
+import dev.pagetwin.checker.linux.triage.Bug;
 import dev.pagetwin.checker.linux.vm.Code;
+import dev.pagetwin.spec.syscall.CallType;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -219,5 +226,40 @@ class KernelSummaryTest {
         assertThat(out.resolve("pagetwin-report.txt"))
                 .content()
                 .contains("lost tags at call 5", "a feature", "some races", "9 transitions");
+    }
+
+    private static FakeSearch searched(String patched, String base) {
+        return FakeSearch.of(patched, base, CallType.MMAP).check(500, Strategy.DIRECTED);
+    }
+
+    private KernelReport reportOf(FakeSearch search) {
+        assertThat(search.bugs()).isEmpty();
+        KernelSummary summary = new KernelSummary();
+        summary.counted(search.corpus.total().statistics());
+        return summary.report(List.of(PASSED), context(), "all is well");
+    }
+
+    @Test
+    void aRuleWithoutAHarmAsksForReviewAtTheLevelOfTheGuestCpu() {
+        KernelReport report = reportOf(searched("unflushed-upgrade 2 on mmap", ""));
+        assertThat(report.listed().lastLine()).isEqualTo("PASS: all is well; BlockFlushedBeforeSet needs review");
+        assertThat(report.notes())
+                .anyMatch(note -> note.topic() == Topic.REVIEW && note.text().contains("RJQQTC"))
+                .anyMatch(note -> note.text().contains("rules at BBM level 2"));
+        assertThat(reportOf(searched("", "unflushed-upgrade on mmap")).listed().lastLine())
+                .isEqualTo("PASS: all is well");
+    }
+
+    @Test
+    void eachReportOfABreachHasItsHarmAndSource() {
+        Bug bug = searched("no-flush on mmap", "").bugs().get(0);
+        KernelCex cex = new KernelCex("6.12", 4096, "pagetwin replay a.cex", bug.finding());
+        String terminal = Redaction.result("a", Verdict.FAIL, bug, "", Redaction.Exposure.NONE)
+                .detail();
+        String mail = String.join("\n", KernelCexText.lines(cex));
+        assertThat(List.of(terminal, mail, KernelCexPage.html(cex)))
+                .allSatisfy(text -> assertThat(text)
+                        .contains("harm: an access to the page uses a stale", "source: flush_tlb_range()"));
+        assertThat(cex.print()).doesNotContain("harm:");
     }
 }

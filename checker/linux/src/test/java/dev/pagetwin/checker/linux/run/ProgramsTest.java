@@ -44,7 +44,8 @@ class ProgramsTest {
                     Long.parseLong(run.split(",")[0]),
                     failures,
                     run.equals("-1") ? "time" : "",
-                    "");
+                    "",
+                    List.of());
         };
     }
 

@@ -67,6 +67,12 @@ public record FakeBug(
         UNDISTURBED_SLOW,
         /** A PTE is cleared, and the call returns without a flush. */
         NO_FLUSH,
+        /** A read-only contiguous block is cleared and set writable, without a flush. */
+        UNFLUSHED_UPGRADE,
+        /** A writable contiguous block is cleared and set read-only, without a flush. */
+        UNFLUSHED_DOWNGRADE,
+        /** A PTE gets the contiguous bit before its flush, on a CPU whose BBM level is the amount. */
+        FOLD_IN_PLACE,
         /** A clean PTE is made old by a plain store. */
         PLAIN_STORE,
         /** A free swap slot has saved tags after the call. */

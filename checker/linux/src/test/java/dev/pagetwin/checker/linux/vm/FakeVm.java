@@ -29,7 +29,7 @@ public final class FakeVm implements Vm {
     public static final int PAGE_SIZE = 4096;
 
     private static final int EINVAL = 22;
-    private static final long TEXT = 0xffffffc080000000L;
+    static final long TEXT = 0xffffffc080000000L;
     private static final int BLOCK_INSTRUCTIONS = 16;
 
     /** One message of the protocol. */
@@ -128,7 +128,7 @@ public final class FakeVm implements Vm {
                 }
                 answer.console.append(bug.effect() == Effect.WARNING ? warning(bug) : "");
                 seen = spoiled(seen, bug);
-                monitor(answer, index, bug.effect());
+                monitor(answer, index, bug);
                 pages.strike(bug);
                 blocks += bug.effect() == Effect.KEPT_BLOCK ? 1 : 0;
                 boolean slow = bug.effect() == Effect.SLOW || bug.effect() == Effect.UNDISTURBED_SLOW && !sleeps;
@@ -168,44 +168,11 @@ public final class FakeVm implements Vm {
         return answer.ending(Protocol.Message.READY);
     }
 
-    private static void monitor(Answer answer, int index, Effect effect) {
-        if (effect == Effect.LEAKED_TAGS) {
+    private static void monitor(Answer answer, int index, FakeBug bug) {
+        if (bug.effect() == Effect.LEAKED_TAGS) {
             answer.send(Protocol.Message.STATE, index, 0, 1, 12, GuestState.Use.FREE.ordinal(), 0, 1, 0);
-        } else if (effect == Effect.NO_FLUSH || effect == Effect.PLAIN_STORE) {
-            long header = 12L << 48 | 1 << 24 | 12 << 8;
-            long was = effect == Effect.NO_FLUSH ? 0x0048000043201f43L : 0x0048000043201fc3L;
-            long now = effect == Effect.NO_FLUSH ? 0 : 0x0048000043201bc3L;
-            answer.send(
-                    Protocol.Message.EVENTS,
-                    index,
-                    header | Protocol.Event.STORE.ordinal(),
-                    4,
-                    1,
-                    0x7000,
-                    was,
-                    now,
-                    TEXT + 8,
-                    0,
-                    0,
-                    0,
-                    0,
-                    0);
-            answer.send(
-                    Protocol.Message.EVENTS,
-                    index,
-                    header | Protocol.Event.RETURN.ordinal(),
-                    4,
-                    1,
-                    0,
-                    0,
-                    0,
-                    0,
-                    0,
-                    0,
-                    0,
-                    0,
-                    0);
         }
+        FakeMmu.events(bug).forEach(event -> answer.send(Protocol.Message.EVENTS, index, event));
     }
 
     private void branch(Answer answer, int index, CallType type, List<FakeBug> striking) {
@@ -431,11 +398,15 @@ public final class FakeVm implements Vm {
 
     @Override
     public Trace proceed() {
-        Trace calls = run(Program.parse(slices++ == 0 ? "setup; mmap" : "setup; munmap"), false);
+        Answer calls =
+                answerRun(Program.parse(slices++ == 0 ? "setup; mmap" : "setup; munmap"), false, Protocol.NO_CALL);
         Answer answer = new Answer();
         answer.send("ok " + slices + "\n");
         answer.send(Protocol.Message.WORK, 0, 1000);
-        answer.console.append(calls.console());
+        answer.console.append(calls.console);
+        calls.messages.stream()
+                .filter(message -> message.type == Protocol.Message.EVENTS)
+                .forEach(answer.messages::add);
         if (slices == 2) {
             answer.send(Protocol.Message.RESULT, 0, 0, 0, 0, 0);
         }

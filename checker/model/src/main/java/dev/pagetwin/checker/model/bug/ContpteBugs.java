@@ -126,19 +126,6 @@ final class ContpteBugs {
                         @Override
                         protected void unfoldToProtect(int mm, int va, int count) {}
                     }),
-            contpte("wrprotect-flushes-late", "contpte+fork", "BlockFlushedBeforeSet")
-                    .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
-                        @Override
-                        public void wrprotectAll(int mm, int va, int count) {
-                            unfoldToProtect(mm, va, count);
-                            for (int i = va; i < va + count; i++) {
-                                long was = word(mm, i);
-                                write(mm, i, PteCodec.NONE);
-                                write(mm, i, wrprotected(was));
-                            }
-                            flushed(mm, va, count);
-                        }
-                    }),
             contpte("set-keeps-rdonly", "contpte+mremap", "DirtyForHardware")
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override

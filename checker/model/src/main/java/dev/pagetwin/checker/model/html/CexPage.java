@@ -85,6 +85,7 @@ public final class CexPage {
         model.put("hasTrace", statesFrom > 0 || !report.recording().calls().isEmpty());
         model.put("trace", StepsText.lines(cex, report.recording()));
         model.put("why", cex.why());
+        model.put("rationales", CexText.rationales(cex).entrySet());
         model.put("description", paragraphs(cex));
         model.put("again", replayNote(cex));
         model.put("about", CexText.about(cex).entrySet());

@@ -206,7 +206,7 @@ public final class RunPages {
         sections.add(operationCounts(report));
         speed(sections, throughput, "new states per second");
         List<String> notes = new ArrayList<>(List.of(report.subject()));
-        notes.addAll(report.notes());
+        notes.addAll(report.allNotes());
         return new RunPage("explore", report.sentence(), notes, found, sections, report.json());
     }
 

@@ -11,6 +11,7 @@ import dev.pagetwin.checker.model.twin.Thrown;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.invariant.Invariants;
+import dev.pagetwin.spec.monitor.HardwareRules;
 import dev.pagetwin.spec.monitor.Monitors;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -45,6 +46,7 @@ public final class CexText {
         }
         text.body(recording);
         text.verdict();
+        text.hardwareRules();
         text.ending(recording.divergence());
         return text.lines;
     }
@@ -55,6 +57,7 @@ public final class CexText {
         text.body(recording);
         text.otherDifferences();
         text.brokenProperties();
+        text.hardwareRules();
         text.ending(recording.divergence());
         return text.lines;
     }
@@ -64,6 +67,7 @@ public final class CexText {
         CexText text = new CexText(cex, Colours.PLAIN);
         text.lines.addAll(StepsText.lines(cex, recording));
         text.otherDifferences();
+        text.hardwareRules();
         return text.lines;
     }
 
@@ -173,6 +177,21 @@ public final class CexText {
             heading("What should hold");
             sentences.values().forEach(sentence -> lines.addAll(Wrap.words("  ", sentence)));
         }
+    }
+
+    private void hardwareRules() {
+        rationales(cex).forEach((rule, explanation) -> {
+            heading("The rule " + rule);
+            explanation.forEach(line -> lines.addAll(Wrap.words("  ", line)));
+        });
+    }
+
+    /** The harm and the source of each hardware rule that a counterexample breaks, by the rule's name. */
+    public static Map<String, List<String>> rationales(Counterexample cex) {
+        Map<String, List<String>> rationales = new LinkedHashMap<>();
+        cex.divergence().broken().forEach(name -> rationales.put(name, HardwareRules.explain(name)));
+        rationales.values().removeIf(List::isEmpty);
+        return rationales;
     }
 
     private void differences(List<Difference> differences) {

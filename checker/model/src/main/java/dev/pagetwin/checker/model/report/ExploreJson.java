@@ -36,7 +36,7 @@ record ExploreJson(
                 report.verdict().name().toLowerCase(Locale.ROOT),
                 report.sentence(),
                 report.subject(),
-                report.notes(),
+                report.allNotes(),
                 report.rows().stream().map(PresetJson::of).toList(),
                 report.left(),
                 report.neverReached(),

@@ -7,11 +7,13 @@ import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.search.pair.ExplorationResult;
 import dev.pagetwin.spec.invariant.Liveness;
+import dev.pagetwin.spec.monitor.HardwareRules;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -62,10 +64,18 @@ public record ExploreReport(
                 + String.join(", ", unreachableConditions());
     }
 
+    /** The {@link #notes}, and one for each broken monitor that only asks for review. */
+    public List<String> allNotes() {
+        Stream<String> forReview =
+                rows.stream().flatMap(row -> row.forReview().stream()).distinct();
+        return Stream.concat(notes.stream(), forReview.map(HardwareRules::reviewNote))
+                .toList();
+    }
+
     /** The text report without its tables. */
     public List<String> briefLines() {
         List<String> lines = new ArrayList<>(List.of(subject));
-        lines.addAll(notes);
+        lines.addAll(allNotes());
         lines.addAll(progress());
         List<String> neverRan = neverReached(ExplorationResult::taken);
         if (found == null && !neverRan.isEmpty()) {

@@ -23,7 +23,7 @@ final class ExploreText {
 
     List<String> lines() {
         List<String> lines = new ArrayList<>(Wrap.words("", report.subject()));
-        report.notes().forEach(note -> lines.addAll(Wrap.words("", note)));
+        report.allNotes().forEach(note -> lines.addAll(Wrap.words("", note)));
         lines.add("");
         lines.addAll(explored());
         lines.add("");

@@ -8,6 +8,7 @@ import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.invariant.Invariant;
 import dev.pagetwin.spec.invariant.Invariants;
 import dev.pagetwin.spec.monitor.BlockChange;
+import dev.pagetwin.spec.monitor.HardwareRules;
 import dev.pagetwin.spec.monitor.Monitor;
 import dev.pagetwin.spec.monitor.Monitors;
 import dev.pagetwin.spec.op.Op;
@@ -32,6 +33,7 @@ public final class Coverage implements Observer, Serializable {
     private final EnumMap<BlockChange, Long> blocks = new EnumMap<>(BlockChange.class);
     private final RaceCoverage races = new RaceCoverage();
     private final TreeSet<String> differing = new TreeSet<>();
+    private final TreeSet<String> forReview = new TreeSet<>();
     private final TreeMap<String, Boolean> conditions = new TreeMap<>();
     private long steps;
 
@@ -110,6 +112,16 @@ public final class Coverage implements Observer, Serializable {
         conditions.merge(condition, holds, Boolean::logicalOr);
     }
 
+    @Override
+    public void needsReview(String monitor) {
+        forReview.add(monitor);
+    }
+
+    /** A note for each broken monitor that only asks for review. */
+    public List<String> reviewNotes() {
+        return forReview.stream().map(HardwareRules::reviewNote).toList();
+    }
+
     /** The operations in which the design chose otherwise than the reference, sorted. */
     public List<String> differing() {
         return List.copyOf(differing);
@@ -143,6 +155,7 @@ public final class Coverage implements Observer, Serializable {
         other.blocks.forEach(this::changed);
         races.add(other.races);
         differing.addAll(other.differing);
+        forReview.addAll(other.forReview);
         other.conditions.forEach(this::sometimes);
     }
 

@@ -40,12 +40,10 @@ public record Harm(String property, String words) {
             }
         }
         for (Monitor monitor : Monitors.ALL) {
-            if (!monitor.harm().isEmpty()) {
-                Checks checks = new Checks();
-                monitor.judge(before, events, checks);
-                if (!checks.broken().isEmpty()) {
-                    return describe(monitor.name(), monitor.harm(), checks);
-                }
+            Checks checks = new Checks();
+            monitor.judge(before, events, checks);
+            if (!checks.broken().isEmpty()) {
+                return describe(monitor.name(), monitor.rationale().harm(), checks);
             }
         }
         Harm kept = leak(after, accounting);

@@ -16,7 +16,7 @@ final class MonitorCache {
     private final Map<LongArrayList, Integer> verdicts = new HashMap<>();
     private final LongArrayList key = new LongArrayList();
 
-    /** One bit for each of {@link Monitors#ALL} whose precondition is met, or {@link StepChecker#WRONG} if one is violated. */
+    /** The bits of {@link Oracle#monitorsMet}, or {@link StepChecker#WRONG} if one of {@link Monitors#ALL} is violated. */
     int judge(Machine before, EventLog log) {
         key.clear();
         log.appendTo(key);

@@ -22,6 +22,9 @@ public interface Observer {
     /** A design kept its promises in this step, but by another choice than the reference's. */
     default void differed(Op op) {}
 
+    /** A step has broken a monitor that only asks for review. */
+    default void needsReview(String monitor) {}
+
     /** Reports whether one of {@link Design#sometimes} holds after a step. */
     default void sometimes(String condition, boolean holds) {}
 }

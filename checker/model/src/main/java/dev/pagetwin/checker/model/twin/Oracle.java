@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeSet;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -36,6 +37,7 @@ public final class Oracle {
 
     private final long[] invariants = new long[Invariants.ALL.size()];
     private final long[] monitors = new long[Monitors.ALL.size()];
+    private final Set<String> forReview = new TreeSet<>();
     private int monitorsMet;
     private @Nullable ReferenceCounts counted;
     private final Map<BlockChange, Long> blocks = new EnumMap<>(BlockChange.class);
@@ -112,7 +114,20 @@ public final class Oracle {
                 broken.add(monitor.name());
             }
         }
+        review(context, events);
         return broken;
+    }
+
+    private void review(Monitor.Context context, List<HardwareEvent> events) {
+        for (int i = 0; i < Monitors.FOR_REVIEW.size(); i++) {
+            Monitor monitor = Monitors.FOR_REVIEW.get(i);
+            Checks checks = new Checks();
+            monitor.rule().judge(context, events, checks);
+            if (!checks.broken().isEmpty()) {
+                forReview.add(monitor.name());
+                monitorsMet |= 1 << (monitors.length + i);
+            }
+        }
     }
 
     /** How often an invariant's precondition was met, by index in {@link Invariants#ALL}. */
@@ -125,9 +140,20 @@ public final class Oracle {
         return monitors[monitor];
     }
 
-    /** One bit for each of {@link Monitors#ALL} whose precondition the last events met. */
+    /**
+     * One bit for each of {@link Monitors#ALL} whose precondition the last events met, and then one for each of {@link
+     * Monitors#FOR_REVIEW} that they broke.
+     */
     public int monitorsMet() {
         return monitorsMet;
+    }
+
+    /** Reports the monitors that have asked for review since the last call. */
+    void reportReviews(Observer observer) {
+        if (!forReview.isEmpty()) {
+            forReview.forEach(observer::needsReview);
+            forReview.clear();
+        }
     }
 
     /** Reports the coverage counts. */

@@ -193,6 +193,7 @@ public final class Twin {
 
     private @Nullable Divergence conclude(@Nullable Divergence divergence) {
         diverged = divergence != null;
+        other.oracle().reportReviews(observer);
         if (!diverged) {
             other.ownProperties().reached(machine).forEach(observer::sometimes);
         }

@@ -55,7 +55,7 @@ final class PropertyMethods {
 
     private static boolean isBuiltIn(String name) {
         return Invariants.ALL.stream().anyMatch(invariant -> invariant.name().equals(name))
-                || Monitors.ALL.stream().anyMatch(monitor -> monitor.name().equals(name));
+                || Monitors.DECLARED.stream().anyMatch(monitor -> monitor.name().equals(name));
     }
 
     List<String> names() {

@@ -30,7 +30,8 @@ final class CoverageCounters {
     /** Where each group of counters begins. */
     private static final int MONITORS = Invariants.ALL.size();
 
-    private static final int LIVENESS = MONITORS + Monitors.ALL.size();
+    static final int REVIEWS = MONITORS + Monitors.ALL.size();
+    private static final int LIVENESS = REVIEWS + Monitors.FOR_REVIEW.size();
     private static final int RACES = LIVENESS + Liveness.values().length;
     static final int REJECTIONS = RACES + races().size();
     private static final int OTHERS = REJECTIONS + Ops.KINDS.size() * REASONS;
@@ -39,7 +40,7 @@ final class CoverageCounters {
     static final List<String> NAMES = names();
 
     /** The names of the precondition counters of the hardware monitors. */
-    static final Set<String> MONITORED = Set.copyOf(NAMES.subList(MONITORS, LIVENESS));
+    static final Set<String> MONITORED = Set.copyOf(NAMES.subList(MONITORS, REVIEWS));
 
     /** States in which no operation changes anything. */
     static final int STUCK = OTHERS;
@@ -79,6 +80,7 @@ final class CoverageCounters {
         List<String> names = new ArrayList<>();
         Invariants.ALL.forEach(invariant -> names.add("precondition " + invariant.name()));
         Monitors.ALL.forEach(monitor -> names.add("precondition " + monitor.name()));
+        Monitors.FOR_REVIEW.forEach(monitor -> names.add("review " + monitor.name()));
         for (Liveness property : Liveness.values()) {
             names.add("precondition " + property.property());
         }

@@ -4,6 +4,7 @@ import dev.pagetwin.checker.model.engine.SearchResult;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.invariant.Liveness;
+import dev.pagetwin.spec.monitor.Monitors;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Ops;
@@ -14,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -80,6 +82,14 @@ public record ExplorationResult(
     /** The number of steps in which the design chose otherwise than the reference. */
     public long differing() {
         return counter(CoverageCounters.DIFFERING);
+    }
+
+    /** The names of the broken monitors that only ask for review. */
+    public List<String> forReview() {
+        return IntStream.range(0, Monitors.FOR_REVIEW.size())
+                .filter(i -> counter(CoverageCounters.REVIEWS + i) > 0)
+                .mapToObj(i -> Monitors.FOR_REVIEW.get(i).name())
+                .toList();
     }
 
     /** The number of states in which the features of a generated preset meet on one page. */
