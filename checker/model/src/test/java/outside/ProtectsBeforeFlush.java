@@ -11,8 +11,7 @@ public class ProtectsBeforeFlush extends SizeDesigns.Folding {
             return;
         }
         for (int i = va; i < va + count; i++) {
-            long pte = env.read(mm, i);
-            env.write(mm, i, PteCodec.NONE);
+            long pte = env.exchange(mm, i, PteCodec.NONE);
             long readOnly = PteCodec.wrprotect(pte);
             env.write(mm, i, PteCodec.isCont(pte) ? PteCodec.withCont(readOnly) : readOnly);
         }

@@ -6,6 +6,7 @@ import dev.pagetwin.impl.arch.PageTableHooks;
 import dev.pagetwin.impl.arch.Sometimes;
 import dev.pagetwin.impl.arch.mte.Mte;
 import dev.pagetwin.impl.arch.mte.MteSwapTags;
+import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.impl.page.NibbleTags;
 import dev.pagetwin.spec.Machine;
 import java.util.ArrayDeque;
@@ -511,6 +512,11 @@ public final class TagDesigns {
         public void set(int mm, int va, long pte) {
             tables.write(mm, va, pte);
         }
+
+@Override
+public long getAndClear(int mm, int va) {
+return tables.exchange(mm, va, PteCodec.NONE);
+}
 
         @Override
         public boolean prepareToSwap(int pfn, int slot) {

@@ -45,7 +45,7 @@ class GuardTableTest {
             new LargeTest(),
             new LargeSwapInTest(),
             new WritableSwapInTest(),
-            new LargeReuseTest(),
+            new LargeReuseTest(),new ReplaceFolioTest(),
             new SplitTest(),
             new CollapseTest(),
             new PtraceTest(),

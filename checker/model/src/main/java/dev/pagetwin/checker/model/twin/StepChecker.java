@@ -231,25 +231,28 @@ public final class StepChecker {
                 : new Refined(spec, /* differs= */ true, strict);
     }
 
-    /** The allowed outcome that the implementation has reached, or else the first. */
+    /** The allowed outcome that the implementation has reached, or else the one that shows best what it lacks. */
     private Outcome ordered(Raced op, Machine before, Result answer, Function<Machine, Outcome> alone) {
         HardwareEvent.Marked mark = log.mark();
         if (mark == null) {
             return alone.apply(before);
         }
         List<Outcome> allowed = op.outcomes(before, mark.contiguous(), alone);
-        boolean clean = true;
+        Outcome dirtier = null;
         for (Outcome outcome : allowed) {
             Machine actual = abstraction.machine(outcome.machine());
             if (outcome.result().equals(answer) && Refinement.brokenBy(outcome.machine(), actual) == null) {
                 return outcome;
             }
-            clean &= op.lacksDirtyBit(actual, outcome.machine());
-        }
-        if (clean) {
-            events.add(0, new HardwareEvent.EndedClean());
-        }
-        return allowed.get(0);
+            if (dirtier == null && op.lacksDirtyBit(actual, outcome.machine())) {
+dirtier = outcome;
+}
+}
+if (dirtier == null) {
+return allowed.get(0);
+}
+events.add(0, new HardwareEvent.EndedClean());
+return dirtier;
     }
 
     /**
