@@ -87,7 +87,7 @@ class GuardTableTest {
 
     @Test
     void declaredRejectionsMatchTheTable() {
-        assertThat(tabled()).isEqualTo(declared());
+        assertThat(tabled()).hasSameElementsAs(declared());
     }
 
     private static Set<String> declared() {

@@ -11,7 +11,6 @@ import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.state.Pfn;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class ReplaceFolioTest extends PathTest {
@@ -32,9 +31,9 @@ row(REPLACE, "a PMD mapping", empty.then(new Pmd.Fault(A, V0, P0)), Rejection.PM
 row(REPLACE, "a locked VMA", owner.then(new Mlock(A, V0, 2)), Rejection.MLOCKED),
 row(new ReplaceFolio(A, V0, 1, P0), "the old frames", owner, Rejection.PAGE_IN_USE)));
 // The range is judged as for the fault alone.
-Set<Rejection> ofFrames = Set.of(Rejection.POPULATED, Rejection.PAGE_IN_USE);
+
 for (Row row : new LargeTest().rejections()) {
-if (row.op() instanceof Large.Fault fault && !ofFrames.contains(row.expected()) && new Large.Fault(fault.mm(), fault.va(), fault.order(), null).guard(row.machine()) != null) {
+if (row.op() instanceof Large.Fault fault && row.expected() != Rejection.POPULATED && new Large.Fault(fault.mm(), fault.va(), fault.order(), null).guard(row.machine()) != null) {
 rows.add(new Row(new ReplaceFolio(fault.mm(), fault.va(), fault.order(), P0), row.situation(), row.machine(), row.expected()));
 }
 }

@@ -17,8 +17,6 @@ import dev.pagetwin.spec.Outcome;
 import dev.pagetwin.spec.id.RacingAccess;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.monitor.HardwareEvent;
-import dev.pagetwin.spec.monitor.Monitor;
-import dev.pagetwin.spec.monitor.Monitors;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.Ops;
 import dev.pagetwin.spec.op.PteRace;
@@ -57,6 +55,10 @@ final class PairExpander extends MachineExpander {
     private final int bootDesignWords;
     private final int recordWords;
     private final boolean refines;
+
+/** A preset without aging has no load that sets the access flag, whether it races or not. */
+private final boolean loadsSetFlags;
+
     private long[] words = new long[64];
     private Snapshot snapshot;
 
@@ -89,6 +91,7 @@ final class PairExpander extends MachineExpander {
         this.bootDesignWords = kernel.designState().save().length;
         this.recordWords = 1 + (bounds.granules() + 15) / 16;
         this.snapshot = boot;
+this.loadsSetFlags = question.preset().isOn("age");
         this.refines = question.compare() == Compare.REFINEMENT || question.compare() == Compare.PROGRESS;
     }
 
@@ -231,7 +234,7 @@ final class PairExpander extends MachineExpander {
         for (PteRace race : races) {
             if (race.isPossible(machine) && race.access() == RacingAccess.GUP) {
                 readers.add(race);
-            } else if (race.isPossible(machine)) {
+            } else if (race.isPossible(machine) && (race.access() == RacingAccess.STORE || loadsSetFlags)) {
                 Set<List<Object>> endings = new HashSet<>();
                 atEachMoment(action, race, (op, run) -> judgeAccess(action, op, run, endings, sink));
             }
