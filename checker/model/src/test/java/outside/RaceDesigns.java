@@ -5,103 +5,103 @@ import java.util.stream.IntStream;
 
 /** Designs of contpte whose verdict depends on another CPU, or on the kind of CPU. */
 public final class RaceDesigns {
-private RaceDesigns() {}
+    private RaceDesigns() {}
 
-/** Takes the dirty bit from each PTE alone. */
-public static class OwnDirtyBit extends SizeDesigns.Folding {
-@Override
-public long get(int mm, int va) {
-long own = PteCodec.withoutCont(env.read(mm, va));
-return PteCodec.isPresent(own) ? PteCodec.withFlagsOf(own, PteCodec.clean(super.get(mm, va))) : own;
-}
-}
+    /** Takes the dirty bit from each PTE alone. */
+    public static class OwnDirtyBit extends SizeDesigns.Folding {
+        @Override
+        public long get(int mm, int va) {
+            long own = PteCodec.withoutCont(env.read(mm, va));
+            return PteCodec.isPresent(own) ? PteCodec.withFlagsOf(own, PteCodec.clean(super.get(mm, va))) : own;
+        }
+    }
 
-public static class ReadsThenClears extends SizeDesigns.Folding {
-@Override
-long clearBlock(int mm, int first) {
-long head = get(mm, first);
-super.clearBlock(mm, first);
-return head;
-}
-}
+    public static class ReadsThenClears extends SizeDesigns.Folding {
+        @Override
+        long clearBlock(int mm, int first) {
+            long head = get(mm, first);
+            super.clearBlock(mm, first);
+            return head;
+        }
+    }
 
-/** Correct: its plain stores are for CPUs that never change a PTE. */
-public static class PlainWithoutDbm extends SizeDesigns.Folding {
-@Override
-long clearBlock(int mm, int first) {
-if (env.managesDirty()) {
-return super.clearBlock(mm, first);
-}
-long head = get(mm, first);
-IntStream.range(0, env.contPtes()).forEach(i -> env.write(mm, first + i, PteCodec.NONE));
-return head;
-}
-}
+    /** Correct: its plain stores are for CPUs that never change a PTE. */
+    public static class PlainWithoutDbm extends SizeDesigns.Folding {
+        @Override
+        long clearBlock(int mm, int first) {
+            if (env.managesDirty()) {
+                return super.clearBlock(mm, first);
+            }
+            long head = get(mm, first);
+            IntStream.range(0, env.contPtes()).forEach(i -> env.write(mm, first + i, PteCodec.NONE));
+            return head;
+        }
+    }
 
-/** Leaves the dirty bit of a writable PTE to hardware. */
-public static class NeedsDbm extends SizeDesigns.Folding {
-@Override
-public void setAccessFlags(int mm, int va, long pte) {
-if (env.managesDirty() || PteCodec.prot(pte) != PteCodec.prot(get(mm, va))) {
-super.setAccessFlags(mm, va, pte);
-}
-}
-}
+    /** Leaves the dirty bit of a writable PTE to hardware. */
+    public static class NeedsDbm extends SizeDesigns.Folding {
+        @Override
+        public void setAccessFlags(int mm, int va, long pte) {
+            if (env.managesDirty() || PteCodec.prot(pte) != PteCodec.prot(get(mm, va))) {
+                super.setAccessFlags(mm, va, pte);
+            }
+        }
+    }
 
-public static class NeverFlushes extends SizeDesigns.Folding {
-@Override
-void flushBlock(int mm, int first) {}
-}
+    public static class NeverFlushes extends SizeDesigns.Folding {
+        @Override
+        void flushBlock(int mm, int first) {}
+    }
 
-/** Correct. */
-public static class FlushesBelowLevel3 extends SizeDesigns.Folding {
-@Override
-void flushBlock(int mm, int first) {
-if (env.bbmLevel() < 3) {
-super.flushBlock(mm, first);
-}
-}
-}
+    /** Correct. */
+    public static class FlushesBelowLevel3 extends SizeDesigns.Folding {
+        @Override
+        void flushBlock(int mm, int first) {
+            if (env.bbmLevel() < 3) {
+                super.flushBlock(mm, first);
+            }
+        }
+    }
 
-public static class FlushesBelowLevel2 extends SizeDesigns.Folding {
-@Override
-void flushBlock(int mm, int first) {
-if (env.bbmLevel() < 2) {
-super.flushBlock(mm, first);
-}
-}
-}
+    public static class FlushesBelowLevel2 extends SizeDesigns.Folding {
+        @Override
+        void flushBlock(int mm, int first) {
+            if (env.bbmLevel() < 2) {
+                super.flushBlock(mm, first);
+            }
+        }
+    }
 
-public static class FlushesLocally extends SizeDesigns.Folding {
-@Override
-void flushBlock(int mm, int first) {
-env.flushLocal(mm, first, env.contPtes());
-}
-}
+    public static class FlushesLocally extends SizeDesigns.Folding {
+        @Override
+        void flushBlock(int mm, int first) {
+            env.flushLocal(mm, first, env.contPtes());
+        }
+    }
 
-public static class LocklessLikeLocked extends SizeDesigns.Folding {
-@Override
-public long getLockless(int mm, int va) {
-return get(mm, va);
-}
-}
+    public static class LocklessLikeLocked extends SizeDesigns.Folding {
+        @Override
+        public long getLockless(int mm, int va) {
+            return get(mm, va);
+        }
+    }
 
-/** Correct: the reader gives up if any unfold has begun meanwhile. */
-public static class SequenceCount extends SizeDesigns.Folding {
-private int sequence;
+    /** Correct: the reader gives up if any unfold has begun meanwhile. */
+    public static class SequenceCount extends SizeDesigns.Folding {
+        private int sequence;
 
-@Override
-void unfold(int mm, int first) {
-sequence++;
-super.unfold(mm, first);
-sequence++;
-}
+        @Override
+        void unfold(int mm, int first) {
+            sequence++;
+            super.unfold(mm, first);
+            sequence++;
+        }
 
-@Override
-public long getLockless(int mm, int va) {
-int before = sequence;
-long pte = get(mm, va);
-return before == sequence ? pte : PteCodec.NONE;
-}
-}
+        @Override
+        public long getLockless(int mm, int va) {
+            int before = sequence;
+            long pte = get(mm, va);
+            return before == sequence ? pte : PteCodec.NONE;
+        }
+    }
 }

@@ -339,30 +339,33 @@ public final class SizeDesigns {
 
         @Override
         public long getAndClear(int mm, int va) {
-if (PteCodec.isCont(env.read(mm, va))) {
-unfold(mm, va & -env.contPtes());
-}
-return env.exchange(mm, va, PteCodec.NONE);
-}
+            if (PteCodec.isCont(env.read(mm, va))) {
+                unfold(mm, va & -env.contPtes());
+            }
+            return env.exchange(mm, va, PteCodec.NONE);
+        }
 
-void unfold(int mm, int first) {
-long head = PteCodec.withoutCont(clearBlock(mm, first));
-flushBlock(mm, first);
-IntStream.range(0, env.contPtes()).forEach(i -> env.write(mm, first + i, PteCodec.advance(head, i)));
-}
+        void unfold(int mm, int first) {
+            long head = PteCodec.withoutCont(clearBlock(mm, first));
+            flushBlock(mm, first);
+            IntStream.range(0, env.contPtes()).forEach(i -> env.write(mm, first + i, PteCodec.advance(head, i)));
+        }
 
-long clearBlock(int mm, int first) {
-return IntStream.range(first, first + env.contPtes()).mapToLong(va -> env.exchange(mm, va, PteCodec.NONE)).reduce(PteCodec::withFlagsOf).orElseThrow();
-}
+        long clearBlock(int mm, int first) {
+            return IntStream.range(first, first + env.contPtes())
+                    .mapToLong(va -> env.exchange(mm, va, PteCodec.NONE))
+                    .reduce(PteCodec::withFlagsOf)
+                    .orElseThrow();
+        }
 
-void flushBlock(int mm, int first) {
-env.flush(mm, first, ptesToFlush(first));
-}
+        void flushBlock(int mm, int first) {
+            env.flush(mm, first, ptesToFlush(first));
+        }
 
-@Override
-public void set(int mm, int va, long pte) {
-env.write(mm, va, pte);
-}
+        @Override
+        public void set(int mm, int va, long pte) {
+            env.write(mm, va, pte);
+        }
 
         @Override
         public void setAll(int mm, int va, long pte, int count) {

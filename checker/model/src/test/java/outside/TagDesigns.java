@@ -513,10 +513,10 @@ public final class TagDesigns {
             tables.write(mm, va, pte);
         }
 
-@Override
-public long getAndClear(int mm, int va) {
-return tables.exchange(mm, va, PteCodec.NONE);
-}
+        @Override
+        public long getAndClear(int mm, int va) {
+            return tables.exchange(mm, va, PteCodec.NONE);
+        }
 
         @Override
         public boolean prepareToSwap(int pfn, int slot) {

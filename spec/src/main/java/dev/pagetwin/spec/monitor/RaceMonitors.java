@@ -7,21 +7,21 @@ import java.util.List;
 
 /** What a step owes to another CPU that uses the page table meanwhile. {@code Raced} says what that CPU may do. */
 final class RaceMonitors {
-    static final Monitor NO_LOST_DIRTY_BIT = new Monitor(
-            MmuRule.NO_LOST_DIRTY_BIT,
-            (before, events, checks) -> {
-                for (HardwareEvent event : events) {
-                    if (event instanceof HardwareEvent.Marked mark && mark.dirty()) {
-                        checks.expect(!events.contains(new HardwareEvent.EndedClean()), mark.va());
-                    }
-                }
-            });
+    static final Monitor NO_LOST_DIRTY_BIT = new Monitor(MmuRule.NO_LOST_DIRTY_BIT, (before, events, checks) -> {
+        for (HardwareEvent event : events) {
+            if (event instanceof HardwareEvent.Marked mark && mark.dirty()) {
+                checks.expect(!events.contains(new HardwareEvent.EndedClean()), mark.va());
+            }
+        }
+    });
 
     /** The reader may retry, see no PTE, or leave out the flags of the block's other PTEs. */
     static final Monitor LOCKLESS_READ_IS_CONSISTENT = new Monitor(
             "LocklessReadIsConsistent",
             "A lockless reader returns a value that the PTE had, with no flags of another mapping.",
-            new Rationale("the comment in contpte_ptep_get_lockless()", "a lockless reader of {0} gets the young or dirty bit of another mapping"),
+            new Rationale(
+                    "the comment in contpte_ptep_get_lockless()",
+                    "a lockless reader of {0} gets the young or dirty bit of another mapping"),
             (before, events, checks) -> {
                 for (HardwareEvent event : events) {
                     if (event instanceof ReadLockless read) {

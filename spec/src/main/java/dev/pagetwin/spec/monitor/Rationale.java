@@ -22,7 +22,8 @@ public record Rationale(String source, String harm) {
     public String generalHarm() {
         return harm.replace(" at {0}", "")
                 .replaceAll("(page|block) \\{0}", "the $1")
-                .replace("{1}", "the old content").replace("{0}", "the page");
+                .replace("{1}", "the old content")
+                .replace("{0}", "the page");
     }
 
     /** The harm and the source, as every report prints them. */

@@ -42,8 +42,10 @@ final class TagMonitors {
      */
     static final Monitor CACHES_ARE_CLEAN_AT_CHANGE_OF_USE = new Monitor(
             "CachesAreCleanAtChangeOfUse",
-"No dirty cache line of the old use survives a tag storage block's switch between data and tags.",
-new Rationale("\"arm64: mte: Perform CMOs for tag blocks\", patch 24 of the tag storage RFC v3", "dirty cache lines with {1} overwrite the new content of block {0}"),
+            "No dirty cache line of the old use survives a tag storage block's switch between data and tags.",
+            new Rationale(
+                    "\"arm64: mte: Perform CMOs for tag blocks\", patch 24 of the tag storage RFC v3",
+                    "dirty cache lines with {1} overwrite the new content of block {0}"),
             (before, events, checks) -> {
                 for (HardwareEvent event : events) {
                     if (event instanceof HardwareEvent.BlockReserved reserved) {

@@ -870,11 +870,17 @@ class WitnessTest {
     }
 
     /** A lockless reader of an old PTE returns it young, as its neighbour is. */
-private static Sequence youngFrom(String description, int broken, Translation neighbour) {
-return stored("LocklessReadIsConsistent", description, broken, new HardwareEvent.Held(V0, BLOCK, /* young= */ false), new HardwareEvent.Held(V1, neighbour, /* young= */ true), new HardwareEvent.ReadLockless(V0, BLOCK, /* young= */ true));
-}
+    private static Sequence youngFrom(String description, int broken, Translation neighbour) {
+        return stored(
+                "LocklessReadIsConsistent",
+                description,
+                broken,
+                new HardwareEvent.Held(V0, BLOCK, /* young= */ false),
+                new HardwareEvent.Held(V1, neighbour, /* young= */ true),
+                new HardwareEvent.ReadLockless(V0, BLOCK, /* young= */ true));
+    }
 
-private static Sequence stored(String monitor, String description, int broken, HardwareEvent... events) {
+    private static Sequence stored(String monitor, String description, int broken, HardwareEvent... events) {
         return new Sequence(monitor, description, MANAGED.machine(), List.of(events), broken);
     }
 
@@ -1009,13 +1015,27 @@ private static Sequence stored(String monitor, String description, int broken, H
                 stored("CachesAreCleanAtChangeOfUse", "clean tags", 0, new BlockReleased(P8, null)),
                 stored("TagsAreWrittenInStorage", "somebody's data is spoilt", 1, new TagsWrittenWithoutStorage(P0)),
                 stored("TagsAreWrittenInStorage", "there is storage", 0, new TagsWritten(P0)),
-                stored("NoLostDirtyBit", "lost", 1, new HardwareEvent.EndedClean(), new HardwareEvent.Marked(V0, /* dirty= */ true, /* contiguous= */ true)),
-stored("NoLostDirtyBit", "kept", 0, new HardwareEvent.Marked(V0, /* dirty= */ true, /* contiguous= */ true)),
-youngFrom("a PTE of the block", 0, NEXT),
-youngFrom("another folio", 1, block(P2, /* writable= */ true, /* tagged= */ true)),
-youngFrom("another protection", 1, block(P1, /* writable= */ false, /* tagged= */ true)),
-stored("LocklessReadIsConsistent", "a value that it never had", 1, new HardwareEvent.Held(V1, NEXT, /* young= */ true), new HardwareEvent.ReadLockless(V0, BLOCK, /* young= */ false)),
-stored("NoSleepUnderSpinlock", "under a lock", 1, new MightSleep(true)),
+                stored(
+                        "NoLostDirtyBit",
+                        "lost",
+                        1,
+                        new HardwareEvent.EndedClean(),
+                        new HardwareEvent.Marked(V0, /* dirty= */ true, /* contiguous= */ true)),
+                stored(
+                        "NoLostDirtyBit",
+                        "kept",
+                        0,
+                        new HardwareEvent.Marked(V0, /* dirty= */ true, /* contiguous= */ true)),
+                youngFrom("a PTE of the block", 0, NEXT),
+                youngFrom("another folio", 1, block(P2, /* writable= */ true, /* tagged= */ true)),
+                youngFrom("another protection", 1, block(P1, /* writable= */ false, /* tagged= */ true)),
+                stored(
+                        "LocklessReadIsConsistent",
+                        "a value that it never had",
+                        1,
+                        new HardwareEvent.Held(V1, NEXT, /* young= */ true),
+                        new HardwareEvent.ReadLockless(V0, BLOCK, /* young= */ false)),
+                stored("NoSleepUnderSpinlock", "under a lock", 1, new MightSleep(true)),
                 stored("NoSleepUnderSpinlock", "without one", 0, new MightSleep(false)),
                 new Sequence(
                         "ContpteBlockIsOneFolio",

@@ -435,6 +435,7 @@ class ShmemTest extends PathTest {
                 row(new Ksm.Protect(A, V0, /* busy= */ false), "the VMA is shared", OWNER, Rejection.FILE_BACKED),
                 row(new Ksm.Merge(A, V0, P1), "the VMA is shared", OWNER, Rejection.FILE_BACKED),
                 row(new Ksm.MergeZero(A, V0), "the VMA is shared", OWNER, Rejection.FILE_BACKED),
+                row(new ReplaceFolio(A, V0, 1, P0), "the VMA is shared", large, Rejection.FILE_BACKED),
                 row(new Large.Fault(A, V0, 1, P0), "the VMA is shared", large, Rejection.FILE_BACKED),
                 row(new Collapse(A, V0, 1, P0, /* busy= */ false), "the VMA is shared", large, Rejection.FILE_BACKED),
                 row(new Unshare.Reuse(A, V0), "the VMA is shared", OWNER, Rejection.FILE_BACKED),

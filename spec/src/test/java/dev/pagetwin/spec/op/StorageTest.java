@@ -540,8 +540,12 @@ class StorageTest extends PathTest {
                         DATA.then(new Mmap(A, V0, 1, Prot.RW, true)),
                         Rejection.NOT_TAGGABLE),
                 row(new Large.Fault(A, V0, 2, p8), "p10 is in a block", vmas, Rejection.NOT_TAGGABLE),
-                row(new ReplaceFolio(A, V0, 2, p8), "p10 is in a block", vmas.then(new ZeroPage.Fault(A, V0)), Rejection.NOT_TAGGABLE),
-row(new Large.Fault(A, V0, 2, P0), "p0 is of no region", vmas, Rejection.NOT_TAGGABLE),
+                row(
+                        new ReplaceFolio(A, V0, 2, p8),
+                        "p10 is in a block",
+                        vmas.then(new ZeroPage.Fault(A, V0)),
+                        Rejection.NOT_TAGGABLE),
+                row(new Large.Fault(A, V0, 2, P0), "p0 is of no region", vmas, Rejection.NOT_TAGGABLE),
                 row(new Pmd.Fault(A, V0, p8), "p10 is in a block", vmas, Rejection.NOT_TAGGABLE),
                 row(new Cow.Copy(A, V0, P0, /* busy= */ false), "of no region", shared, Rejection.NOT_TAGGABLE),
                 row(new Unshare.Copy(A, V0, P0, /* busy= */ false), "of no region", shared, Rejection.NOT_TAGGABLE),
@@ -598,7 +602,7 @@ row(new Large.Fault(A, V0, 2, P0), "p0 is of no region", vmas, Rejection.NOT_TAG
                 holdsTagsRow(new Fault(A, V0, /* write= */ true, P10), vma),
                 holdsTagsRow(new Large.Fault(A, V0, 2, p8), vmas),
                 holdsTagsRow(new ReplaceFolio(A, V0, 2, p8), vmas.then(new ZeroPage.Fault(A, V0))),
-holdsTagsRow(new Pmd.Fault(A, V0, p8), vmas),
+                holdsTagsRow(new Pmd.Fault(A, V0, p8), vmas),
                 holdsTagsRow(new Cow.Copy(A, V0, P10, /* busy= */ false), shared),
                 holdsTagsRow(new Unshare.Copy(A, V0, P10, /* busy= */ false), shared),
                 holdsTagsRow(

@@ -156,7 +156,7 @@ class DesignErrorsTest {
                 "public void attach(PageTableEnv env) {" + attach + "}"
                         + "public long get(int mm, int va) { throw new Error(); }"
                         + "public long getAndClear(int mm, int va) { return 0; }"
-+ "public void set(int mm, int va, long pte) {}");
+                        + "public void set(int mm, int va, long pte) {}");
         assertEnds(command("explore", "--features=contpte,zap"), exitCode, "Own.java:2");
     }
 

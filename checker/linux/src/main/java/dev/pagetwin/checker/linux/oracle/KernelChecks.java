@@ -42,8 +42,11 @@ public final class KernelChecks {
                 "it is about the middle of a call, and the state is read only at rest",
                 "MigrationEntryPageIsLocked DestinationHasOneSource TagLockHasOneHolder ClearingPrecedesFlag FlagAfterTags");
         put(NO_KERNEL, "only explore checks it, on the steps of the model", "CallsFinish TeardownFreesAll");
-        put(NO_KERNEL, "loads of PTEs are not traced; --source tests contpte.c in the model", "LocklessReadIsConsistent");
-put(NO_KERNEL, "VMAs are not read", "WipeOnForkVmaIsPrivate");
+        put(
+                NO_KERNEL,
+                "loads of PTEs are not traced; --source tests contpte.c in the model",
+                "LocklessReadIsConsistent");
+        put(NO_KERNEL, "VMAs are not read", "WipeOnForkVmaIsPrivate");
         put(NO_KERNEL, "swapoff frees the counts with the device", "DisabledSwapDeviceIsEmpty");
         put(BUILT_KERNEL, "by the kernel's CONFIG_DEBUG_ATOMIC_SLEEP, without a count", "NoSleepUnderSpinlock");
     }

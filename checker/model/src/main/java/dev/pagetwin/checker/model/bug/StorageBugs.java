@@ -219,13 +219,15 @@ final class StorageBugs {
             storage("tagstorage-prot-none-keeps-cont", "tag-storage+contpte", "ContpteBlockIsWhole")
                     .in(PageTables.class, k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
-public long getAndClear(int mm, @VpnNo int va) {
-long pte = word(mm, va);
-boolean willWait = k.calls.is(mm, CallKind.PROTECTING) && VmaFlags.mte(k.mms.vma(mm, va)) && !k.storage.hasStorage(PteCodec.pfn(pte));
-return willWait ? exchange(mm, va, PteCodec.NONE) : super.getAndClear(mm, va);
-}
+                        public long getAndClear(int mm, @VpnNo int va) {
+                            long pte = word(mm, va);
+                            boolean willWait = k.calls.is(mm, CallKind.PROTECTING)
+                                    && VmaFlags.mte(k.mms.vma(mm, va))
+                                    && !k.storage.hasStorage(PteCodec.pfn(pte));
+                            return willWait ? exchange(mm, va, PteCodec.NONE) : super.getAndClear(mm, va);
+                        }
 
-@Override
+                        @Override
                         public void set(int mm, @VpnNo int va, long pte) {
                             if (PteCodec.isWaiting(pte)) {
                                 write(mm, va, pte);

@@ -161,6 +161,11 @@ final class Abstraction {
         }
     }
 
+    /** The PTE as hardware sees it. */
+    long rawPte(MmId mm, Va va) {
+        return view.rawPte(mm.index(), va.index());
+    }
+
     /** Whether the implementation folds PTEs into contpte blocks. */
     boolean folds() {
         return view.folds();

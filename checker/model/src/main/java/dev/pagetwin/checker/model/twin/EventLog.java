@@ -1,7 +1,6 @@
 package dev.pagetwin.checker.model.twin;
 
 import dev.pagetwin.impl.HardwareListener;
-import dev.pagetwin.impl.KernelView;
 import dev.pagetwin.impl.mm.OtherCpu;
 import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.spec.Bounds;
@@ -43,9 +42,9 @@ final class EventLog implements HardwareListener {
     private final LongArrayList log = new LongArrayList();
 
     /** What another CPU did. These events differ for each moment of a race, while the log seldom does. */
-private final List<HardwareEvent> raceEvents = new ArrayList<>();
+    private final List<HardwareEvent> raceEvents = new ArrayList<>();
 
-StepListener stepListener = StepListener.NONE;
+    StepListener stepListener = StepListener.NONE;
 
     EventLog(Bounds bounds, Abstraction abstraction) {
         this.bounds = bounds;
@@ -54,7 +53,7 @@ StepListener stepListener = StepListener.NONE;
 
     void clear() {
         log.clear();
-raceEvents.clear();
+        raceEvents.clear();
     }
 
     boolean isEmpty() {
@@ -62,17 +61,17 @@ raceEvents.clear();
     }
 
     List<HardwareEvent> raceEvents() {
-return raceEvents;
-}
+        return raceEvents;
+    }
 
-/** The events of another CPU, and then those of {@link #decode()}. */
-List<HardwareEvent> all() {
-List<HardwareEvent> events = decode();
-events.addAll(0, raceEvents);
-return events;
-}
+    /** The events of another CPU, and then those of {@link #decode()}. */
+    List<HardwareEvent> all() {
+        List<HardwareEvent> events = decode();
+        events.addAll(0, raceEvents);
+        return events;
+    }
 
-/** The events in order, then the current state of each contpte block that they wrote. */
+    /** The events in order, then the current state of each contpte block that they wrote. */
     List<HardwareEvent> decode() {
         List<HardwareEvent> events = new ArrayList<>();
         List<HardwareEvent> blocks = new ArrayList<>();
@@ -96,11 +95,11 @@ return events;
 
     /** The hardware update for another CPU's access, or null if there was none. */
     HardwareEvent.@Nullable Marked mark() {
-return !raceEvents.isEmpty() && raceEvents.get(0) instanceof HardwareEvent.Marked mark ? mark : null;
+        return !raceEvents.isEmpty() && raceEvents.get(0) instanceof HardwareEvent.Marked mark ? mark : null;
     }
 
     /** The races that could matter to the step, each at its first moment: those in the blocks that it has written. */
-    Set<PteRace> races(KernelView view) {
+    Set<PteRace> races() {
         Set<PteRace> races = new LinkedHashSet<>();
         int lastBlock = -1;
         for (int at = 0; at < log.size(); at += EVENT_WORDS) {
@@ -112,7 +111,7 @@ return !raceEvents.isEmpty() && raceEvents.get(0) instanceof HardwareEvent.Marke
                 if (block != lastBlock) {
                     lastBlock = block;
                     PteRace.blockAround(bounds, written)
-                            .forEach(va -> addRaces(mm, va, view.rawPte(mm.index(), va.index()), races));
+                            .forEach(va -> addRaces(mm, va, abstraction.rawPte(mm, va), races));
                 }
             }
         }
@@ -166,7 +165,6 @@ return !raceEvents.isEmpty() && raceEvents.get(0) instanceof HardwareEvent.Marke
             case FLUSHED_LOCALLY ->
                 new HardwareEvent.Flushed(
                         MmId.of(first), Va.of(second), Va.of((int) third), Set.of(Agent.CPU, Agent.DEVICE));
-            
         };
     }
 
@@ -241,14 +239,16 @@ return !raceEvents.isEmpty() && raceEvents.get(0) instanceof HardwareEvent.Marke
     @Override
     public void held(int va, long pte) {
         if (PteCodec.isValid(pte)) {
-            raceEvents.add(new HardwareEvent.Held(Va.of(va), Abstraction.validTranslation(bounds, pte), PteCodec.isYoung(pte)));
+            raceEvents.add(new HardwareEvent.Held(
+                    Va.of(va), Abstraction.validTranslation(bounds, pte), PteCodec.isYoung(pte)));
         }
     }
 
     @Override
     public void readLockless(int va, long pte) {
         if (PteCodec.isValid(pte)) {
-            raceEvents.add(new HardwareEvent.ReadLockless(Va.of(va), Abstraction.validTranslation(bounds, pte), PteCodec.isYoung(pte)));
+            raceEvents.add(new HardwareEvent.ReadLockless(
+                    Va.of(va), Abstraction.validTranslation(bounds, pte), PteCodec.isYoung(pte)));
         }
     }
 }

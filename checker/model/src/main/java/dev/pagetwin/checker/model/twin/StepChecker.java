@@ -245,14 +245,14 @@ public final class StepChecker {
                 return outcome;
             }
             if (dirtier == null && op.lacksDirtyBit(actual, outcome.machine())) {
-dirtier = outcome;
-}
-}
-if (dirtier == null) {
-return allowed.get(0);
-}
-events.add(0, new HardwareEvent.EndedClean());
-return dirtier;
+                dirtier = outcome;
+            }
+        }
+        if (dirtier == null) {
+            return allowed.get(0);
+        }
+        events.add(0, new HardwareEvent.EndedClean());
+        return dirtier;
     }
 
     /**
@@ -268,8 +268,9 @@ return dirtier;
     public QuickRace quickRace(Raced op, Machine before) {
         try {
             Result answer = Abstraction.result(runQuickly(Binding.of(op), op));
-            boolean holds = monitors.judge(before, log) != WRONG && oracle.judge(before, log.raceEvents()).isEmpty();
-return new QuickRace(answer, holds ? oracle.monitorsMet() : WRONG, log.mark(), overlapped);
+            boolean holds = monitors.judge(before, log) != WRONG
+                    && oracle.judge(before, log.raceEvents()).isEmpty();
+            return new QuickRace(answer, holds ? oracle.monitorsMet() : WRONG, log.mark(), overlapped);
         } catch (Throwable e) {
             quickFailure = Thrown.caught(e);
             return new QuickRace(Result.OK, WRONG, null, /* overlapped= */ false);
@@ -278,7 +279,7 @@ return new QuickRace(answer, holds ? oracle.monitorsMet() : WRONG, log.mark(), o
 
     /** The races in the blocks that the last step has written, each at its first moment. */
     public Set<PteRace> racesOfLastStep() {
-        return log.isEmpty() ? Set.of() : log.races(kernel.view());
+        return log.isEmpty() ? Set.of() : log.races();
     }
 
     /** Appends the last step's writes, and the blocks that they have left. */

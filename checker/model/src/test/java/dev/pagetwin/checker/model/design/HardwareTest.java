@@ -38,91 +38,100 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The verdicts of contpte designs on hardware that races with them, and on each CPU. */
 class HardwareTest {
-private static final List<Preset> PRESETS = List.of(Presets.get("tiny-contpte-replace"));
-private static final String CLEAN_BLOCK = "bounds order=1 cont=2\nmmap len=2\nlarge.fault\nbatch.free\nmunmap\n";
+    private static final List<Preset> PRESETS = List.of(Presets.get("tiny-contpte-replace"));
+    private static final String CLEAN_BLOCK = "bounds order=1 cont=2\nmmap len=2\nlarge.fault\nbatch.free\nmunmap\n";
 
-private static Design design(String name) throws Exception {
-return UserDesign.of(Class.forName("outside.RaceDesigns$" + name));
-}
+    private static Design design(String name) throws Exception {
+        return UserDesign.of(Class.forName("outside.RaceDesigns$" + name));
+    }
 
-private static RandomSearch.Found search(Design design, List<Preset> presets, int steps) {
-RunSchedule schedule = new RunSchedule(design, Compare.REFINEMENT, presets, List.of());
-return new RandomSearch(schedule, BatchWorkers.threads(1)).run(1, Limit.ofSteps(steps), Progress.NONE);
-}
+    private static RandomSearch.Found search(Design design, List<Preset> presets, int steps) {
+        RunSchedule schedule = new RunSchedule(design, Compare.REFINEMENT, presets, List.of());
+        return new RandomSearch(schedule, BatchWorkers.threads(1)).run(1, Limit.ofSteps(steps), Progress.NONE);
+    }
 
-private static Counterexample explore(Design design, List<Preset> presets) {
-for (Preset preset : DesignPresets.onEachCpu(presets, design)) {
-ExplorationResult result = Exploration.of(Question.all(preset, design, /* symmetry= */ false).comparing(Compare.REFINEMENT), Options.defaults());
-if (!result.isExhausted()) {
-return Hunt.shortest(design, Compare.REFINEMENT, null, preset, result.failing());
-}
-}
-return null;
-}
+    private static Counterexample explore(Design design, List<Preset> presets) {
+        for (Preset preset : DesignPresets.onEachCpu(presets, design)) {
+            ExplorationResult result = Exploration.of(
+                    Question.all(preset, design, /* symmetry= */ false).comparing(Compare.REFINEMENT),
+                    Options.defaults());
+            if (!result.isExhausted()) {
+                return Hunt.shortest(design, Compare.REFINEMENT, null, preset, result.failing());
+            }
+        }
+        return null;
+    }
 
-@ParameterizedTest
-@CsvSource({
-"OwnDirtyBit, NoLostDirtyBit, bbml0, 3",
-"ReadsThenClears, NoLostDirtyBit, bbml0, 5",
-"NeedsDbm, CoreMmIsUndisturbed, bbml0-no-dbm, 4",
-"NeverFlushes, BreakBeforeMake, bbml0, 3",
-"FlushesBelowLevel2, BreakBeforeMake, bbml2, 3",
-"FlushesLocally, BreakBeforeMake, bbml0, 3",
-"LocklessLikeLocked, LocklessReadIsConsistent, bbml0, 4"})
-@Tag("slow")
-void bothSearchesFindAWrongDesignAndItsFileReplays(String name, String rule, String cpu, int steps) throws Exception {
-Design design = design(name);
-assertThat(search(design, PRESETS, 100_000)).isNotNull();
+    @ParameterizedTest
+    @CsvSource({
+        "OwnDirtyBit, NoLostDirtyBit, bbml0, 3",
+        "ReadsThenClears, NoLostDirtyBit, bbml0, 5",
+        "NeedsDbm, CoreMmIsUndisturbed, bbml0-no-dbm, 4",
+        "NeverFlushes, BreakBeforeMake, bbml0, 3",
+        "FlushesBelowLevel2, BreakBeforeMake, bbml2, 3",
+        "FlushesLocally, BreakBeforeMake, bbml0, 3",
+        "LocklessLikeLocked, LocklessReadIsConsistent, bbml0, 4"
+    })
+    @Tag("slow")
+    void bothSearchesFindAWrongDesignAndItsFileReplays(String name, String rule, String cpu, int steps)
+            throws Exception {
+        Design design = design(name);
+        assertThat(search(design, PRESETS, 100_000)).isNotNull();
 
-Counterexample cex = Counterexamples.parse(name, Counterexamples.print(explore(design, PRESETS)));
-assertThat(cex.steps()).hasSize(steps);
-assertThat(cex.bounds().profile().cpu().text()).isEqualTo(cpu);
-assertThat(TargetReplay.of(cex, design, Compare.REFINEMENT).divergence().broken()).contains(rule);
-}
+        Counterexample cex = Counterexamples.parse(name, Counterexamples.print(explore(design, PRESETS)));
+        assertThat(cex.steps()).hasSize(steps);
+        assertThat(cex.bounds().profile().cpu().text()).isEqualTo(cpu);
+        assertThat(TargetReplay.of(cex, design, Compare.REFINEMENT).divergence().broken())
+                .contains(rule);
+    }
 
-@ParameterizedTest
-@ValueSource(strings = {"PlainWithoutDbm", "FlushesBelowLevel3", "SequenceCount"})
-void aCorrectDesignPasses(String name) throws Exception {
-assertThat(search(design(name), PRESETS, 3_000)).isNull();
-}
+    @ParameterizedTest
+    @ValueSource(strings = {"PlainWithoutDbm", "FlushesBelowLevel3", "SequenceCount"})
+    void aCorrectDesignPasses(String name) throws Exception {
+        assertThat(search(design(name), PRESETS, 3_000)).isNull();
+    }
 
-@Test
-void aPresetCanAskForTheOneCpuThatNeedsNoFlush() throws Exception {
-List<Preset> onlyLevel3 = List.of(Presets.get("tiny-contpte-replace@bbml3"));
+    @Test
+    void aPresetCanAskForTheOneCpuThatNeedsNoFlush() throws Exception {
+        List<Preset> onlyLevel3 = List.of(Presets.get("tiny-contpte-replace@bbml3"));
 
-assertThat(search(design("NeverFlushes"), onlyLevel3, 2_000)).isNull();
-assertThat(explore(design("NeverFlushes"), onlyLevel3)).isNull();
-}
+        assertThat(search(design("NeverFlushes"), onlyLevel3, 2_000)).isNull();
+        assertThat(explore(design("NeverFlushes"), onlyLevel3)).isNull();
+    }
 
-@Test
-void shrinkingLeavesOneRaceAndTheReportShowsItsMoment() throws Exception {
-Design design = design("ReadsThenClears");
-Counterexample cex = new Hunt(0, Stop.NEVER).design(design, Compare.REFINEMENT, search(design, PRESETS, 100_000));
+    @Test
+    void shrinkingLeavesOneRaceAndTheReportShowsItsMoment() throws Exception {
+        Design design = design("ReadsThenClears");
+        Counterexample cex =
+                new Hunt(0, Stop.NEVER).design(design, Compare.REFINEMENT, search(design, PRESETS, 100_000));
 
-assertThat(cex.ops()).filteredOn(Raced.class::isInstance).hasSize(1);
-assertThat(String.join("\n", CexText.belowHeadline(cex, RecordedRun.of(cex, design))))
-.containsSubsequence("race=", ":write1", "env.read(", "hardware makes A v", "env.exchange(");
-}
+        assertThat(cex.ops()).filteredOn(Raced.class::isInstance).hasSize(1);
+        assertThat(String.join("\n", CexText.belowHeadline(cex, RecordedRun.of(cex, design))))
+                .containsSubsequence("race=", ":write1", "env.read(", "hardware makes A v", "env.exchange(");
+    }
 
-private static Divergence run(String steps) throws Exception {
-Design design = design("ReadsThenClears");
-StepFile file = StepFile.parse("steps", steps.getBytes(StandardCharsets.UTF_8));
-return file.run(new Twin(file.bounds(design), design, Compare.REFINEMENT, Observer.NONE)).divergence();
-}
+    private static Divergence run(String steps) throws Exception {
+        Design design = design("ReadsThenClears");
+        StepFile file = StepFile.parse("steps", steps.getBytes(StandardCharsets.UTF_8));
+        return file.run(new Twin(file.bounds(design), design, Compare.REFINEMENT, Observer.NONE))
+                .divergence();
+    }
 
-@Test
-void onlyTheMomentBetweenTheReadAndTheWriteLosesTheBit() throws Exception {
-assertThat(run(CLEAN_BLOCK + "zap race=store:A:v1:read1")).isNull();
-assertThat(run(CLEAN_BLOCK + "zap race=store:A:v1:write1").broken()).containsExactly("NoLostDirtyBit");
-assertThat(run(CLEAN_BLOCK + "zap race=load:A:v1:write1").broken()).containsExactly("PtesReadAsWritten");
-assertThat(run(CLEAN_BLOCK + "zap race=store:A:v1:write2")).isNull();
-}
+    @Test
+    void onlyTheMomentBetweenTheReadAndTheWriteLosesTheBit() throws Exception {
+        assertThat(run(CLEAN_BLOCK + "zap race=store:A:v1:read1")).isNull();
+        assertThat(run(CLEAN_BLOCK + "zap race=store:A:v1:write1").broken()).containsExactly("NoLostDirtyBit");
+        assertThat(run(CLEAN_BLOCK + "zap race=load:A:v1:write1").broken()).containsExactly("PtesReadAsWritten");
+        assertThat(run(CLEAN_BLOCK + "zap race=store:A:v1:write2")).isNull();
+    }
 
-@Test
-void aRaceThatCannotHappenIsBadInput() {
-assertThatThrownBy(() -> run(CLEAN_BLOCK + "zap race=store")).hasMessageContaining("store:A:v1:write2");
-assertThatThrownBy(() -> run(CLEAN_BLOCK + "zap race=store:A:v99:write1")).hasMessageContaining("a PTE up to");
-assertThatThrownBy(() -> run("mmap race=store:A:v0:write1")).hasMessageContaining("without contpte");
-assertThatThrownBy(() -> run("profile cpu=bbml0-no-dbm\n" + CLEAN_BLOCK + "zap race=store:A:v1:write1")).hasMessageContaining("cannot happen");
-}
+    @Test
+    void aRaceThatCannotHappenIsBadInput() {
+        assertThatThrownBy(() -> run(CLEAN_BLOCK + "zap race=store")).hasMessageContaining("store:A:v1:write2");
+        assertThatThrownBy(() -> run(CLEAN_BLOCK + "zap race=store:A:v99:write1"))
+                .hasMessageContaining("a PTE up to");
+        assertThatThrownBy(() -> run("mmap race=store:A:v0:write1")).hasMessageContaining("without contpte");
+        assertThatThrownBy(() -> run("profile cpu=bbml0-no-dbm\n" + CLEAN_BLOCK + "zap race=store:A:v1:write1"))
+                .hasMessageContaining("cannot happen");
+    }
 }

@@ -42,7 +42,6 @@ import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
  */
 final class PairExpander extends MachineExpander {
     private static final int MAX_REMEMBERED_CHANGES = 1 << 15;
-    
 
     private final Design design;
     private final Kernel kernel;
@@ -56,8 +55,8 @@ final class PairExpander extends MachineExpander {
     private final int recordWords;
     private final boolean refines;
 
-/** A preset without aging has no load that sets the access flag, whether it races or not. */
-private final boolean loadsSetFlags;
+    /** A preset without aging has no load that sets the access flag, whether it races or not. */
+    private final boolean loadsSetFlags;
 
     private long[] words = new long[64];
     private Snapshot snapshot;
@@ -91,7 +90,7 @@ private final boolean loadsSetFlags;
         this.bootDesignWords = kernel.designState().save().length;
         this.recordWords = 1 + (bounds.granules() + 15) / 16;
         this.snapshot = boot;
-this.loadsSetFlags = question.preset().isOn("age");
+        this.loadsSetFlags = question.preset().isOn("age");
         this.refines = question.compare() == Compare.REFINEMENT || question.compare() == Compare.PROGRESS;
     }
 
@@ -296,7 +295,7 @@ this.loadsSetFlags = question.preset().isOn("age");
         if (safeForReaders.size() == MAX_REMEMBERED_CHANGES) {
             safeForReaders.clear();
         }
-        int monitorsMet = verdicts.primitiveStream().reduce(0, (first, second) -> first | second) ;
+        int monitorsMet = verdicts.primitiveStream().reduce(0, (first, second) -> first | second);
         safeForReaders.put(change, monitorsMet);
         return monitorsMet;
     }

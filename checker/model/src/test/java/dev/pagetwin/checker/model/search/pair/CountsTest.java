@@ -49,7 +49,9 @@ public class CountsTest {
                 .containsExactly(states, transitions, (long) depth);
         assertThat(explored.provesProgress()).as("progress").isTrue();
         // A generated preset without munmap has final states: all is written, and no frame is free.
-        if (explored.question().preset().features().isEmpty()) {
+        // So has one with blocks of 16, which cannot afford the ranges of munmap.
+        Preset preset = explored.question().preset();
+        if (preset.features().isEmpty() && preset.bounds().cont() < 16) {
             assertThat(explored.stuck()).as("stuck states").isZero();
         }
         assertThat(explored.operationsNeverTaken())
