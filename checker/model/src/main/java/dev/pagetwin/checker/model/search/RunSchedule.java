@@ -50,6 +50,10 @@ public final class RunSchedule {
     private final List<Start> fresh;
     private final List<Start> replayed;
     private final List<Start> continued;
+
+    /** The scenarios' races at nearby moments. These take the first turns of {@link #continued}. */
+    private final List<KnownScenario> retimed;
+
     private final int waveSizes;
     private final boolean variesCpu;
 
@@ -98,6 +102,11 @@ public final class RunSchedule {
                         .filter(start -> !ModelSize.isLarge(start.preset.bounds()))
                         .toList()
                 : List.of();
+        this.retimed = design.isStore()
+                ? List.of()
+                : continued.stream()
+                        .flatMap(start -> new KnownScenario(start.preset, start.ops).atNearbyMoments().stream())
+                        .toList();
         this.waveSizes = whole ? waveSizes(design, RandomNumbers.of(0), 1).size() : 0;
     }
 
@@ -157,7 +166,8 @@ public final class RunSchedule {
     /** The run with this number, from 0. */
     public PlannedRun run(long number, long seed) {
         if (number < replays()) {
-            return replay(replayed.get((int) number), seed);
+            Start start = replayed.get((int) number);
+            return replay(PlannedRun.Origin.REPLAY, new KnownScenario(start.preset, start.ops), seed);
         }
         long turn = number - replays();
         long waves = wavesBefore(turn);
@@ -169,9 +179,13 @@ public final class RunSchedule {
             return shortRun(PlannedRun.Origin.FRESH, fresh, shortRuns, seed);
         }
         long freshRuns = shortRuns / FRESH_ONE_IN;
-        return shortRuns % FRESH_ONE_IN == 0
-                ? shortRun(PlannedRun.Origin.FRESH, fresh, freshRuns, seed)
-                : shortRun(PlannedRun.Origin.CONTINUED, continued, shortRuns - freshRuns - 1, seed);
+        if (shortRuns % FRESH_ONE_IN == 0) {
+            return shortRun(PlannedRun.Origin.FRESH, fresh, freshRuns, seed);
+        }
+        long continuedRuns = shortRuns - freshRuns - 1;
+        return continuedRuns < retimed.size()
+                ? replay(PlannedRun.Origin.CONTINUED, retimed.get((int) continuedRuns), seed)
+                : shortRun(PlannedRun.Origin.CONTINUED, continued, continuedRuns, seed);
     }
 
     private long wavesBefore(long turn) {
@@ -182,14 +196,14 @@ public final class RunSchedule {
         return waveSizes + (turn - lapEnd) / RUNS_PER_LATER_WAVE;
     }
 
-    private PlannedRun replay(Start start, long seed) {
+    private PlannedRun replay(PlannedRun.Origin origin, KnownScenario scenario, long seed) {
         return new PlannedRun(
-                PlannedRun.Origin.REPLAY,
+                origin,
                 design,
                 compare,
-                start.preset,
-                start.ops.size() + MAX_SHORT_STEPS,
-                run -> ShortRun.replay(start.ops, start.preset, run, seed));
+                scenario.preset(),
+                scenario.ops().size() + MAX_SHORT_STEPS,
+                run -> ShortRun.replay(scenario.ops(), scenario.preset(), run, seed));
     }
 
     private PlannedRun shortRun(PlannedRun.Origin origin, List<Start> starts, long turn, long seed) {
