@@ -24,6 +24,24 @@ EXPORT(get) u64 pt_get(int mm, int va)
 	return pte_val(ptep_get((pte_t *)(TABLES + mm * STRIDE) + va));
 }
 
+EXPORT(get_lockless) u64 pt_get_lockless(int mm, int va)
+{
+	ENTRY;
+	return pte_val(ptep_get_lockless(ptep));
+}
+
+EXPORT(get_and_clear) u64 pt_get_and_clear(int mm, int va)
+{
+	ENTRY;
+	return pte_val(ptep_get_and_clear(vma.vm_mm, addr, ptep));
+}
+
+EXPORT(clear) void pt_clear(int mm, int va)
+{
+	ENTRY;
+	pte_clear(vma.vm_mm, addr, ptep);
+}
+
 EXPORT(set_ptes) void pt_set_ptes(int mm, int va, u64 pte, int nr)
 {
 	ENTRY;
@@ -45,7 +63,10 @@ EXPORT(get_and_clear_full_ptes) u64 pt_get_and_clear_full_ptes(int mm, int va, i
 EXPORT(wrprotect_ptes) void pt_wrprotect_ptes(int mm, int va, int nr)
 {
 	ENTRY;
-	wrprotect_ptes(vma.vm_mm, addr, ptep, nr);
+	if (nr == 1)
+		ptep_set_wrprotect(vma.vm_mm, addr, ptep);
+	else
+		wrprotect_ptes(vma.vm_mm, addr, ptep, nr);
 }
 
 EXPORT(set_access_flags) int pt_set_access_flags(int mm, int va, u64 pte, int dirty)

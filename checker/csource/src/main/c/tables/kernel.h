@@ -41,7 +41,8 @@ enum {
 		__typeof__(b) b_ = (b); \
 		a_ < b_ ? a_ : b_;      \
 	})
-#define IS_ENABLED(option) 0
+#define PT_TEXT(x) #x
+#define IS_ENABLED(option) (PT_TEXT(option)[0] == '1')
 #define BUILD_BUG() __builtin_trap()
 #define BUILD_BUG_ON(condition) ((void)0)
 #define EXPORT_SYMBOL(name)
@@ -62,19 +63,23 @@ enum {
 #define MT_NORMAL 0
 #define MT_NORMAL_TAGGED 1
 
-/*
- * One CPU with MTE and hardware dirty bit management. Atomics are plain
- * accesses, but hardware may update a PTE between a read and a write.
- */
-#define ARM64_ALWAYS_BOOT 0
-#define ARM64_HAS_VA52 1
-#define ARM64_HW_DBM 2
-#define alternative_has_cap_likely(capability) 0
-#define alternative_has_cap_unlikely(capability) 0
+/* The CPU has MTE. The model's profile gives its other features. */
+#define PT_FEATURE(name, present) pt_feature(__func__, name, present)
+#define system_supports_bbml2_noabort() PT_FEATURE("BBML2_NOABORT", pt_has_bbml3())
+#define system_supports_bbml3() PT_FEATURE("BBML3", pt_has_bbml3())
+#define cpu_has_hw_af() PT_FEATURE("HW_AF", pt_manages_dirty())
 #define system_supports_mte() 1
 #define system_supports_poe() 0
-#define system_supports_bbml2_noabort() 0
-#define system_supports_bbml3() 0
+/* A capability's name stands for whether the CPU has it. */
+#define ARM64_ALWAYS_BOOT 0
+#define ARM64_HAS_VA52 0
+#define ARM64_HW_DBM PT_FEATURE("HW_DBM", pt_manages_dirty())
+#define ARM64_HAS_BBML2_NOABORT system_supports_bbml2_noabort()
+#define ARM64_HAS_BBML3 system_supports_bbml3()
+#define alternative_has_cap_likely(capability) (capability)
+#define alternative_has_cap_unlikely(capability) (capability)
+#define cpus_have_cap(capability) (capability)
+#define cpus_have_final_cap(capability) (capability)
 #define isb() barrier()
 #define dsb(kind) barrier()
 #define smp_wmb() barrier()
@@ -83,20 +88,21 @@ enum {
 #define test_thread_flag(flag) 0
 #define set_thread_flag(flag) ((void)0)
 #define test_and_clear_thread_flag(flag) 0
-#define xchg_relaxed(p, value)                \
-	({                                    \
-		__typeof__(*(p)) old_ = *(p); \
-		*(p) = (value);               \
-		old_;                         \
+
+/* Another CPU may act before any access to a PTE, but not within one of these. */
+#define xchg_relaxed(p, value) ((__typeof__(*(p)))pt_xchg(p, (u64)(value), sizeof(*(p))))
+#define cmpxchg_relaxed(p, old, new) \
+	((__typeof__(*(p)))pt_cmpxchg(p, (u64)(old), (u64)(new), sizeof(*(p))))
+#define try_cmpxchg_relaxed(p, old, new)                    \
+	({                                                  \
+		__typeof__(old) old_ = (old);               \
+		__typeof__(*old_) expected_ = *old_;        \
+		*old_ = cmpxchg_relaxed(p, expected_, new); \
+		*old_ == expected_;                         \
 	})
-#define cmpxchg_relaxed(p, old, new)          \
-	({                                    \
-		pt_race(p);                   \
-		__typeof__(*(p)) now_ = *(p); \
-		if (now_ == (old))            \
-			*(p) = (new);         \
-		now_;                         \
-	})
+#define xchg xchg_relaxed
+#define cmpxchg cmpxchg_relaxed
+#define try_cmpxchg try_cmpxchg_relaxed
 typedef struct {
 	int counter;
 } atomic_t;
@@ -104,9 +110,14 @@ typedef struct {
 
 /* Imports implemented by the Java host. */
 #define HOST(name) __attribute__((import_module("pt"), import_name(#name)))
-HOST(race) void pt_race(const volatile void *entry);
+HOST(xchg) u64 pt_xchg(volatile void *entry, u64 value, size_t size);
+HOST(cmpxchg) u64 pt_cmpxchg(volatile void *entry, u64 expected, u64 value, size_t size);
+HOST(has_bbml3) bool pt_has_bbml3(void);
+HOST(manages_dirty) bool pt_manages_dirty(void);
+HOST(feature) bool pt_feature(const char *function, const char *name, bool present);
 HOST(wrong) void pt_wrong(const char *message); /* does not return */
-HOST(flushed) void pt_flushed(int mm, unsigned long first, unsigned long pages);
+HOST(flushed)
+void pt_flushed(int mm, unsigned long first, unsigned long pages, bool local, bool devices);
 HOST(sync_tags) void pt_sync_tags(unsigned long pfn, unsigned int pages);
 HOST(folio_head) unsigned long pt_folio_head(unsigned long pfn);
 HOST(folio_nr_pages) long pt_folio_nr_pages(unsigned long pfn);
@@ -172,16 +183,35 @@ struct folio {
 #define folio_nr_pages(f) pt_folio_nr_pages(page_to_pfn(&(f)->page))
 
 #include <asm/pgtable-types.h>
+/* Older kernels pass a level in the place of these flags, so the flags lie above all levels. */
 #define TLBF_NONE 0
 #define TLBF_NOWALKCACHE 0
 #define TLBF_NOSYNC 0
-#define TLBF_NONOTIFY 0
-#define __flush_tlb_range(vma, start, end, ...) \
-	pt_flushed((vma)->vm_mm->id, (start) >> PAGE_SHIFT, ((end) - (start)) >> PAGE_SHIFT)
-#define __flush_tlb_range_nosync(vma, start, end, ...) __flush_tlb_range(vma, start, end)
-#define __flush_tlb_page(vma, at, ...) __flush_tlb_range(vma, at, (at) + PAGE_SIZE)
-#define flush_tlb_page(vma, at) __flush_tlb_page(vma, at)
-#define flush_tlb_page_nosync(vma, at) __flush_tlb_page(vma, at)
+#define TLBF_NONOTIFY BIT(8)
+#define TLBF_NOBROADCAST BIT(9)
+static inline void pt_flush(struct mm_struct *mm, unsigned long start, unsigned long end, int flags)
+{
+	unsigned long first = start >> PAGE_SHIFT;
+	unsigned long pages = (ALIGN(end, PAGE_SIZE) >> PAGE_SHIFT) - first;
+
+	pt_flushed(mm->id, first, pages, flags & TLBF_NOBROADCAST, !(flags & TLBF_NONOTIFY));
+}
+/* Depending on the release, a flush takes a VMA or an mm. */
+#define PT_MM(owner)                         \
+	_Generic(owner,                      \
+	        struct mm_struct *: (owner), \
+	        default: ((struct vm_area_struct *)(owner))->vm_mm)
+#define __flush_tlb_range(owner, start, end, stride, level, flags) \
+	pt_flush(PT_MM(owner), start, end, flags)
+#define __flush_tlb_range_nosync __flush_tlb_range
+#define flush_tlb_range(vma, start, end) pt_flush((vma)->vm_mm, start, end, TLBF_NONE)
+#define __flush_tlb_page(vma, at, flags) pt_flush((vma)->vm_mm, at, (at) + 1, flags)
+#define flush_tlb_page(vma, at) __flush_tlb_page(vma, at, TLBF_NONE)
+#define flush_tlb_page_nosync flush_tlb_page
+#define local_flush_tlb_page(vma, at) __flush_tlb_page(vma, at, TLBF_NOBROADCAST)
+#define local_flush_tlb_contpte(vma, at)                                                     \
+	pt_flush((vma)->vm_mm, (at) & CONT_PTE_MASK, ((at) & CONT_PTE_MASK) + CONT_PTE_SIZE, \
+	         TLBF_NOBROADCAST)
 #define mte_sync_tags(pte, nr) pt_sync_tags(pte_pfn(pte), nr)
 #define page_table_check_ptes_set(...) ((void)0)
 #define page_table_check_pmd_set(...) ((void)0)

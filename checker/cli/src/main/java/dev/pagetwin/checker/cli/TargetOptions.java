@@ -5,6 +5,7 @@ import dev.pagetwin.checker.cli.options.KernelCacheOptions;
 import dev.pagetwin.checker.cli.options.KernelOptions;
 import dev.pagetwin.checker.cli.options.LinuxOptions;
 import dev.pagetwin.checker.cli.options.Rerun;
+import dev.pagetwin.checker.cli.run.ContpteInModel;
 import dev.pagetwin.checker.cli.run.DesignTarget;
 import dev.pagetwin.checker.cli.run.Explorer;
 import dev.pagetwin.checker.cli.run.RandomCheck;
@@ -106,7 +107,8 @@ final class TargetOptions {
                     linux.request(tree, design.patch(), kernel, settings.verbose()),
                     kernel.setup(cache.cache(), command, context.progress()).buildingWith(linux.llvm()),
                     search,
-                    regressions);
+                    regressions,
+                    new ContpteInModel());
         }
         return image(kernel, command, context, search, regressions, settings.verbose());
     }

@@ -1,11 +1,22 @@
 package dev.pagetwin.checker.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.pagetwin.checker.cli.run.ContpteInModel;
+import dev.pagetwin.checker.common.result.Baseline;
+import dev.pagetwin.checker.common.result.Budget;
 import dev.pagetwin.checker.common.result.Progress;
+import dev.pagetwin.checker.common.result.RunContext;
+import dev.pagetwin.checker.common.result.RunResult;
+import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.csource.SourceDesign;
 import dev.pagetwin.checker.csource.wasm.SourceException;
+import dev.pagetwin.checker.linux.patch.Overlay;
+import dev.pagetwin.checker.linux.patch.Series;
+import dev.pagetwin.checker.linux.run.ModelCheck;
 import dev.pagetwin.checker.linux.setup.KernelCache;
 import dev.pagetwin.checker.linux.setup.Mirror;
 import dev.pagetwin.checker.linux.setup.Setup;
@@ -17,13 +28,19 @@ import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.FailureClass;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Runs random tests on Debian's kernel sources, fetched unless cached: mvn -Pkernel. */
 @Tag("tree")
@@ -37,6 +54,12 @@ class KernelFilesTest {
             "arch/sparc/include",
             "include/asm-generic",
             "include/linux");
+
+    private static final String ATOMIC_CLEAR = "ptent = __ptep_get_and_clear(mm, addr, ptep);";
+    private static final String PLAIN_CLEAR = "ptent = __ptep_get(ptep); __pte_clear(mm, addr, ptep);";
+
+    @TempDir
+    private Path out;
 
     private Path tree;
 
@@ -79,6 +102,75 @@ class KernelFilesTest {
             }
         }
         return "PASS";
+    }
+
+    private String contpte() throws IOException {
+        fetch("6.12");
+        return Files.readString(tree.resolve(ModelCheck.FILE));
+    }
+
+    /** The model's part of {@code check --linux}, for a series between these two versions of contpte.c. */
+    private RunResult checkSeries(String before, String after) {
+        Overlay base =
+                new Overlay(new TreeMap<>(Map.of(ModelCheck.FILE, new Overlay.Entry(Overlay.Kind.FILE, before))));
+        Series series = new Series(
+                "test", base, List.of(), List.of(new Series.FileChange(ModelCheck.FILE, before, after, List.of())));
+        RunContext context = new RunContext(
+                Budget.DEFAULT,
+                0,
+                null,
+                out,
+                /* html= */ false,
+                (activity, done, total) -> {},
+                Stop.NEVER,
+                Baseline.NONE,
+                error -> {});
+        return new ContpteInModel().check(tree, series, context);
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                ATOMIC_CLEAR + "|" + PLAIN_CLEAR + "|NoLostDirtyBit",
+                "__flush_tlb_range(&vma|if (0) __flush_tlb_range(&vma|BreakBeforeMake",
+                "__flush_tlb_range(&vma|if (cpu_has_hw_af()) __flush_tlb_range(&vma|BreakBeforeMake",
+                "addr, PAGE_SIZE, true, 3)|addr, PAGE_SIZE, 3, TLBF_NOBROADCAST)|BreakBeforeMake",
+                "goto retry;|;|LocklessReadIsConsistent"
+            })
+    void wrongEditOfContpteFails(String text, String replacement, String rule) throws IOException {
+        String original = contpte();
+        assertThat(checkSeries(original, original.replace(text, replacement)).tests())
+                .anyMatch(test -> test.isNewFailure() && test.signature().contains(rule));
+    }
+
+    @Test
+    void failureOfTheBaseIsKnownAndWritesNoFile() throws IOException {
+        String broken = contpte().replace(ATOMIC_CLEAR, PLAIN_CLEAR);
+        RunResult result = checkSeries(
+                broken,
+                broken.replace(
+                        "__flush_tlb_range(&vma", "if (!system_supports_bbml2_noabort()) __flush_tlb_range(&vma"));
+        assertThat(result.tests()).anyMatch(TestResult::known).noneMatch(TestResult::isNewFailure);
+        assertThat(result.summary()).contains("contpte_convert ran with and without BBML2_NOABORT");
+        assertThat(out).isEmptyDirectory();
+    }
+
+    @Test
+    void missingStubOrCompilerIsNoFailure() throws IOException {
+        String original = contpte();
+        String edited = original.replace("goto retry;", "if (jiffies) goto retry;");
+        assertThatThrownBy(() -> checkSeries(original, edited))
+                .isInstanceOf(Unsupported.class)
+                .hasMessageMatching("contpte.c:.*stub headers.*'jiffies'");
+        System.setProperty("pagetwin.env.PATH", out.toString());
+        try {
+            assertThatThrownBy(() -> checkSeries(original, edited))
+                    .isInstanceOf(Unsupported.class)
+                    .hasMessageStartingWith("found no clang");
+        } finally {
+            System.clearProperty("pagetwin.env.PATH");
+        }
     }
 
     @Test

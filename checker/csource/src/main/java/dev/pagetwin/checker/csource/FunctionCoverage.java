@@ -16,7 +16,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Records which of the user's functions were called by a step.
+ * Records which of the user's functions were called by a step, and with which CPU features.
  *
  * <p>Probes go into the source text, because the optimiser leaves no
  * line of an empty or inlined wrapper for the line probes to see.
@@ -28,6 +28,18 @@ final class FunctionCoverage {
         }
     }
 
+    private record FeatureTest(String function, String feature) {
+        String describe(Set<Boolean> answers) {
+            if (answers.size() > 1) {
+                return function + " ran with and without " + feature;
+            }
+            return function + (answers.contains(Boolean.TRUE) ? " ran only with " : " ran only without ") + feature;
+        }
+    }
+
+    private static final String LOCKLESS_READER = "contpte_ptep_get_lockless";
+
+    private final Map<FeatureTest, Set<Boolean>> featureTests = new ConcurrentHashMap<>();
     private final List<PatchedSources.Change> changes;
     private final Map<Path, List<Probe>> probes = new LinkedHashMap<>();
     private final Set<Integer> called = ConcurrentHashMap.newKeySet();
@@ -83,6 +95,13 @@ final class FunctionCoverage {
         called.add(id);
     }
 
+    /** Records that a function has asked whether the CPU has a feature; any thread may. */
+    void askedForFeature(String function, String feature, boolean present) {
+        featureTests
+                .computeIfAbsent(new FeatureTest(function, feature), unused -> ConcurrentHashMap.newKeySet())
+                .add(present);
+    }
+
     /** Runs a trial whose failures are not reported, so its calls are no coverage. */
     boolean uncounted(BooleanSupplier trial) {
         Set<Integer> before = Set.copyOf(called);
@@ -91,9 +110,19 @@ final class FunctionCoverage {
         return result;
     }
 
-    /** A line that names the functions never called, if there are any. */
+    /** Names the code that ran for another CPU or for a CPU feature, and the functions never called. */
     List<String> notes() {
-        return line("never called: ", uncalledProbes().map(Probe::label));
+        List<String> notes = new ArrayList<>(line(
+                "ran as another CPU's lockless reader: ",
+                allProbes()
+                        .filter(probe -> probe.function().name().equals(LOCKLESS_READER) && called.contains(probe.id()))
+                        .map(Probe::label)));
+        featureTests.entrySet().stream()
+                .map(test -> test.getKey().describe(test.getValue()))
+                .sorted()
+                .forEach(notes::add);
+        notes.addAll(line("never called: ", uncalledProbes().map(Probe::label)));
+        return notes;
     }
 
     /** Why the patch is not fully tested; empty if every function that it changes ran. */
@@ -109,8 +138,12 @@ final class FunctionCoverage {
         return reasons;
     }
 
+    private Stream<Probe> allProbes() {
+        return probes.values().stream().flatMap(List::stream);
+    }
+
     private Stream<Probe> uncalledProbes() {
-        return probes.values().stream().flatMap(List::stream).filter(probe -> !called.contains(probe.id()));
+        return allProbes().filter(probe -> !called.contains(probe.id()));
     }
 
     private static List<String> line(String title, Stream<String> names) {

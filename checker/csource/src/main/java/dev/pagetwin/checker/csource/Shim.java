@@ -36,6 +36,9 @@ enum Shim {
                     "include/asm-generic/pgtable-nop4d.h", "include/asm-generic/pgtable-nopud.h",
                     "include/asm-generic/pgtable-nopmd.h", "include/linux/compiler_attributes.h"),
             List.of(
+                    // Another CPU's call may come at any access to a PTE, and uses the stack below the stack pointer.
+                    "-mno-red-zone",
+                    "-DCONFIG_ARM64_HW_AFDBM",
                     "-DCONFIG_PGTABLE_LEVELS=4",
                     "-DCONFIG_ARM64_PAGE_SHIFT=12",
                     "-DCONFIG_ARM64_4K_PAGES",

@@ -15,6 +15,7 @@ import dev.pagetwin.impl.path.Paths;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.Profile.SaveAt;
+import dev.pagetwin.spec.id.Cpu;
 import dev.pagetwin.spec.op.Op;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -45,6 +46,7 @@ public final class SourceDesign implements Design {
     private final @Nullable SourceDesign before;
     private final FunctionCoverage coverage;
     private volatile @Nullable Boolean savedTagsOnly;
+    private volatile @Nullable List<Cpu> cpus;
 
     private SourceDesign(
             String name,
@@ -204,6 +206,16 @@ public final class SourceDesign implements Design {
     }
 
     @Override
+    public List<Cpu> cpus() {
+        List<Cpu> known = cpus;
+        if (known == null) {
+            known = tables == null ? Design.super.cpus() : TablesInC.cpus(tables);
+            cpus = known;
+        }
+        return known;
+    }
+
+    @Override
     public int stepCost() {
         return 10;
     }
@@ -242,7 +254,7 @@ public final class SourceDesign implements Design {
         Paths paths = Paths.REFERENCE.with(
                 PageTables.class,
                 k -> k.geometry.cont() > 1
-                        ? new TablesInC(c, k.geometry, k.frames, k.arch)
+                        ? new TablesInC(c, coverage, k.geometry, k.frames, k.arch)
                         : new PageTables(k.geometry));
         return Reference.boot(bounds, hooks(bounds), paths);
     }
@@ -260,7 +272,17 @@ public final class SourceDesign implements Design {
         return Boolean.TRUE.equals(savedTagsOnly) ? new PerSlotStoreInC(tags) : new StoreInC(tags);
     }
 
-    /** Names the functions that no run has called so far. */
+    /** The same files without the patch; null if there is no patch, or if it adds them all. */
+    public @Nullable SourceDesign unpatched() {
+        return before;
+    }
+
+    /** The headers that {@code contpte.c} takes from its tree. All others are stubs. */
+    public static List<String> contpteHeaders() {
+        return Shim.TABLES.headers();
+    }
+
+    /** Names the functions that no run has called so far, and the CPU features with which the others ran. */
     public List<String> coverageNotes() {
         return coverage.notes();
     }

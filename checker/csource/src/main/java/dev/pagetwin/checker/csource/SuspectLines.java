@@ -8,6 +8,7 @@ import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.op.Raced;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
@@ -38,7 +39,7 @@ final class SuspectLines {
         this.compare = compare;
         this.design = design;
         this.bounds = bounds;
-        this.kind = last.getClass();
+        this.kind = Raced.without(last).getClass();
     }
 
     /**
@@ -77,7 +78,7 @@ final class SuspectLines {
     }
 
     private void recordPassing(Op op) {
-        if (kind.isInstance(op) && !ran.isEmpty()) {
+        if (kind.isInstance(Raced.without(op)) && !ran.isEmpty()) {
             inSomePass.or(ran);
             if (passing) {
                 inEveryPass.and(ran);

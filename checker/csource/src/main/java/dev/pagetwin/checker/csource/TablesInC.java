@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.csource;
 
+import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.csource.wasm.Trap;
 import dev.pagetwin.checker.csource.wasm.WasmInstance;
 import dev.pagetwin.impl.Geometry;
@@ -8,13 +9,13 @@ import dev.pagetwin.impl.arch.ArchHooks;
 import dev.pagetwin.impl.arch.contpte.ContpteTables;
 import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.impl.page.Frames;
+import dev.pagetwin.spec.id.Cpu;
 import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.id.VpnNo;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.IntConsumer;
 
 /**
  * Accesses the model's PTEs through the kernel's own {@code contpte.c} and {@code asm/pgtable.h}. As in the Java
@@ -30,23 +31,32 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
     private static final int USER = 0x40000000 >> 12;
 
     private static final int PAGES = 3;
-    private static final IntConsumer NO_RACE = va -> {};
 
+    /** {@code CONT_PTES} with 4 KB pages. */
+    private static final int REAL_BLOCK = 16;
+
+    private final WasmInstance instance;
     private final WasmInstance.Export get;
+    private final WasmInstance.Export getLockless;
     private final WasmInstance.Export set;
     private final WasmInstance.Export clear;
+    private final WasmInstance.Export clearAll;
     private final WasmInstance.Export take;
+    private final WasmInstance.Export takeAll;
     private final WasmInstance.Export wrprotect;
     private final WasmInstance.Export access;
     private final WasmInstance.Export clean;
     private final WasmInstance.Export age;
-    private IntConsumer hardware = NO_RACE;
 
     /** The imports that the Java host implements. */
     static Set<String> knownImports() {
         return Set.of(
                 "wrong",
-                "race",
+                "xchg",
+                "cmpxchg",
+                "has_bbml3",
+                "manages_dirty",
+                "feature",
                 "flushed",
                 "sync_tags",
                 "folio_head",
@@ -59,28 +69,41 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
         return List.of("-DCONFIG_ARM64_CONT_PTE_SHIFT=" + Integer.numberOfTrailingZeros(cont));
     }
 
+    /** The CPUs that the compiled code can tell apart. */
+    static List<Cpu> cpus(SourceCompiler compiler) {
+        return compiler.code(defines(REAL_BLOCK)).calls().contains("has_bbml3") ? Cpu.ALL : Cpu.STRICTEST;
+    }
+
     @SuppressWarnings("nullness") // no callback runs before construction completes
-    TablesInC(SourceCompiler compiler, Geometry geometry, Frames frames, ArchHooks arch) {
+    TablesInC(SourceCompiler compiler, FunctionCoverage coverage, Geometry geometry, Frames frames, ArchHooks arch) {
         super(geometry, frames, arch);
         if (geometry.mms() > MMS || geometry.vas() > STRIDE) {
             throw new IllegalArgumentException(
                     "the C shim supports " + MMS + " address spaces of " + STRIDE + " pages");
         }
+        Map<String, WasmInstance.ImportHandler> answers = kernelImports(frames, arch);
+        answers.putAll(hardwareImports(coverage));
+        instance = compiler.sandbox(defines(geometry.cont()), PAGES, answers, limits -> new TableMemory(limits, this));
+        get = instance.export("get");
+        getLockless = instance.export("get_lockless");
+        set = instance.export("set_ptes");
+        clear = instance.export("clear");
+        clearAll = instance.export("clear_full_ptes");
+        take = instance.export("get_and_clear");
+        takeAll = instance.export("get_and_clear_full_ptes");
+        wrprotect = instance.export("wrprotect_ptes");
+        access = instance.export("set_access_flags");
+        clean = instance.export("clear_young_dirty_ptes");
+        age = instance.export("clear_flush_young");
+    }
+
+    private Map<String, WasmInstance.ImportHandler> kernelImports(Frames frames, ArchHooks arch) {
         Map<String, WasmInstance.ImportHandler> answers = new HashMap<>();
-        WasmInstance[] instance = new WasmInstance[1];
         answers.put("wrong", a -> {
-            throw new Trap(instance[0].memory().readCString((int) a[0]));
+            throw new Trap(stringAt(a[0]));
         });
         answers.put("__ubsan_handle_type_mismatch_v1_abort", a -> {
             throw new Trap("NULL pointer dereference");
-        });
-        answers.put("race", a -> {
-            hardware.accept(((int) a[0] - TableMemory.TABLES >> 3) % STRIDE);
-            return 0;
-        });
-        answers.put("flushed", a -> {
-            flushed((int) a[0], (int) a[1] - USER, (int) a[2]);
-            return 0;
         });
         answers.put("sync_tags", a -> {
             for (int i = 0; i < a[1]; i++) {
@@ -93,16 +116,48 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
         });
         answers.put("folio_head", a -> frames.head(Ids.pfn((int) a[0])));
         answers.put("folio_nr_pages", a -> frames.pages(Ids.pfn((int) a[0])));
-        instance[0] =
-                compiler.sandbox(defines(geometry.cont()), PAGES, answers, limits -> new TableMemory(limits, this));
-        get = instance[0].export("get");
-        set = instance[0].export("set_ptes");
-        clear = instance[0].export("clear_full_ptes");
-        take = instance[0].export("get_and_clear_full_ptes");
-        wrprotect = instance[0].export("wrprotect_ptes");
-        access = instance[0].export("set_access_flags");
-        clean = instance[0].export("clear_young_dirty_ptes");
-        age = instance[0].export("clear_flush_young");
+        return answers;
+    }
+
+    private Map<String, WasmInstance.ImportHandler> hardwareImports(FunctionCoverage coverage) {
+        Map<String, WasmInstance.ImportHandler> answers = new HashMap<>();
+        answers.put("xchg", a -> {
+            int index = indexForAtomic(a[0], a[2]);
+            return exchange(index / STRIDE, index % STRIDE, stored(a[1]));
+        });
+        answers.put("cmpxchg", a -> {
+            int index = indexForAtomic(a[0], a[3]);
+            return compareAndExchange(index / STRIDE, index % STRIDE, a[1], stored(a[2]));
+        });
+        answers.put("flushed", a -> {
+            flush((int) a[0], (int) a[1] - USER, (int) a[2], /* local= */ a[3] != 0, /* devices= */ a[4] != 0);
+            return 0;
+        });
+        answers.put("has_bbml3", a -> cpu().bbmLevel() >= Cpu.BBM_WITHOUT_ABORTS ? 1 : 0);
+        answers.put("manages_dirty", a -> cpu().managesDirty() ? 1 : 0);
+        answers.put("feature", a -> {
+            coverage.askedForFeature(stringAt(a[0]), stringAt(a[1]), /* present= */ a[2] != 0);
+            return a[2];
+        });
+        return answers;
+    }
+
+    private String stringAt(long address) {
+        return instance.memory().readCString((int) address);
+    }
+
+    /** A flush may cover more than the model's small address space. */
+    private void flush(int mm, int va, int count, boolean local, boolean devices) {
+        int first = Math.max(va, 0);
+        int pages = Math.min(va + count, vas()) - first;
+        if (pages <= 0) {
+            return;
+        }
+        if (local) {
+            flushedLocally(mm, first, pages);
+        } else {
+            flushed(mm, first, pages, devices);
+        }
     }
 
     // ---- PTE accesses from C
@@ -113,15 +168,22 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
         return word(checked(index) / STRIDE, index % STRIDE);
     }
 
-    /**
-     * Newer kernels leave PTE_CONT set in invalid PTEs; the model drops it.
-     *
-     * @throws Trap if the index is outside the page tables
-     */
+    /** @throws Trap if the index is outside the page tables */
     @Override
     public void write(int index, long value) {
-        long kept = PteCodec.isValid(value) ? value : PteCodec.withoutCont(value);
-        write(checked(index) / STRIDE, index % STRIDE, kept);
+        write(checked(index) / STRIDE, index % STRIDE, stored(value));
+    }
+
+    /** Newer kernels leave PTE_CONT set in invalid PTEs; the model drops it. */
+    private static long stored(long pte) {
+        return PteCodec.isValid(pte) ? pte : PteCodec.withoutCont(pte);
+    }
+
+    private int indexForAtomic(long address, long size) {
+        if (address < TableMemory.TABLES || size != Long.BYTES) {
+            throw new Unsupported("an atomic access to something other than a whole PTE");
+        }
+        return checked((int) (address - TableMemory.TABLES) / Long.BYTES);
     }
 
     private int checked(int index) {
@@ -139,11 +201,19 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
     }
 
     @Override
+    public long getLockless(int mm, @VpnNo int va) {
+        return getLockless.call(mm, va);
+    }
+
+    @Override
     public void set(int mm, @VpnNo int va, long pte) {
-        long was = word(mm, va);
-        if (PteCodec.isValid(was) && PteCodec.isValid(pte) && !PteCodec.isSamePage(was, pte)) {
-            take.call(mm, va, 1);
+        if (pte == PteCodec.NONE) {
+            clear.call(mm, va);
             flushed(mm, va, 1);
+            return;
+        }
+        if (PteCodec.isMapped(words()[at(mm, va)])) {
+            getAndClear(mm, va);
         }
         set.call(mm, va, PteCodec.withoutCont(pte), 1);
         flushed(mm, va, 1);
@@ -156,13 +226,26 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
 
     @Override
     public long getAndClear(int mm, @VpnNo int va) {
-        return getAndClearAll(mm, va, 1);
+        long pte = take.call(mm, va);
+        flushed(mm, va, 1);
+        return PteCodec.canonical(PteCodec.withoutCont(pte));
     }
 
     @Override
     public long getAndClearAll(int mm, @VpnNo int va, int count) {
-        long pte = PteCodec.canonical(PteCodec.withoutCont(take.call(mm, va, count)));
+        long pte = cpu().managesDirty() ? takeAll.call(mm, va, count) : readThenClear(mm, va, count);
         flushed(mm, va, count);
+        return PteCodec.canonical(PteCodec.withoutCont(pte));
+    }
+
+    /** The model always wants the flags, so {@code clear_full_ptes} is tested on the CPUs that never change them. */
+    private long readThenClear(int mm, @VpnNo int va, int count) {
+        long pte = get(mm, va);
+        for (int i = va + 1; i < va + count; i++) {
+            pte = PteCodec.withFlagsOf(pte, word(mm, i));
+        }
+        pte = PteCodec.withFlagsOf(pte, get(mm, Ids.vpn(va + count - 1)));
+        clearAll.call(mm, va, count);
         return pte;
     }
 

@@ -79,6 +79,7 @@ public final class RandomCheck {
     private final List<TestResult> tests = new ArrayList<>();
     private final long startNanos = System.nanoTime();
     private final long budgetSteps;
+    private final Predicate<RandomSearch.Found> isKnown;
     private long extraSteps;
 
     /** The signatures of the known failures that the search met and continued past. */
@@ -104,6 +105,22 @@ public final class RandomCheck {
     }
 
     RandomCheck(@Nullable Design given, Compare compare, Settings settings, RunContext context) {
+        this(
+                given,
+                compare,
+                settings,
+                context,
+                found -> context.baseline().accepts(Failures.signature(found.divergence())));
+    }
+
+    /** @param isKnown selects the failures that the search continues past */
+    RandomCheck(
+            @Nullable Design given,
+            Compare compare,
+            Settings settings,
+            RunContext context,
+            Predicate<RandomSearch.Found> isKnown) {
+        this.isKnown = isKnown;
         this.given = given;
         this.compare = compare;
         this.design = given == null ? Designs.reference() : given;
@@ -274,9 +291,8 @@ public final class RandomCheck {
     }
 
     private boolean isNew(RandomSearch.Found found) {
-        String signature = Failures.signature(found.divergence());
-        if (context.baseline().accepts(signature)) {
-            known.add(signature);
+        if (isKnown.test(found)) {
+            known.add(Failures.signature(found.divergence()));
             return false;
         }
         return true;

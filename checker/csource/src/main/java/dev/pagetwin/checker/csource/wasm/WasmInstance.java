@@ -49,7 +49,6 @@ public final class WasmInstance {
     private final WasmModule code;
     private final Instance instance;
     private final @Nullable GlobalInstance stackPointer;
-    private final long stack;
     private final int steps;
     private final int line;
     private @Nullable BitSet trace;
@@ -84,12 +83,8 @@ public final class WasmInstance {
                 .withMachineFactory(code.machine())
                 .build();
         this.stackPointer = code.has("__stack_pointer") ? instance.exports().global("__stack_pointer") : null;
-        this.stack = stackPointer == null ? 0 : stackPointer.getValue();
         this.steps = code.lines() == null ? 0 : address("pt_steps");
         this.line = code.lines() == null ? 0 : address("pt_line");
-        if (steps != 0) {
-            memory().writeI32(steps, LineProbes.STEPS);
-        }
     }
 
     public Memory memory() {
@@ -107,26 +102,41 @@ public final class WasmInstance {
         return steps == 0 ? end : Math.min(end, Math.min(steps, Math.min(line, address("pt_ran"))));
     }
 
-    /** An exported function. */
+    /** An exported function. The host may call it while another call is suspended in an import or a memory access. */
     public Export export(String name) {
         ExportFunction function = instance.export(name);
-        return arguments -> {
-            try {
-                long[] result = function.apply(arguments);
-                return result == null || result.length == 0 ? 0 : result[0];
-            } catch (WasmEngineException | Trap e) {
-                throw toTrap(e);
-            } catch (Unsupported e) {
-                throw new Unsupported(List.of(
-                        String.valueOf(toTrap(e).getMessage()),
-                        "INCONCLUSIVE: this is a limit of pagetwin's stubs, and may be valid in the kernel"));
-            } finally {
-                if (steps != 0) {
-                    memory().writeI32(steps, LineProbes.STEPS);
-                    note();
-                }
+        return arguments -> call(function, arguments);
+    }
+
+    /** However the call ends, a suspended one gets back its stack pointer and its remaining steps. */
+    private long call(ExportFunction function, long[] arguments) {
+        long outerStack = stackPointer == null ? 0 : stackPointer.getValue();
+        int outerSteps = 0;
+        if (steps != 0) {
+            outerSteps = memory().readInt(steps);
+            memory().writeI32(steps, LineProbes.STEPS);
+        }
+        try {
+            long[] result = function.apply(arguments);
+            return result == null || result.length == 0 ? 0 : result[0];
+        } catch (WasmEngineException e) {
+            throw toTrap(e);
+        } catch (Trap e) {
+            // The trap of a nested call has its line already.
+            throw e.getCause() == null ? toTrap(e) : e;
+        } catch (Unsupported e) {
+            throw new Unsupported(List.of(
+                    String.valueOf(toTrap(e).getMessage()),
+                    "INCONCLUSIVE: this is a limit of pagetwin's stubs, and may be valid in the kernel"));
+        } finally {
+            if (stackPointer != null) {
+                stackPointer.setValue(outerStack);
             }
-        };
+            if (steps != 0) {
+                memory().writeI32(steps, outerSteps);
+                note();
+            }
+        }
     }
 
     /** Records executed line probes in {@code to}; null turns that off. Returns the previous set. */
@@ -180,9 +190,6 @@ public final class WasmInstance {
     }
 
     private Trap toTrap(RuntimeException e) {
-        if (stackPointer != null) {
-            stackPointer.setValue(stack);
-        }
         LineProbes lines = code.lines();
         boolean endless = steps != 0 && memory().readInt(steps) == 0;
         String reason = endless

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
@@ -22,6 +23,8 @@ class WasmInstanceTest {
     @TempDir
     Path directory;
 
+    private WasmInstance.ImportHandler outside = arguments -> arguments[0] + 1;
+
     private WasmInstance sandbox(String... c) throws SourceException, IOException {
         Clang clang = Clang.find();
         LineProbes lines = new LineProbes();
@@ -35,7 +38,7 @@ class WasmInstanceTest {
                 List.of(directory.resolve("guest.o"), directory.resolve("counter.o")),
                 List.of("--export=export", "--export=pt_steps", "--export=pt_line", "--export=pt_ran"),
                 module);
-        Map<String, WasmInstance.ImportHandler> answers = Map.of("outside", arguments -> arguments[0] + 1);
+        Map<String, WasmInstance.ImportHandler> answers = Map.of("outside", arguments -> outside.to(arguments));
         return new WasmInstance(new WasmModule(Files.readAllBytes(module), lines), 4, answers, ByteArrayMemory::new);
     }
 
@@ -45,6 +48,26 @@ class WasmInstanceTest {
                         .export("export")
                         .call(3))
                 .isEqualTo(8);
+    }
+
+    @Test
+    void abandonedNestedCallGivesBackItsStack() throws Exception {
+        WasmInstance.Export export = sandbox("int outside(int, int *);", "int export(int a) { return outside(a, &a); }")
+                .export("export");
+        List<Long> nestedFrames = new ArrayList<>();
+        outside = arguments -> {
+            if (arguments[0] == 1) {
+                nestedFrames.add(arguments[1]);
+                throw new IllegalStateException("abandoned");
+            }
+            assertThatThrownBy(() -> export.call(1)).hasMessage("abandoned");
+            assertThatThrownBy(() -> export.call(1)).hasMessage("abandoned");
+            return arguments[1];
+        };
+
+        long outerFrame = export.call(0);
+
+        assertThat(nestedFrames.get(1)).isEqualTo(nestedFrames.get(0)).isLessThan(outerFrame);
     }
 
     @Test

@@ -22,6 +22,7 @@ import java.util.function.UnaryOperator;
  * <ol>
  *   <li>build: {@link BuiltSeries} has the kernels, and {@link KernelPair} boots them
  *   <li>search: {@link KernelSearch}, and again in {@link KnobStage} and {@link LockdepStage}
+ *   <li>model: {@link ModelStage}
  *   <li>coverage: {@link CoverageStage}
  *   <li>blame: {@link Blame}, after each search, while its guests are still booted
  *   <li>report: {@link KernelSummary}
@@ -64,6 +65,7 @@ final class LinuxRun {
         results = knobs.finish(results, budgets);
         results = coverageStage.runSamplesOnBase(results);
         results = coverageStage.searchDeletedLines(results, budgets);
+        results = results.plusTests(testInModel(results));
         results = lockdep.run(results, coverage.measure(results.ran()), tests, budgets);
         return report(results.tests(), coverageStage.measure(results), PASSED);
     }
@@ -161,6 +163,11 @@ final class LinuxRun {
                 new LockOrder(run).check(run.hits());
             }
         }));
+    }
+
+    private List<TestResult> testInModel(SeriesResults earlier) {
+        return new ModelStage(kernels.target().model(), summary)
+                .run(session.request().tree(), session.series(), earlier.tests(), session.context());
     }
 
     /** The pipeline of a command that makes no further search. */

@@ -20,8 +20,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * A kernel tree and a patch series: both versions are built, and the patched one is tested against its base.
  *
  * @param regressions the counterexamples that a check replays first
+ * @param model tests a changed {@code contpte.c} on the model's hardware
  */
-public record LinuxTarget(Request request, Setup setup, SearchSettings search, List<Path> regressions)
+public record LinuxTarget(Request request, Setup setup, SearchSettings search, List<Path> regressions, ModelCheck model)
         implements WholeKernel {
     /**
      * The user's options.
@@ -76,7 +77,7 @@ public record LinuxTarget(Request request, Setup setup, SearchSettings search, L
 
     /** The same tree and series, built with lockdep. */
     LinuxTarget withLockdep() {
-        return new LinuxTarget(request.withLockdep(), setup, search, regressions);
+        return new LinuxTarget(request.withLockdep(), setup, search, regressions, model);
     }
 
     KernelBuilder builder(RunContext context) {

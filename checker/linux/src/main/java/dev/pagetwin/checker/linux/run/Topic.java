@@ -35,6 +35,8 @@ enum Topic {
     RESUMED,
     COVERAGE,
     LOCKDEP,
+    /** The run of a changed {@code contpte.c} on the model's hardware. */
+    MODEL,
     TESTED,
     SHRUNK,
     LEFT_OUT,
