@@ -104,4 +104,37 @@ public final class RaceDesigns {
             return before == sequence ? pte : PteCodec.NONE;
         }
     }
+
+    /** Ignores the flags that one exchange in 16 returns, on one kind of CPU. */
+    public static class MissesTwelfthPte extends SizeDesigns.Folding {
+        @Override
+        long clearBlock(int mm, int first) {
+            long head = get(mm, first);
+            for (int i = 0; i < env.contPtes(); i++) {
+                long cleared = env.exchange(mm, first + i, PteCodec.NONE);
+                if (i != 11 || env.bbmLevel() != 3) {
+                    head = PteCodec.withFlagsOf(head, cleared);
+                }
+            }
+            return head;
+        }
+    }
+
+    /** Checks the first eight PTEs of a block, and takes the flags of all. */
+    public static class LocklessChecksEight extends SizeDesigns.Folding {
+        @Override
+        public long getLockless(int mm, int va) {
+            long pte = env.read(mm, va);
+            int first = va & -env.contPtes();
+            for (int i = first; PteCodec.isCont(pte) && i < first + env.contPtes(); i++) {
+                long other = env.read(mm, i);
+                if (!PteCodec.isCont(other)
+                        || i < first + 8 && PteCodec.common(other) != PteCodec.common(PteCodec.advance(pte, i - va))) {
+                    return PteCodec.NONE;
+                }
+                pte = PteCodec.withFlagsOf(pte, other);
+            }
+            return pte;
+        }
+    }
 }

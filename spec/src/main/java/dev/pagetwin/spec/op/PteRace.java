@@ -32,6 +32,11 @@ public record PteRace(RacingAccess access, MmId mm, Va va, boolean beforeWrite, 
                 && (access == RacingAccess.GUP || m.bounds().profile().cpu().managesDirty());
     }
 
+    /** The same access at another moment. */
+    public PteRace at(boolean countsWrites, int accessNumber) {
+        return new PteRace(access, mm, va, countsWrites, accessNumber);
+    }
+
     /** The value of {@code race=} in a file, such as {@code store:A:v1:write2}. */
     public String text() {
         return access.name().toLowerCase(Locale.ROOT) + ":" + mm + ":" + va + ":" + (beforeWrite ? "write" : "read")

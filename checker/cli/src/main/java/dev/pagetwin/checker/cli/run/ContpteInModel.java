@@ -13,11 +13,15 @@ import dev.pagetwin.checker.csource.wasm.SourceException;
 import dev.pagetwin.checker.linux.patch.Overlay;
 import dev.pagetwin.checker.linux.patch.Series;
 import dev.pagetwin.checker.linux.run.ModelCheck;
-import dev.pagetwin.checker.model.search.KnownScenario;
 import dev.pagetwin.checker.model.search.RandomSearch;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.Observer;
+import dev.pagetwin.checker.model.twin.RaceSweep;
 import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.Raced;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -117,13 +121,23 @@ public final class ContpteInModel implements ModelCheck {
         return NAME + ": " + inModel.strip();
     }
 
-    /** A patch that adds or removes accesses renumbers the moments of a race, so the base gets the nearby ones too. */
+    /** A patch that adds or removes accesses renumbers the moments of a race, so the base gets a sweep of the last step too. */
     private static boolean failsToo(Design base, RandomSearch.Found found) {
-        KnownScenario failure = new KnownScenario(found.preset(), found.ops());
-        List<KnownScenario> attempts = new ArrayList<>(List.of(failure));
-        attempts.addAll(failure.atNearbyMoments(found.ops().size() - 1));
-        return attempts.stream()
-                .map(attempt -> Twin.run(attempt.preset().bounds(), base, Compare.REFINEMENT, attempt.ops()))
-                .anyMatch(run -> run.divergence() != null);
+        Bounds bounds = found.preset().bounds();
+        List<Op> ops = new ArrayList<>(found.ops());
+        if (Twin.run(bounds, base, Compare.REFINEMENT, ops).divergence() != null) {
+            return true;
+        }
+        if (!(ops.remove(ops.size() - 1) instanceof Raced last)) {
+            return false;
+        }
+        ops.replaceAll(Raced::without);
+        Twin twin = new Twin(bounds, base, Compare.REFINEMENT, Observer.NONE);
+        if (ops.stream().anyMatch(op -> twin.step(op) != null)) {
+            return true;
+        }
+        return new RaceSweep(bounds, base, Compare.REFINEMENT).worst(ops, twin.machine(), last.alone())
+                        instanceof Raced failing
+                && failing.race().access() == last.race().access();
     }
 }

@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.model.generate;
 
 import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.RaceSweep;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Result;
@@ -9,9 +10,9 @@ import dev.pagetwin.spec.op.Op;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
-import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * A run in progress: takes steps on a twin, and records them. It is over at the first divergence or at its limit, and
@@ -30,7 +31,9 @@ public final class LiveRun {
     private final List<Op> opsAndProbes = new ArrayList<>();
     private int stepsPerComparison = 1;
     private boolean suspect;
-    private @Nullable RandomRaces races;
+
+    /** Gives a step its race, if it is to have one in this state. */
+    private BiFunction<Op, Machine, Op> races = (op, before) -> op;
 
     /**
      * @param twin a twin that has just booted
@@ -83,8 +86,13 @@ public final class LiveRun {
     /** From now on, another CPU may race with the steps, if the machine has contpte. */
     void addRaces(RandomNumbers random) {
         if (machine().bounds().cont() > 1 && !comparesOnlyResults()) {
-            races = new RandomRaces(random);
+            races = new RandomRaces(random)::addTo;
         }
+    }
+
+    /** From now on, a step is taken with the race under which it fails, if the sweep finds one. */
+    void sweepRaces(RaceSweep sweep) {
+        races = (op, before) -> sweep.worst(ops, before, op);
     }
 
     /** Compares the whole states, and judges every invariant. */
@@ -104,8 +112,7 @@ public final class LiveRun {
         if (isOver() || !allowed.test(chosen)) {
             return false;
         }
-        Machine before = machine();
-        Op op = races == null ? chosen : races.addTo(chosen, before);
+        Op op = races.apply(chosen, machine());
         ops.add(op);
         opsAndProbes.add(op);
         suspect = (ops.size() % stepsPerComparison == 0 ? twin.stepAndCompare(op) : twin.stepBriefly(op)) != null;

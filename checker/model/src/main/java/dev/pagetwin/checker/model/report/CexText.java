@@ -10,6 +10,7 @@ import dev.pagetwin.checker.model.twin.FailureClass;
 import dev.pagetwin.checker.model.twin.Thrown;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
+import dev.pagetwin.spec.id.Cpu;
 import dev.pagetwin.spec.invariant.Invariants;
 import dev.pagetwin.spec.monitor.HardwareRules;
 import dev.pagetwin.spec.monitor.Monitors;
@@ -138,7 +139,10 @@ public final class CexText {
         };
         String freed = profile.slotCache() ? "wait in the swap slot cache" : "are free at once";
         String scrubbed = profile.scrub() ? ", every zeroed page has zero tags" : "";
-        return save + ", freed slots " + freed + ", " + device + scrubbed;
+        String cpu = profile.cpu().equals(Cpu.DEFAULT)
+                ? ""
+                : ", the CPU is " + profile.cpu().text();
+        return save + ", freed slots " + freed + ", " + device + scrubbed + cpu;
     }
 
     private void verdict() {

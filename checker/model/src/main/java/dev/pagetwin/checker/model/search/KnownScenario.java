@@ -6,8 +6,6 @@ import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.op.PteRace;
-import dev.pagetwin.spec.op.Raced;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
 import java.io.IOException;
@@ -18,8 +16,6 @@ import java.util.Set;
 
 /** The steps of a counterexample. They lead to a state in which some design has gone wrong, so the search goes on from there. */
 public record KnownScenario(Preset preset, List<Op> ops) {
-    private static final int NEARBY_MOMENTS = 4;
-
     /** The steps of a file, in its bounds. A file without a known preset may go on with any operation. */
     public static KnownScenario of(Counterexample cex) {
         Preset named = Presets.named(cex.preset());
@@ -33,38 +29,6 @@ public record KnownScenario(Preset preset, List<Op> ops) {
     /** The scenario of each seeded bug, in the order of {@link SeededBugs#ALL}. */
     public static List<KnownScenario> committed() {
         return Committed.ALL;
-    }
-
-    /**
-     * The scenario with each of its races a little earlier or later; none if it has no race. A moment is a number of accesses, so
-     * other code has the same window at another number.
-     */
-    public List<KnownScenario> atNearbyMoments() {
-        List<KnownScenario> variants = new ArrayList<>();
-        for (int step = 0; step < ops.size(); step++) {
-            variants.addAll(atNearbyMoments(step));
-        }
-        return variants;
-    }
-
-    /** Like {@link #atNearbyMoments()}, for the step with this index alone. */
-    public List<KnownScenario> atNearbyMoments(int step) {
-        if (!(ops.get(step) instanceof Raced raced)) {
-            return List.of();
-        }
-        PteRace race = raced.race();
-        List<KnownScenario> variants = new ArrayList<>();
-        for (int number = Math.max(1, race.number() - NEARBY_MOMENTS);
-                number <= race.number() + NEARBY_MOMENTS;
-                number++) {
-            if (number != race.number()) {
-                PteRace moved = new PteRace(race.access(), race.mm(), race.va(), race.beforeWrite(), number);
-                List<Op> steps = new ArrayList<>(ops);
-                steps.set(step, new Raced(raced.alone(), moved));
-                variants.add(new KnownScenario(preset, steps));
-            }
-        }
-        return variants;
     }
 
     /** Read on first use. */

@@ -28,6 +28,7 @@ public record PlannedRun(
         REPLAY,
         FRESH,
         CONTINUED,
+        SWEEP,
         WAVE
     }
 

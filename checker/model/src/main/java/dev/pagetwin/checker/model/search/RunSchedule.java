@@ -3,6 +3,7 @@ package dev.pagetwin.checker.model.search;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.design.DesignPresets;
+import dev.pagetwin.checker.model.generate.CleanFolioRun;
 import dev.pagetwin.checker.model.generate.Generator;
 import dev.pagetwin.checker.model.generate.RandomNumbers;
 import dev.pagetwin.checker.model.generate.ShortRun;
@@ -11,6 +12,7 @@ import dev.pagetwin.checker.model.generate.WaveSize;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.ModelSize;
+import dev.pagetwin.checker.model.twin.RaceSweep;
 import dev.pagetwin.spec.id.Cpu;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.preset.Preset;
@@ -51,8 +53,8 @@ public final class RunSchedule {
     private final List<Start> replayed;
     private final List<Start> continued;
 
-    /** The scenarios' races at nearby moments. These take the first turns of {@link #continued}. */
-    private final List<KnownScenario> retimed;
+    /** For a design with page tables of its own. These take the first turns of {@link #continued}. */
+    private final List<CleanFolioRun> sweeps;
 
     private final int waveSizes;
     private final boolean variesCpu;
@@ -102,11 +104,9 @@ public final class RunSchedule {
                         .filter(start -> !ModelSize.isLarge(start.preset.bounds()))
                         .toList()
                 : List.of();
-        this.retimed = design.isStore()
-                ? List.of()
-                : continued.stream()
-                        .flatMap(start -> new KnownScenario(start.preset, start.ops).atNearbyMoments().stream())
-                        .toList();
+        this.sweeps = !continued.isEmpty() && design.cpus().size() > 1 && compare != Compare.RESULTS
+                ? CleanFolioRun.all(design.cpus())
+                : List.of();
         this.waveSizes = whole ? waveSizes(design, RandomNumbers.of(0), 1).size() : 0;
     }
 
@@ -166,8 +166,7 @@ public final class RunSchedule {
     /** The run with this number, from 0. */
     public PlannedRun run(long number, long seed) {
         if (number < replays()) {
-            Start start = replayed.get((int) number);
-            return replay(PlannedRun.Origin.REPLAY, new KnownScenario(start.preset, start.ops), seed);
+            return replay(replayed.get((int) number), seed);
         }
         long turn = number - replays();
         long waves = wavesBefore(turn);
@@ -183,9 +182,20 @@ public final class RunSchedule {
             return shortRun(PlannedRun.Origin.FRESH, fresh, freshRuns, seed);
         }
         long continuedRuns = shortRuns - freshRuns - 1;
-        return continuedRuns < retimed.size()
-                ? replay(PlannedRun.Origin.CONTINUED, retimed.get((int) continuedRuns), seed)
+        return continuedRuns < sweeps.size()
+                ? sweep(sweeps.get((int) continuedRuns), seed)
                 : shortRun(PlannedRun.Origin.CONTINUED, continued, continuedRuns, seed);
+    }
+
+    private PlannedRun sweep(CleanFolioRun calls, long seed) {
+        Preset preset = DesignPresets.fitting(calls.preset(), design);
+        return new PlannedRun(
+                PlannedRun.Origin.SWEEP,
+                design,
+                compare,
+                preset,
+                MAX_SHORT_STEPS,
+                run -> calls.run(run, new RaceSweep(preset.bounds(), design, compare), RandomNumbers.of(seed)));
     }
 
     private long wavesBefore(long turn) {
@@ -196,14 +206,14 @@ public final class RunSchedule {
         return waveSizes + (turn - lapEnd) / RUNS_PER_LATER_WAVE;
     }
 
-    private PlannedRun replay(PlannedRun.Origin origin, KnownScenario scenario, long seed) {
+    private PlannedRun replay(Start start, long seed) {
         return new PlannedRun(
-                origin,
+                PlannedRun.Origin.REPLAY,
                 design,
                 compare,
-                scenario.preset(),
-                scenario.ops().size() + MAX_SHORT_STEPS,
-                run -> ShortRun.replay(scenario.ops(), scenario.preset(), run, seed));
+                start.preset,
+                start.ops.size() + MAX_SHORT_STEPS,
+                run -> ShortRun.replay(start.ops, start.preset, run, seed));
     }
 
     private PlannedRun shortRun(PlannedRun.Origin origin, List<Start> starts, long turn, long seed) {

@@ -12,10 +12,13 @@ import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Va;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
 
@@ -116,6 +119,34 @@ final class EventLog implements HardwareListener {
             }
         }
         return races;
+    }
+
+    /** An access just before each write to a PTE that hardware could mark, and readers at both ends of each contpte block that was written. */
+    List<PteRace> windows() {
+        List<PteRace> windows = new ArrayList<>();
+        Map<List<Object>, Integer> writes = new HashMap<>();
+        Set<PteRace> readers = new LinkedHashSet<>();
+        for (int at = 0; at < log.size(); at += EVENT_WORDS) {
+            if (log.get(at) != EventType.PTE_WRITTEN.ordinal()) {
+                continue;
+            }
+            MmId mm = MmId.of((int) log.get(at + 1));
+            Va va = Va.of((int) log.get(at + 2));
+            long was = log.get(at + 3);
+            int number = writes.merge(List.of(mm, va), 1, Integer::sum);
+            Stream.of(RacingAccess.STORE, RacingAccess.LOAD)
+                    .filter(access -> OtherCpu.updated(was, access) != was)
+                    .limit(1)
+                    .forEach(access -> windows.add(new PteRace(access, mm, va, /* beforeWrite= */ true, number)));
+            if (PteCodec.isCont(was)) {
+                List<Va> block = PteRace.blockAround(bounds, va);
+                readers.add(new PteRace(RacingAccess.GUP, mm, block.get(0), /* beforeWrite= */ false, 1));
+                readers.add(
+                        new PteRace(RacingAccess.GUP, mm, block.get(block.size() - 1), /* beforeWrite= */ false, 1));
+            }
+        }
+        windows.addAll(readers);
+        return windows;
     }
 
     private static void addRaces(MmId mm, Va va, long pte, Set<PteRace> races) {

@@ -46,7 +46,7 @@ public final class StepChecker {
     private final OwnProperties own;
     private final Bounds bounds;
     private final EventLog log;
-    private final MonitorCache monitors = new MonitorCache();
+    private final MonitorCache monitors;
     private List<HardwareEvent> events = List.of();
     private StepListener stepListener = StepListener.NONE;
     private @Nullable LivenessCheck<Snapshot> liveness;
@@ -62,6 +62,11 @@ public final class StepChecker {
 
     /** Registers as the kernel's hardware event listener. */
     public StepChecker(Kernel kernel, Bounds bounds) {
+        this(kernel, bounds, new MonitorCache());
+    }
+
+    StepChecker(Kernel kernel, Bounds bounds, MonitorCache monitors) {
+        this.monitors = monitors;
 
         this.kernel = kernel;
         this.bounds = bounds;
@@ -282,6 +287,10 @@ public final class StepChecker {
         return log.isEmpty() ? Set.of() : log.races();
     }
 
+    List<PteRace> windowsOfLastStep() {
+        return log.windows();
+    }
+
     /** Appends the last step's writes, and the blocks that they have left. */
     public void appendLastStep(LongArrayList key) {
         log.appendTo(key);
@@ -331,6 +340,8 @@ public final class StepChecker {
             Outcome allowed = sameResult ? specified : Refinement.outcome(op, before, answer);
             if (op instanceof Raced raced) {
                 allowed = ordered(raced, before, answer, m -> Refinement.outcome(raced.alone(), m, answer));
+                // A result that the race has changed is no choice of the design.
+                sameResult |= log.mark() != null && answer.equals(allowed.result());
             }
             Machine spec = allowed.machine();
             Machine accepted = answer.equals(allowed.result()) ? acceptQuickly(before, spec, scrutiny) : null;

@@ -26,6 +26,7 @@ import dev.pagetwin.spec.state.Va;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -176,6 +177,21 @@ class RunScheduleTest {
                             .ops())
                     .hasSize(padding + found.ops().size());
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"MissesTwelfthPte, NoLostDirtyBit", "LocklessChecksEight, LocklessReadIsConsistent"})
+    @Tag("slow")
+    void aSweepFindsAWindowOfOneAccess(String name, String rule) throws Exception {
+        Design design = UserDesign.of(Class.forName("outside.RaceDesigns$" + name));
+
+        RandomSearch.Found found = runs(design, PlannedRun.Origin.SWEEP).stream()
+                .map(RunScheduleTest::execute)
+                .filter(Objects::nonNull)
+                .findFirst()
+                .orElseThrow();
+
+        assertThat(found.divergence().broken()).contains(rule);
     }
 
     @Test

@@ -247,8 +247,7 @@ final class PairExpander extends MachineExpander {
         for (boolean beforeWrite : List.of(true, false)) {
             boolean overlapped = true;
             for (int number = 1; overlapped; number++) {
-                Raced op = new Raced(
-                        moves.op(action), new PteRace(race.access(), race.mm(), race.va(), beforeWrite, number));
+                Raced op = new Raced(moves.op(action), race.at(beforeWrite, number));
                 raced = op;
                 kernel.restore(snapshot);
                 StepChecker.QuickRace run = judge.quickRace(op, machine);

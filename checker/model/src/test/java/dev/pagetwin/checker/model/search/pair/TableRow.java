@@ -40,7 +40,7 @@ record TableRow(String preset, String bounds, long states, long transitions, int
 
     /** The share that model-checking.md states. */
     boolean runsInCi() {
-        return Features.in(preset).size() == 2 || states <= 5_000;
+        return states <= (Features.in(preset).size() == 2 ? 90_000 : 5_000);
     }
 
     @Override
