@@ -5,6 +5,7 @@ import dev.pagetwin.spec.id.Cpu;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.op.Raced;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -77,7 +78,19 @@ public record Preset(String name, String theme, Bounds bounds, Set<String> paths
         return new Preset(name + "@" + cpu.text(), theme, bounds, paths, frozen).on(cpu);
     }
 
-    /** Whether the CPU matters, and the name leaves it open. */
+    /** This preset without the argument {@code race=}. */
+public Preset withoutRaces() {
+Set<String> disabled = new HashSet<>(frozen);
+disabled.add(Raced.ARGUMENT);
+return new Preset(name, theme, bounds, paths, disabled);
+}
+
+/** Whether an exhaustive search lets another CPU race with the steps. */
+public boolean hasRaces() {
+return bounds.cont() > 1 && !frozen.contains(Raced.ARGUMENT);
+}
+
+/** Whether the CPU matters, and the name leaves it open. */
     public boolean runsOnAnyCpu() {
         return bounds.cont() > 1 && !name.contains("@" + bounds.profile().cpu().text());
     }

@@ -54,6 +54,7 @@ final class PairExpander extends MachineExpander {
     private final int bootDesignWords;
     private final int recordWords;
     private final boolean refines;
+private final boolean hasRaces;
 
     /** A preset without aging has no load that sets the access flag, whether it races or not. */
     private final boolean loadsSetFlags;
@@ -90,6 +91,7 @@ final class PairExpander extends MachineExpander {
         this.bootDesignWords = kernel.designState().save().length;
         this.recordWords = 1 + (bounds.granules() + 15) / 16;
         this.snapshot = boot;
+this.hasRaces = question.preset().hasRaces();
         this.loadsSetFlags = question.preset().isOn("age");
         this.refines = question.compare() == Compare.REFINEMENT || question.compare() == Compare.PROGRESS;
     }
@@ -140,7 +142,7 @@ final class PairExpander extends MachineExpander {
             sink.count(CoverageCounters.CUT);
             return;
         }
-        if (machine.bounds().cont() > 1) {
+        if (hasRaces) {
             designBefore = kernel.designState().save();
         }
         descent.begin(machine, sink);
@@ -197,7 +199,7 @@ final class PairExpander extends MachineExpander {
         moved = true;
         Outcome spec = moves.op(action).step(machine);
         int monitorsMet = judge.quickStep(moves.get(action), moves.op(action), machine, spec.result());
-        Set<PteRace> races = machine.bounds().cont() > 1 ? judge.racesOfLastStep() : Set.of();
+        Set<PteRace> races = hasRaces ? judge.racesOfLastStep() : Set.of();
         LongArrayList change = races.isEmpty() ? null : lastChange();
         if (monitorsMet != StepChecker.WRONG && arrives(action, spec.machine(), sink)) {
             countMonitors(monitorsMet, sink);

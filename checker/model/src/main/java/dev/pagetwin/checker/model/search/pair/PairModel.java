@@ -86,7 +86,7 @@ public final class PairModel implements Model {
 
     /** The operations of a trace, with their races. */
     List<Op> steps(ShortestTrace trace) {
-        if (question.preset().bounds().cont() > 1 && expander() instanceof PairExpander pair) {
+        if (question.preset().hasRaces() && expander() instanceof PairExpander pair) {
             return StepFinder.stepsOf(trace, pair);
         }
         return trace.steps().stream().map(step -> op(step.action())).toList();

@@ -9,13 +9,14 @@ import dev.pagetwin.checker.model.shrink.FailureIdentity;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.Raced;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/** Uses exhaustive search to prove that a counterexample is the shortest within its bounds. */
+/** Uses exhaustive search to prove that a counterexample is the shortest within its bounds, among the runs without a race if it has none. */
 public final class Proof {
     private final Counterexample cex;
     private final Design design;
@@ -43,7 +44,9 @@ public final class Proof {
     /** The search for a shorter run with the same failure. Unnecessary for a one-step counterexample. */
     public Question question(boolean symmetry) {
         int fewer = Math.max(1, cex.steps().size() - 1);
-        return Question.all(preset(), design, symmetry)
+        // A race can stand for a step of its own, and would make the run shorter but no simpler.
+boolean races = cex.ops().stream().anyMatch(Raced.class::isInstance);
+return Question.all(races ? preset() : preset().withoutRaces(), design, symmetry)
                 .comparing(cex.compare())
                 .onlyMatching(keep::keeps)
                 .within(fewer);
@@ -55,7 +58,7 @@ public final class Proof {
         if (named != null && named.bounds().equals(cex.bounds())) {
             Set<Op> alphabet = new HashSet<>();
             named.alphabet().forEach(alphabet::addAll);
-            if (alphabet.containsAll(cex.ops())) {
+            if (alphabet.containsAll(cex.ops().stream().map(Raced::without).toList())) {
                 return named;
             }
         }

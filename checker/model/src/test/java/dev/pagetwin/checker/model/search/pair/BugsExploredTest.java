@@ -14,6 +14,7 @@ import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
@@ -46,7 +47,8 @@ class BugsExploredTest {
     /** The shortest run that shows the bug; the catalogue says how long it is. */
     static List<Op> found(SeededBug bug) throws IOException {
         int steps = bug.shortest();
-        Question question = Question.all(preset(bug), bug.design(), bug.design().savesTagsBySlot())
+        boolean races = Files.readString(bug.file()).contains(" race=");
+Question question = Question.all(races ? preset(bug) : preset(bug).withoutRaces(), bug.design(), bug.design().savesTagsBySlot())
                 .onlyMatching(bug::shownBy)
                 .within(steps);
         List<Op> failing = Exploration.of(question, Options.defaults()).failing();

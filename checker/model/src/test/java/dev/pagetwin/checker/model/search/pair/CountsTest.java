@@ -132,7 +132,7 @@ public class CountsTest {
     @ParameterizedTest
     @CsvSource({
         "contpte+mremap+mprotect, 1204, 7213, 19",
-        "contpte+fork, 19862, 255608, 27",
+        "contpte+fork, 34488, 462060, 28",
         "tiny-contpte-blocks, 14211, 151904, 28",
         "tiny-contpte-mprotect, 24064, 177605, 19"
     })
