@@ -1,6 +1,6 @@
 package dev.pagetwin.spec.syscall;
 
-/** How Linux runs a call, as far as a race can tell. {@link Step} uses these to decide which races are linearizable. */
+/** What a call reports, and how Linux runs it. From the latter, {@link Step} decides which races are linearizable. */
 enum CallFlag {
     /** The call fills empty pages, and its result tells which pages were empty. */
     FILLS,
@@ -9,5 +9,9 @@ enum CallFlag {
     /** A pipe, a dma-buf or a bio holds the page itself, and uses it after another call may have replaced it. */
     HOLDS_PAGE,
     /** The access goes through the process's KVM guest, which has one vCPU. */
-    BY_GUEST
+    BY_GUEST,
+    /** The access reports the data of a mapped granule. */
+    READS_DATA,
+    /** The access reports tags. */
+    READS_TAGS
 }

@@ -16,33 +16,33 @@ public enum CallType {
                     + " readahead limit slow-io io-errors cpus kmem ram unchecked handler tracking pool",
             Rule.UNDEFINED),
 
-    READ("read va len", Reads.READ),
-    LOAD("load va granule", Reads.LOAD),
-    LDG("ldg va granule", Reads.LDG),
+    READ("read va len", Reads.READ, CallFlag.READS_DATA, CallFlag.READS_TAGS),
+    LOAD("load va granule", Reads.LOAD, CallFlag.READS_DATA),
+    LDG("ldg va granule", Reads.LDG, CallFlag.READS_TAGS),
     CHECKED_LOAD("checked-load va granule tag", Reads.CHECKED_LOAD),
-    VM_READ("vm.read va granule", Reads.LOAD, CallFlag.TEARS),
-    MEM_READ("mem.read va granule", Reads.MEM_READ, CallFlag.TEARS),
-    DIRECT_WRITE("direct.write va granule", Reads.DIRECT_WRITE, CallFlag.HOLDS_PAGE),
-    PTRACE_PEEK("ptrace.peek va granule", Reads.PTRACE_PEEK),
-    COREDUMP("coredump va len", Images.COREDUMP),
+    VM_READ("vm.read va granule", Reads.LOAD, CallFlag.TEARS, CallFlag.READS_DATA),
+    MEM_READ("mem.read va granule", Reads.MEM_READ, CallFlag.TEARS, CallFlag.READS_DATA),
+    DIRECT_WRITE("direct.write va granule", Reads.DIRECT_WRITE, CallFlag.HOLDS_PAGE, CallFlag.READS_DATA),
+    PTRACE_PEEK("ptrace.peek va granule", Reads.PTRACE_PEEK, CallFlag.READS_TAGS),
+    COREDUMP("coredump va len", Images.COREDUMP, CallFlag.READS_DATA, CallFlag.READS_TAGS),
     STORE("store va len granule granules data vary", Writes.STORE),
     STG("stg va len granule granules tag vary", Writes.STG),
     VM_WRITE("vm.write va granule data", Writes.STORE, CallFlag.TEARS),
     MEM_WRITE("mem.write va granule data", Writes.MEM_WRITE, CallFlag.TEARS),
     DIRECT_READ("direct.read va granule data", Writes.DIRECT_READ, CallFlag.HOLDS_PAGE),
     PTRACE_POKE("ptrace.poke va granule tag", Writes.PTRACE_POKE),
-    PTRACE_PEEK_RANGE("ptrace.peek-range va len granule", TagRanges.COPY),
+    PTRACE_PEEK_RANGE("ptrace.peek-range va len granule", TagRanges.COPY, CallFlag.READS_TAGS),
     PTRACE_POKE_RANGE("ptrace.poke-range va len granule tag vary", TagRanges.COPY),
     PIN("pin va", Pins.PIN),
     DMA("dma va granule data", Pins.DMA, CallFlag.TEARS),
     UNPIN("unpin", Pins.UNPIN),
 
-    GUEST_LDG("guest.ldg va len granule log", Guests.LDG, CallFlag.BY_GUEST),
+    GUEST_LDG("guest.ldg va len granule log", Guests.LDG, CallFlag.BY_GUEST, CallFlag.READS_TAGS),
     GUEST_STG("guest.stg va len granule tag vary log", Guests.WRITE, CallFlag.BY_GUEST),
     GUEST_STORE("guest.store va len granule data vary log", Guests.WRITE, CallFlag.BY_GUEST),
-    GUEST_PEEK("guest.peek va granule log", Guests.LDG, CallFlag.BY_GUEST),
+    GUEST_PEEK("guest.peek va granule log", Guests.LDG, CallFlag.BY_GUEST, CallFlag.READS_TAGS),
     GUEST_POKE("guest.poke va granule tag log", Guests.POKE, CallFlag.BY_GUEST),
-    GUEST_PEEK_RANGE("guest.peek-range va len log cut", Guests.COPY, CallFlag.BY_GUEST),
+    GUEST_PEEK_RANGE("guest.peek-range va len log cut", Guests.COPY, CallFlag.BY_GUEST, CallFlag.READS_TAGS),
     GUEST_POKE_RANGE("guest.poke-range va len tag vary log cut", Guests.COPY, CallFlag.BY_GUEST),
 
     MMAP("mmap va len prot mte map off populate noreserve growsdown device wide beyond", Mappings.MMAP),
@@ -194,6 +194,17 @@ public enum CallType {
     /** Whether the call is a memory access, whose result tells when it took effect. */
     public boolean access() {
         return rule.effect() == Rule.NO_EFFECT && (this == READ || this == COREDUMP || byGuest() || takes(Arg.GRANULE));
+    }
+
+    /** Whether the call is an access that reports this field of a granule. */
+    public boolean reads(Content.Field field) {
+        boolean readsFile = access() && takes(Arg.OFF) && !takes(Arg.DATA);
+        return readsMapped(field) || readsFile && field == Content.Field.DATA;
+    }
+
+    /** Whether the call reports this field of a granule that it reaches by its address. */
+    public boolean readsMapped(Content.Field field) {
+        return has(field == Content.Field.TAG ? CallFlag.READS_TAGS : CallFlag.READS_DATA);
     }
 
     /** Whether the access is a KVM guest's, or made on its behalf. It sees tags whatever the VMA. */

@@ -7,7 +7,7 @@ import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
-import dev.pagetwin.checker.linux.litmus.Litmus;
+import dev.pagetwin.checker.model.litmus.Litmus;
 import dev.pagetwin.checker.model.review.Answers.Answer;
 import dev.pagetwin.checker.model.review.Concern;
 import dev.pagetwin.checker.model.review.Review;

@@ -3,7 +3,6 @@ package dev.pagetwin.checker.linux.calls;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
-import dev.pagetwin.spec.syscall.Content;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.HashMap;
@@ -61,9 +60,7 @@ public record CallRow(
         /** The call works on all of the machine's memory. So what it counts and costs depends on where the boot has put things. */
         MACHINE_WIDE,
         /** Which pages the call takes depends on the boot, so only its result is compared with the base. */
-        NOT_COMPARED,
-        READS_DATA,
-        READS_TAGS
+        NOT_COMPARED
     }
 
     /** A property of a program, on which a weight can depend. */
@@ -176,12 +173,6 @@ public record CallRow(
                 options.getOrDefault("trait", name),
                 CallType.named(options.getOrDefault("simpler", name)),
                 columns.get(4));
-    }
-
-    /** Whether the call is an access that reports this field of a granule. */
-    public boolean reads(Content.Field field) {
-        boolean readsFile = type.access() && type.takes(Arg.OFF) && !type.takes(Arg.DATA);
-        return field == Content.Field.TAG ? has(Flag.READS_TAGS) : has(Flag.READS_DATA) || readsFile;
     }
 
     public boolean has(Flag flag) {

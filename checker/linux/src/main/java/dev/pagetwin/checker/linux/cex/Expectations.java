@@ -1,7 +1,5 @@
 package dev.pagetwin.checker.linux.cex;
 
-import dev.pagetwin.checker.linux.calls.CallRow;
-import dev.pagetwin.checker.linux.calls.CallTable;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
@@ -42,10 +40,10 @@ final class Expectations {
                     .mapToObj(page -> fault(memory, call, page))
                     .toList();
             checks.addAll(faultChecks(index, call, faults));
-            if (CallTable.row(call.type()).has(CallRow.Flag.READS_DATA)) {
+            if (call.type().readsMapped(Content.Field.DATA)) {
                 checks.addAll(reads(memory, index, call, Content.Field.DATA));
             }
-            if (CallTable.row(call.type()).has(CallRow.Flag.READS_TAGS)) {
+            if (call.type().readsMapped(Content.Field.TAG)) {
                 checks.addAll(reads(memory, index, call, Content.Field.TAG));
             }
             // A read would rule out the contents that it did not return, and those are not known yet.
@@ -70,8 +68,7 @@ final class Expectations {
     }
 
     private static boolean isRead(Call call) {
-        return CallTable.row(call.type()).has(CallRow.Flag.READS_DATA)
-                || CallTable.row(call.type()).has(CallRow.Flag.READS_TAGS);
+        return call.type().readsMapped(Content.Field.DATA) || call.type().readsMapped(Content.Field.TAG);
     }
 
     private static Observation.Fault fault(Memory memory, Call call, int page) {

@@ -6,6 +6,7 @@ import dev.pagetwin.checker.linux.search.Job;
 import dev.pagetwin.checker.linux.search.Worker;
 import dev.pagetwin.checker.linux.triage.ProgramSlice;
 import dev.pagetwin.checker.linux.vm.Trace;
+import dev.pagetwin.checker.model.litmus.Variant;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Program;
 

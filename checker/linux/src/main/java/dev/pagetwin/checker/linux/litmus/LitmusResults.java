@@ -5,6 +5,9 @@ import dev.pagetwin.checker.linux.search.Counter;
 import dev.pagetwin.checker.linux.search.CounterGroup;
 import dev.pagetwin.checker.linux.search.JobResult;
 import dev.pagetwin.checker.linux.search.Statistics;
+import dev.pagetwin.checker.model.litmus.CaseRuns;
+import dev.pagetwin.checker.model.litmus.Litmus;
+import dev.pagetwin.checker.model.litmus.Variant;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -52,7 +55,7 @@ public final class LitmusResults {
         boolean newCode = runs.code().addTo(ranBySamples);
         boolean newOutcome = !of(testCase).has(runs.answer());
         if (variant.hasOutcome()) {
-            of(testCase).add(variant, runs);
+            of(testCase).add(variant, runs.program(), runs.answer(), runs.count());
         }
         if (newCode) {
             samples.add(runs.program());

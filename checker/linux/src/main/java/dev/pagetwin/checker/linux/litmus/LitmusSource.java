@@ -8,6 +8,8 @@ import dev.pagetwin.checker.linux.search.Job;
 import dev.pagetwin.checker.linux.search.JobResult;
 import dev.pagetwin.checker.linux.search.LeakCheck;
 import dev.pagetwin.checker.linux.search.Source;
+import dev.pagetwin.checker.model.litmus.Litmus;
+import dev.pagetwin.checker.model.litmus.Variant;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayDeque;
@@ -224,7 +226,7 @@ final class LitmusSource implements Source {
         List<Variant> variants = new ArrayList<>();
         for (int cpus = minCpus; cpus <= maxCpus; cpus++) {
             for (int role = 0; role <= racingCalls; role++) {
-                Variant variant = Variant.of(program, first, role, cpus, kernel);
+                Variant variant = RaceVariants.of(program, first, role, cpus, kernel);
                 if (variant == null) {
                     String call = program.calls().get(first + role).type().text();
                     notes.add("left out: preempting " + call + ", which the executor cannot do in this race");

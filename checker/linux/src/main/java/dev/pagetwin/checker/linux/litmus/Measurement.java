@@ -1,10 +1,12 @@
 package dev.pagetwin.checker.linux.litmus;
 
-import dev.pagetwin.checker.linux.observe.Answer;
 import dev.pagetwin.checker.linux.observe.ObservedCounters;
 import dev.pagetwin.checker.linux.oracle.Outcome;
 import dev.pagetwin.checker.linux.search.Worker;
 import dev.pagetwin.checker.linux.vm.Trace;
+import dev.pagetwin.checker.model.litmus.Answer;
+import dev.pagetwin.checker.model.litmus.CallMeasure;
+import dev.pagetwin.checker.model.litmus.Sizes;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.linux.litmus;
 
-import dev.pagetwin.checker.linux.observe.Answer;
+import dev.pagetwin.checker.linux.observe.KernelAnswer;
 import dev.pagetwin.checker.linux.oracle.Outcome;
 import dev.pagetwin.checker.linux.search.Counter;
 import dev.pagetwin.checker.linux.search.CounterGroup;
@@ -9,6 +9,9 @@ import dev.pagetwin.checker.linux.search.JobResult;
 import dev.pagetwin.checker.linux.search.Worker;
 import dev.pagetwin.checker.linux.vm.Code;
 import dev.pagetwin.checker.linux.vm.Trace;
+import dev.pagetwin.checker.model.litmus.Answer;
+import dev.pagetwin.checker.model.litmus.NamedFacts;
+import dev.pagetwin.checker.model.litmus.Variant;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.BitSet;
@@ -62,7 +65,11 @@ record Schedules(Variant variant, List<Integer> delays, NamedFacts facts) implem
             answers.add(new JobResult.Answered(program, new Answer(List.of()), 0, codeOfCalls(trace)));
             return;
         }
-        Answer answer = facts.outcomeOf(worker, program, trace, variant.numbers());
+        Measurement measurement = new Measurement(worker, program, trace);
+        Answer answer = facts.outcomeOf(
+                KernelAnswer.of(program, trace, variant.numbers()),
+                (measure, fact) -> measurement.value(
+                        measure, fact.name(), variant.numbers().get(fact.call())));
         boolean reachedNewCode = trace.addCoverageTo(executed);
         int earlier = answers.stream().map(JobResult.Answered::answer).toList().indexOf(answer);
         if (reachedNewCode || earlier < 0) {

@@ -1,17 +1,24 @@
 package dev.pagetwin.checker.linux.litmus;
 
+import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.linux.calls.Capabilities;
-import dev.pagetwin.checker.linux.observe.Answer;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.search.Counter;
+import dev.pagetwin.checker.linux.search.CounterGroup;
 import dev.pagetwin.checker.linux.search.Engine;
 import dev.pagetwin.checker.linux.search.JobResult;
 import dev.pagetwin.checker.linux.search.Scheduler;
 import dev.pagetwin.checker.linux.search.Statistics;
 import dev.pagetwin.checker.linux.vm.GuestException;
+import dev.pagetwin.checker.model.litmus.Answer;
+import dev.pagetwin.checker.model.litmus.CaseRuns;
+import dev.pagetwin.checker.model.litmus.Column;
+import dev.pagetwin.checker.model.litmus.Fact;
+import dev.pagetwin.checker.model.litmus.Litmus;
+import dev.pagetwin.spec.monitor.Exemption;
 import dev.pagetwin.spec.syscall.Arg;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -23,7 +30,7 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
 /** A litmus test on one kernel. The {@link Scheduler} runs its jobs, so its outcomes do not depend on the {@link Engine}. */
-public final class Sweep {
+public final class Sweep implements Column {
     /** How many instructions around another kernel's schedule the outcome of that schedule is looked for. */
     private static final int NEAR = 300;
 
@@ -184,17 +191,24 @@ public final class Sweep {
     }
 
     /** Whether {@link #confirmAgainst} has put the differences of a case down to noise. */
-    boolean isNoisy(Litmus.Case testCase) {
+    @Override
+    public boolean isNoisy(Litmus.Case testCase) {
         return noisyCases.contains(testCase);
     }
 
-    /** Whether each run of a case was made, and has an outcome. */
-    boolean isComplete(Litmus.Case testCase) {
+    @Override
+    public boolean isComplete(Litmus.Case testCase) {
         return !runsOf(testCase).isIncomplete() && !listener.requested();
     }
 
-    CaseRuns runsOf(Litmus.Case testCase) {
+    @Override
+    public CaseRuns runsOf(Litmus.Case testCase) {
         return results.of(testCase);
+    }
+
+    @Override
+    public boolean needs(Exemption exemption) {
+        return results.statistics().get(CounterGroup.EXEMPTION, Output.lower(exemption)) > 0;
     }
 
     public LitmusResults results() {

@@ -1,11 +1,15 @@
 package dev.pagetwin.checker.linux.litmus;
 
 import dev.pagetwin.checker.common.stop.Stop;
-import dev.pagetwin.checker.linux.observe.Answer;
+import dev.pagetwin.checker.linux.observe.KernelAnswer;
 import dev.pagetwin.checker.linux.oracle.Outcome;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.triage.Disturbance;
 import dev.pagetwin.checker.linux.triage.Noise;
+import dev.pagetwin.checker.model.litmus.Answer;
+import dev.pagetwin.checker.model.litmus.Fact;
+import dev.pagetwin.checker.model.litmus.Litmus;
+import dev.pagetwin.checker.model.litmus.Variant;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
@@ -58,7 +62,7 @@ final class UnsteadyFacts {
         List<Integer> numbers = IntStream.rangeClosed(last - program.calls().size() + 1, last)
                 .boxed()
                 .toList();
-        kernel.outcomes.add(Answer.of(run.program(), run.trace(), numbers));
+        kernel.outcomes.add(KernelAnswer.of(run.program(), run.trace(), numbers));
         for (Fact fact : Fact.of(kernel.outcomes)) {
             if (fact.variesAmong(kernel.outcomes)) {
                 unsteady.add(fact);

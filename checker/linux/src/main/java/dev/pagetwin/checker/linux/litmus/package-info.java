@@ -1,2 +1,2 @@
-/** Litmus tests: a file of calls with ranges, every run that it stands for, and the table of outcomes. */
+/** Runs the cases of a litmus test on a kernel, with each injected failure and preemption point. */
 package dev.pagetwin.checker.linux.litmus;

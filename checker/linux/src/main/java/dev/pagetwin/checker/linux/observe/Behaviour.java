@@ -201,13 +201,12 @@ public final class Behaviour {
         if (access.fault() != Observation.Fault.NONE) {
             return access.fault().toString();
         }
-        CallRow row = CallTable.row(call.type());
         int granule = call.get(Arg.GRANULE);
         List<String> parts = new ArrayList<>();
-        if (row.reads(Content.Field.DATA)) {
+        if (call.type().reads(Content.Field.DATA)) {
             parts.add("data " + access.content().get(Content.Field.DATA, granule));
         }
-        if (row.reads(Content.Field.TAG)) {
+        if (call.type().reads(Content.Field.TAG)) {
             parts.add("tag " + access.content().get(Content.Field.TAG, granule));
         }
         return parts.isEmpty() ? "done" : String.join(" with ", parts);

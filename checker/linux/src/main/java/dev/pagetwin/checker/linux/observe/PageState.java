@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.linux.observe;
 
 import dev.pagetwin.checker.linux.vm.Trace;
+import dev.pagetwin.checker.model.litmus.Answer;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
@@ -27,7 +28,6 @@ import java.util.stream.Stream;
  * @param node from move_pages(2): a NUMA node or a negative errno
  */
 public record PageState(int mm, int page, long pte, long pagemap, long flags, long mapcount, long resident, long node) {
-    static final PageState EMPTY = new PageState(0, 0, 0, 0, 0, 0, 0, 0);
 
     /** The words of the executor's {@code struct page_state}, and their number. */
     private static final int PAGEMAP_WORD = 0,

@@ -1,7 +1,5 @@
 package dev.pagetwin.checker.linux.oracle;
 
-import dev.pagetwin.checker.linux.calls.CallRow;
-import dev.pagetwin.checker.linux.calls.CallTable;
 import dev.pagetwin.checker.linux.calls.Capabilities;
 import dev.pagetwin.checker.linux.vm.MmuTrace;
 import dev.pagetwin.spec.monitor.ContpteRule;
@@ -9,6 +7,7 @@ import dev.pagetwin.spec.monitor.Descriptor;
 import dev.pagetwin.spec.monitor.HugetlbRule;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.Content;
 import dev.pagetwin.spec.syscall.Memory;
 import dev.pagetwin.spec.syscall.Violation;
 import dev.pagetwin.spec.syscall.Vma;
@@ -156,9 +155,9 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
 
     /** Gives {@code reached} the invariant that the next call tests with each page that it reads. */
     void count(Call next, Consumer<String> reached) {
-        CallRow row = CallTable.row(next.type());
-        boolean data = row.has(CallRow.Flag.READS_DATA);
-        boolean tags = row.has(CallRow.Flag.READS_TAGS);
+
+        boolean data = next.type().readsMapped(Content.Field.DATA);
+        boolean tags = next.type().readsMapped(Content.Field.TAG);
         for (int page = 0; (data || tags) && page < next.len(); page++) {
             Source source = source(next, page);
             if (source != null && data) {

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.linux.oracle;
 
-import dev.pagetwin.checker.linux.calls.CallTable;
 import dev.pagetwin.checker.linux.vm.Protocol;
 import dev.pagetwin.checker.linux.vm.Trace;
 import dev.pagetwin.spec.syscall.Arg;
@@ -141,7 +140,7 @@ public final class Regression {
     private static Observation.Access read(Call call, Observation.Access access) {
         Content content = Content.ZERO;
         for (Field field : Field.values()) {
-            if (access.fault() == Fault.NONE && CallTable.row(call.type()).reads(field)) {
+            if (access.fault() == Fault.NONE && call.type().reads(field)) {
                 int count = call.type().takes(Arg.GRANULE) ? 1 : Content.GRANULES;
                 content = content.with(
                         field,

@@ -5,7 +5,7 @@ import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.linux.cex.KernelCex;
 import dev.pagetwin.checker.linux.conform.StockLayout;
-import dev.pagetwin.checker.linux.litmus.BreakingRun;
+import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.report.KernelCexPage;
 import dev.pagetwin.checker.linux.timeline.ShownKernel;
@@ -15,6 +15,7 @@ import dev.pagetwin.checker.linux.triage.Finding;
 import dev.pagetwin.checker.linux.vm.GuestException;
 import dev.pagetwin.checker.linux.vm.Layout;
 import dev.pagetwin.checker.linux.vm.VmConfig;
+import dev.pagetwin.checker.model.litmus.BreakingRun;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
@@ -37,7 +38,8 @@ record FailurePages(KernelRun run) {
         if (run.base() == null && !run.context().html()) {
             return claim;
         }
-        Finding finding = breaking.finding();
+        Finding finding = new Finding(
+                breaking.program(), Failure.of(Failure.Kind.WRONG_RESULT, breaking.call(), claim.message()));
         StateTable table = read(finding, breaking.savedAfter());
         TestResult explained = withDifference(claim, finding, table);
         if (!run.context().html()) {

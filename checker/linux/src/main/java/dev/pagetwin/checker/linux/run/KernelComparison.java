@@ -4,7 +4,7 @@ import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
-import dev.pagetwin.checker.linux.litmus.JointTable;
+import dev.pagetwin.checker.model.litmus.JointTable;
 import java.util.LinkedHashMap;
 import java.util.Map;
 

@@ -16,7 +16,7 @@ import dev.pagetwin.checker.linux.calls.Promise;
 import dev.pagetwin.checker.linux.coverage.ChangedLine.Status;
 import dev.pagetwin.checker.linux.coverage.CoverageGate;
 import dev.pagetwin.checker.linux.coverage.CoverageReport;
-import dev.pagetwin.checker.linux.litmus.OutcomeTable;
+import dev.pagetwin.checker.linux.litmus.Sweep;
 import dev.pagetwin.checker.linux.oracle.PageTables;
 import dev.pagetwin.checker.linux.oracle.StateChecks;
 import dev.pagetwin.checker.linux.replay.Replayer;
@@ -30,6 +30,7 @@ import dev.pagetwin.checker.linux.triage.Finding;
 import dev.pagetwin.checker.linux.triage.Judgement;
 import dev.pagetwin.checker.linux.vm.Layout;
 import dev.pagetwin.checker.linux.vm.VmConfig;
+import dev.pagetwin.checker.model.litmus.OutcomeTable;
 import dev.pagetwin.spec.monitor.HardwareRules;
 import dev.pagetwin.spec.monitor.MmuRule;
 import java.nio.file.Path;
@@ -69,7 +70,7 @@ final class KernelSummary {
     private @Nullable List<TestResult> changes;
     private KernelReport.@Nullable Searched searched;
     private @Nullable CoverageReport coverage;
-    private @Nullable Consumer<OutcomeTable> tables;
+    private @Nullable Consumer<OutcomeTable<Sweep>> tables;
     private int unreplayed;
     private String patch = "";
 
@@ -114,12 +115,12 @@ final class KernelSummary {
     }
 
     /** Sends the tables of later litmus tests to a comparison of kernels, and not into their own results. */
-    void divertTables(Consumer<OutcomeTable> comparison) {
+    void divertTables(Consumer<OutcomeTable<Sweep>> comparison) {
         tables = comparison;
     }
 
     /** The lines that show a test's question and table in its result. There are none if the table is diverted. */
-    List<String> present(OutcomeTable table) {
+    List<String> present(OutcomeTable<Sweep> table) {
         if (tables != null) {
             tables.accept(table);
             return List.of();

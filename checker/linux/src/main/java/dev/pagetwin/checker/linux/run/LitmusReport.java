@@ -8,15 +8,15 @@ import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.linux.cex.KernelCexText;
 import dev.pagetwin.checker.linux.coverage.PatchCoverage;
 import dev.pagetwin.checker.linux.coverage.Stacks;
-import dev.pagetwin.checker.linux.litmus.Litmus;
 import dev.pagetwin.checker.linux.litmus.LitmusResults;
-import dev.pagetwin.checker.linux.litmus.OutcomeTable;
 import dev.pagetwin.checker.linux.litmus.Sweep;
 import dev.pagetwin.checker.linux.search.Counter;
 import dev.pagetwin.checker.linux.search.PreemptionPoints;
 import dev.pagetwin.checker.linux.state.Race;
 import dev.pagetwin.checker.linux.triage.Bug;
 import dev.pagetwin.checker.linux.triage.Finding;
+import dev.pagetwin.checker.model.litmus.Litmus;
+import dev.pagetwin.checker.model.litmus.OutcomeTable;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Program;
 import java.nio.file.Path;
@@ -32,7 +32,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param built null for a kernel image
  */
 record LitmusReport(
-        KernelRun run, UserTests.@Nullable Built built, Debugger debugger, Triage triage, OutcomeTable table) {
+        KernelRun run, UserTests.@Nullable Built built, Debugger debugger, Triage triage, OutcomeTable<Sweep> table) {
     /** How many accesses on either side of a switch are searched for one in mm's own code. */
     private static final int ACCESSES_NEAR = 400;
 

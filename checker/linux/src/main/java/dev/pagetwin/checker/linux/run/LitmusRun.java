@@ -7,8 +7,6 @@ import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.linux.calls.Capabilities;
 import dev.pagetwin.checker.linux.calls.Feature;
-import dev.pagetwin.checker.linux.litmus.Litmus;
-import dev.pagetwin.checker.linux.litmus.OutcomeTable;
 import dev.pagetwin.checker.linux.litmus.Sweep;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.search.Engine;
@@ -22,6 +20,8 @@ import dev.pagetwin.checker.linux.triage.Bug;
 import dev.pagetwin.checker.linux.triage.Finding;
 import dev.pagetwin.checker.linux.vm.Code;
 import dev.pagetwin.checker.linux.vm.VmConfig;
+import dev.pagetwin.checker.model.litmus.Litmus;
+import dev.pagetwin.checker.model.litmus.OutcomeTable;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
 import java.util.List;
@@ -124,7 +124,7 @@ final class LitmusRun {
         int earlierResults = run.summary().tests().size();
         boolean swept = false;
         try {
-            OutcomeTable table = sweep(exhaustive, share);
+            OutcomeTable<Sweep> table = sweep(exhaustive, share);
             swept = true;
             run.runner().coverage().or(table.tested().results().coverage());
             new LitmusReport(run, built, debugger, triage, table).addToSummary(skipped);
@@ -149,7 +149,7 @@ final class LitmusRun {
         }
     }
 
-    private OutcomeTable sweep(boolean exhaustive, double share) {
+    private OutcomeTable<Sweep> sweep(boolean exhaustive, double share) {
         Runner base = run.base();
         VmConfig baseVm = run.target().base();
         try (Engine engine = engine(run.target().vm(), run.runner(), baseVm, base)) {
@@ -157,11 +157,11 @@ final class LitmusRun {
             OverallProgress.stage(run.context(), base == null ? share : share / 2);
             tested.run(test.cases(), exhaustive);
             if (base == null || baseVm == null || triage.endedEarly()) {
-                return new OutcomeTable(test, tested, null);
+                return new OutcomeTable<>(test, tested, null);
             }
             // The other half of the share, as a part of what remains now.
             OverallProgress.stage(run.context(), share / (2 - share));
-            return new OutcomeTable(test, tested, sweepBase(baseVm, base, tested, exhaustive));
+            return new OutcomeTable<>(test, tested, sweepBase(baseVm, base, tested, exhaustive));
         }
     }
 

@@ -1,7 +1,6 @@
 package dev.pagetwin.checker.linux.search;
 
 import dev.pagetwin.checker.common.result.Verdict;
-import dev.pagetwin.checker.linux.observe.Answer;
 import dev.pagetwin.checker.linux.observe.Behaviour;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.state.Race;
@@ -9,6 +8,7 @@ import dev.pagetwin.checker.linux.state.State;
 import dev.pagetwin.checker.linux.triage.Finding;
 import dev.pagetwin.checker.linux.vm.Code;
 import dev.pagetwin.checker.linux.vm.Trace;
+import dev.pagetwin.checker.model.litmus.Answer;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
 import java.util.BitSet;

@@ -5,13 +5,20 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.linux.calls.Capabilities;
+import dev.pagetwin.checker.linux.cex.KernelCex;
+import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.search.Engine;
 import dev.pagetwin.checker.linux.search.JobResult;
 import dev.pagetwin.checker.linux.search.Kernels;
 import dev.pagetwin.checker.linux.search.Patch;
+import dev.pagetwin.checker.linux.triage.Finding;
 import dev.pagetwin.checker.linux.vm.FakeKernel;
 import dev.pagetwin.checker.linux.vm.FakeVm;
+import dev.pagetwin.checker.model.litmus.JointTable;
+import dev.pagetwin.checker.model.litmus.Litmus;
+import dev.pagetwin.checker.model.litmus.OutcomeTable;
+import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -59,9 +66,9 @@ class SweepTest {
         return sweep;
     }
 
-    private OutcomeTable table(String text, String patched, String base) {
-        Litmus test = LitmusTest.parse(text);
-        return new OutcomeTable(
+    private OutcomeTable<Sweep> table(String text, String patched, String base) {
+        Litmus test = parse(text);
+        return new OutcomeTable<>(
                 test,
                 sweep(test, patched, 1, /* exhaustive= */ false),
                 base == null ? null : sweep(test, base, 1, /* exhaustive= */ false));
@@ -82,14 +89,15 @@ class SweepTest {
 
     @Test
     void eachInjectedFailureIsCheckedForLeaks() {
-        OutcomeTable table = table("mmap; munmap fail-nth=*", "leak 4 committed memory on munmap fail-nth=4", null);
+        OutcomeTable<Sweep> table =
+                table("mmap; munmap fail-nth=*", "leak 4 committed memory on munmap fail-nth=4", null);
         assertThat(failures).containsExactly("leaked committed memory");
         assertThat(table.tested().extent()).contains("4 injected failures", "5 runs checked for leaks");
     }
 
     @Test
     void onlyAnExhaustiveSweepClaimsEveryInstruction() {
-        Litmus test = LitmusTest.parse("fork child=B; munmap kill=yes delay=*");
+        Litmus test = parse("fork child=B; munmap kill=yes delay=*");
         String bug = "warning bug on munmap delay=12345";
         assertThat(sweep(test, bug, 1, /* exhaustive= */ false).extent())
                 .anyMatch(line -> line.contains("only some shared accesses") && line.contains("--exhaustive"));
@@ -100,7 +108,7 @@ class SweepTest {
 
     @Test
     void anOpenRaceSaysSoAndIsJudgedInSequence() {
-        OutcomeTable table = table(
+        OutcomeTable<Sweep> table = table(
                 "mmap len=2; store len=2 data=1 race=1 delay=*; madvise.pageout; read", "lost-data on read", null);
         assertThat(table.tested().extent()).anyMatch(line -> line.startsWith("unchecked:"));
         assertThat(failures).containsExactly("lost data");
@@ -111,7 +119,7 @@ class SweepTest {
         assertThat(table(RACE, "small-folios on load race=1; shift 1", "small-folios on load race=1")
                         .change())
                 .isEmpty();
-        OutcomeTable fixed = table(
+        OutcomeTable<Sweep> fixed = table(
                 "mmap; load race=1 delay=5000; sleep; observe",
                 "small-folios on load race=1; shift 1",
                 "small-folios on load race=1");
@@ -121,7 +129,7 @@ class SweepTest {
 
     @Test
     void anOutcomeThatOnlyOneSampleHasHitIsNoChange() {
-        OutcomeTable table = table(RACE, "small-folios on load delay=5000", "small-folios on load delay=5003");
+        OutcomeTable<Sweep> table = table(RACE, "small-folios on load delay=5000", "small-folios on load delay=5003");
         assertThat(table.change()).isEqualTo("1 outcome only with the patch");
         table.base().lookFor(table.tested());
         assertThat(table.change()).isEmpty();
@@ -129,7 +137,7 @@ class SweepTest {
 
     @Test
     void aFactThatDependsOnTheStartTimeIsNoChangeAndHidesNoOther() {
-        OutcomeTable table = table(
+        OutcomeTable<Sweep> table = table(
                 "for n in 2,3; mmap len=$n; observe",
                 "small-folios on mmap len=2; large-folios on mmap len=3",
                 "small-folios on sleep, mmap");
@@ -142,7 +150,7 @@ class SweepTest {
 
     @Test
     void outcomesAreComparedCaseByCase() {
-        OutcomeTable table = table(
+        OutcomeTable<Sweep> table = table(
                 "for n in 2..4; mmap len=$n; observe; show 2:valid",
                 "small-folios on mmap len=2",
                 "small-folios on mmap len=3");
@@ -159,11 +167,11 @@ class SweepTest {
 
     @Test
     void theTableDoesNotDependOnTheThreads() {
-        Litmus test = LitmusTest.parse(RACE);
+        Litmus test = parse(RACE);
         Sweep oneWorker = sweep(test, "", 1, /* exhaustive= */ false);
         Sweep threeWorkers = sweep(test, "", 3, /* exhaustive= */ false);
-        assertThat(new OutcomeTable(test, threeWorkers, null).lines())
-                .isEqualTo(new OutcomeTable(test, oneWorker, null).lines());
+        assertThat(new OutcomeTable<>(test, threeWorkers, null).lines())
+                .isEqualTo(new OutcomeTable<>(test, oneWorker, null).lines());
         assertThat(threeWorkers.extent()).isEqualTo(oneWorker.extent());
     }
 
@@ -203,7 +211,7 @@ class SweepTest {
     @ParameterizedTest
     @ValueSource(strings = {"forbid", "require", "exists"})
     void aFailedRunDecidesNoClaimAndNoChange(String kind) {
-        OutcomeTable table = table("mmap; load; " + kind + " 2:data=0", "warning bug on load", "");
+        OutcomeTable<Sweep> table = table("mmap; load; " + kind + " 2:data=0", "warning bug on load", "");
         assertThat(table.brokenClaims()).extracting(TestResult::verdict).containsExactly(Verdict.INCONCLUSIVE);
         assertThat(table.change()).isEmpty();
     }
@@ -218,7 +226,7 @@ class SweepTest {
 
     @Test
     void aCaseThatMissesItsAssumedStateIsInconclusiveAndHidesNoOther() {
-        OutcomeTable table =
+        OutcomeTable<Sweep> table =
                 table("for n in 1,2; mmap; store data=$n; r: load; assume r:data=1; require r:data=3", "", null);
         assertThat(table.brokenClaims())
                 .extracting(TestResult::text)
@@ -264,7 +272,7 @@ class SweepTest {
     @ParameterizedTest
     @ValueSource(strings = {"forbid", "require", "exists", "assume"})
     void aCounterThatTheKernelLacksIsNotZero(String kind) {
-        OutcomeTable table = table("mmap; " + kind + " 1:vmstat.new=0", "", null);
+        OutcomeTable<Sweep> table = table("mmap; " + kind + " 1:vmstat.new=0", "", null);
         assertThat(table.lines()).contains("  1: mmap -> always vmstat.new=unknown");
         assertThat(table.brokenClaims())
                 .extracting(TestResult::text)
@@ -284,7 +292,8 @@ class SweepTest {
 
     @Test
     void anotherCostIsNoBehaviourChangeButCanBreakAClaim() {
-        OutcomeTable table = table("mmap; munmap; require 2:instructions<=1:instructions", "slow 5 on munmap", "");
+        OutcomeTable<Sweep> table =
+                table("mmap; munmap; require 2:instructions<=1:instructions", "slow 5 on munmap", "");
         assertThat(table.change()).isEmpty();
         assertThat(table.lines())
                 .filteredOn(line -> line.contains("2:instructions="))
@@ -311,10 +320,24 @@ class SweepTest {
 
     @Test
     void aClaimIsNotSaidToHoldOnABaseThatMissesTheAssumedState() {
-        OutcomeTable table = table("mmap; o: observe; assume o:valid; require o:cont", "small-folios on mmap", "");
+        OutcomeTable<Sweep> table =
+                table("mmap; o: observe; assume o:valid; require o:cont", "small-folios on mmap", "");
 
         assertThat(table.brokenClaims())
                 .extracting(TestResult::text)
                 .containsExactly("FAIL: require o:cont does not hold");
+    }
+
+    @Test
+    void theListingOfAReportIsATest() {
+        Program program =
+                Program.parse("setup pages=4; mmap mte=yes; stg tag=1 race=1 delay=70; madvise.pageout; read");
+        String listing =
+                String.join("\n", KernelCex.listing(new Finding(program, Failure.of(Failure.Kind.LOST_TAGS, 4, ""))));
+        assertThat(parse(listing).cases()).extracting(Litmus.Case::program).containsExactly(program);
+    }
+
+    private static Litmus parse(String text) {
+        return Litmus.parse("t", text.replace("; ", "\n"));
     }
 }

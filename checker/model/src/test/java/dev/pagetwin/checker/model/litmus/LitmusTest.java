@@ -1,12 +1,9 @@
-package dev.pagetwin.checker.linux.litmus;
+package dev.pagetwin.checker.model.litmus;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.pagetwin.checker.common.result.BadInput;
-import dev.pagetwin.checker.linux.cex.KernelCex;
-import dev.pagetwin.checker.linux.oracle.Failure;
-import dev.pagetwin.checker.linux.triage.Finding;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.List;
@@ -80,15 +77,6 @@ class LitmusTest {
     void moreCallsThanTheExecutorTakesAreAMistake() {
         assertThatThrownBy(() -> parse("mmap" + "; load".repeat(5000)))
                 .hasMessage("t:2049:1: found load, expected at most 2,048 calls");
-    }
-
-    @Test
-    void theListingOfAReportIsATest() {
-        Program program =
-                Program.parse("setup pages=4; mmap mte=yes; stg tag=1 race=1 delay=70; madvise.pageout; read");
-        String listing =
-                String.join("\n", KernelCex.listing(new Finding(program, Failure.of(Failure.Kind.LOST_TAGS, 4, ""))));
-        assertThat(parse(listing).cases()).extracting(Litmus.Case::program).containsExactly(program);
     }
 
     @Test

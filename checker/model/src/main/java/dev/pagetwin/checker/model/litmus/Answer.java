@@ -1,17 +1,14 @@
-package dev.pagetwin.checker.linux.observe;
+package dev.pagetwin.checker.model.litmus;
 
 import dev.pagetwin.checker.common.result.Output;
-import dev.pagetwin.checker.linux.calls.CallTable;
-import dev.pagetwin.checker.linux.vm.Trace;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Content;
-import dev.pagetwin.spec.syscall.Errno;
 import dev.pagetwin.spec.syscall.Observation;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -42,11 +39,13 @@ public record Answer(List<Map<String, List<String>>> calls) {
     /** The values of {@link #SIGNAL}, in the order of {@link Observation.Fault}. */
     public static final List<String> SIGNALS = List.of("none", "SIGSEGV", "SIGBUS", "SEGV_MTESERR", "error");
 
-    /** Collects the facts of the calls with these numbers, which count from 1. */
-    public static Answer of(Program program, Trace trace, List<Integer> numbers) {
-        return new Answer(
-                numbers.stream().map(number -> facts(program, trace, number)).toList());
-    }
+    /** The facts that {@code observe} has for each page: of its PTE, of its pagemap entry, and of its frame. */
+    public static final List<String> PAGE_FACTS = List.of("""
+            valid non-present user read-only young write cont sw-dirty special block
+            present swapped file guard uffd-wp exclusive soft-dirty
+            locked dirty writeback anon swapcache swapbacked head tail huge unevictable hwpoison thp zero mlocked
+            mte-tagged resident mapcount node
+            """.split("\\s+"));
 
     /** The facts that a call always has. */
     public static List<String> names(Call call) {
@@ -54,8 +53,8 @@ public record Answer(List<Map<String, List<String>>> calls) {
         if (call.type().access()) {
             names.add(SIGNAL);
             fields(call).forEach(field -> names.add(Output.lower(field)));
-        } else if (!PageState.reported(call).isEmpty()) {
-            names.addAll(PageState.EMPTY.facts().keySet());
+        } else if (call.is(Arg.VIEW, "each") || call.type() == CallType.OBSERVE && !call.has(Arg.VIEW)) {
+            names.addAll(PAGE_FACTS);
         }
         if (call.is(Arg.VIEW, "each")) {
             names.add(ORDER);
@@ -69,48 +68,18 @@ public record Answer(List<Map<String, List<String>>> calls) {
     }
 
     private static List<Content.Field> fields(Call call) {
-        return Stream.of(Content.Field.values())
-                .filter(CallTable.row(call.type())::reads)
-                .toList();
-    }
-
-    private static Map<String, List<String>> facts(Program program, Trace trace, int number) {
-        Call call = program.calls().get(number - 1);
-        Trace.Completion completion = trace.completion(number);
-        if (completion == null || call.has(Arg.KILL)) {
-            return Map.of();
-        }
-        Facts facts = new Facts();
-        facts.add(RESULT, Errno.text(completion.seen().result()));
-        int[] granules = call.type().takes(Arg.GRANULE) ? new int[] {call.get(Arg.GRANULE)} : writtenGranules(program);
-        for (Observation.Access page : completion.seen().pages()) {
-            for (int granule : granules) {
-                facts.addAccess(call, page, granule);
-            }
-        }
-        for (PageState page : new LinkedHashSet<>(PageState.of(program, trace, number))) {
-            page.facts().forEach(facts::add);
-        }
-        if (call.is(Arg.VIEW, "each")) {
-            PageState.folioOrders(call, trace, number).forEach(order -> facts.add(ORDER, order));
-        }
-        if (call.is(Arg.VIEW, "process") || call.is(Arg.VIEW, "file")) {
-            Behaviour.of(program.first(number), trace, number, Map.of())
-                    .values()
-                    .forEach(facts::addObservable);
-        }
-        return facts.collapsed();
+        return Stream.of(Content.Field.values()).filter(call.type()::reads).toList();
     }
 
     /** Collects the facts of one call. */
-    private static final class Facts {
+    public static final class Facts {
         private final Map<String, List<String>> valuesByName = new LinkedHashMap<>();
 
-        void add(String name, String value) {
+        public void add(String name, String value) {
             valuesByName.computeIfAbsent(name, absent -> new ArrayList<>()).add(value);
         }
 
-        void addAccess(Call call, Observation.Access page, int granule) {
+        public void addAccess(Call call, Observation.Access page, int granule) {
             add(SIGNAL, SIGNALS.get(page.fault().ordinal()));
             boolean faulted = page.fault() != Observation.Fault.NONE;
             for (Content.Field field : fields(call)) {
@@ -120,20 +89,15 @@ public record Answer(List<Map<String, List<String>>> calls) {
             }
         }
 
-        /** Adds an observable without spaces, since a name and a value are one word each in a litmus test. */
-        void addObservable(Observable observable, String value) {
-            add(observable.name().replace(' ', '-'), value.replace(" kB", "kB").replace(' ', '|'));
-        }
-
         /** Returns the facts, with a single value for each whose values are all equal. */
-        Map<String, List<String>> collapsed() {
+        public Map<String, List<String>> collapsed() {
             valuesByName.replaceAll((name, values) -> Set.copyOf(values).size() == 1 ? List.of(values.get(0)) : values);
             return valuesByName;
         }
     }
 
     /** The granules that a {@code read} shows. The specification checks the others. */
-    private static int[] writtenGranules(Program program) {
+    public static int[] writtenGranules(Program program) {
         int[] granules = program.calls().stream()
                 .filter(call -> call.type().takes(Arg.DATA) || call.type().takes(Arg.TAG))
                 .flatMapToInt(

@@ -2,58 +2,20 @@ package dev.pagetwin.checker.linux.litmus;
 
 import dev.pagetwin.checker.linux.calls.Capabilities;
 import dev.pagetwin.checker.linux.state.Race;
+import dev.pagetwin.checker.model.litmus.Litmus;
+import dev.pagetwin.checker.model.litmus.Variant;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * A case as the executor runs it: with one value of fail-nth, in one role, and on one or two CPUs.
- *
- * @param numbers where each call of the file is in the program, from 1
- * @param preempted the index from 0 of the call whose delay is swept, or -1
- */
-record Variant(Program program, List<Integer> numbers, int preempted) {
-    /** The program, unchecked if the specification leaves a race of it open. Null if the executor cannot run it. */
-    static @Nullable Program runnable(Program program) {
-        if (program.defined().equals(program)) {
-            return program;
-        }
-        Program unchecked = program.unchecked();
-        return unchecked.defined().equals(unchecked) ? unchecked : null;
-    }
-
-    /** Whether the executor makes a call again if its injected failure has failed it. */
-    static boolean repeats(Program program, Call call) {
-        return call.has(Arg.FAIL_NTH)
-                && !call.type().invisible()
-                && (!program.uses(Arg.UNCHECKED) || call.type() == CallType.FORK);
-    }
-
-    /** A program as the file has it, with no delay to sweep. */
-    static Variant asWritten(Program program) {
-        return new Variant(
-                Objects.requireNonNullElse(runnable(program), program),
-                IntStream.rangeClosed(1, program.calls().size()).boxed().toList(),
-                Litmus.NO_CALL);
-    }
-
-    /** A program without its races, which only the oracles judge. Its outcome is no outcome of the test. */
-    static Variant withoutOutcome(Program program) {
-        return new Variant(inSequence(program), List.of(), Litmus.NO_CALL);
-    }
-
-    /** A program with its calls one after the other. */
-    static Program inSequence(Program program) {
-        return program.map(call -> call.has(Arg.KILL)
-                ? call
-                : call.with(Arg.RACE, 0).with(Arg.DELAY, 0).with(Arg.RESUME, 0).with(Arg.RESUME_FLUSH, 0));
-    }
+/** Puts each call of a race in the place of the preempted one. */
+final class RaceVariants {
+    private RaceVariants() {}
 
     /**
      * Arranges a race for a sweep. Returns null if the executor cannot run it.
@@ -78,7 +40,7 @@ record Variant(Program program, List<Integer> numbers, int preempted) {
         calls.add(first, drain(written, calls.get(first).mm(), kernel));
         order.add(first, Litmus.NO_CALL);
         int added = written.uses(Arg.RACE) ? Race.FIRST_RACE.size() : 0;
-        Program program = runnable(
+        Program program = Variant.runnable(
                 new Program(written.setup().with(Arg.CPUS, cpus), Race.FIRST_RACE.subList(0, added)).then(calls));
         List<Integer> numbers = IntStream.range(0, written.calls().size())
                 .mapToObj(i -> added + order.indexOf(i) + 1)
@@ -98,18 +60,5 @@ record Variant(Program program, List<Integer> numbers, int preempted) {
             return migrate.with(Arg.MM, mm);
         }
         return Call.of(CallType.OBSERVE).with(Arg.VIEW, "system").with(Arg.MM, mm);
-    }
-
-    /** The calls before the preempted one. */
-    Program path() {
-        return program.first(preempted);
-    }
-
-    boolean hasOutcome() {
-        return !numbers.isEmpty();
-    }
-
-    Program withDelay(int delay) {
-        return program.with(preempted, call -> call.with(Arg.DELAY, delay));
     }
 }

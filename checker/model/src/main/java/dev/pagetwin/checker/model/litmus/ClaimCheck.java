@@ -1,10 +1,7 @@
-package dev.pagetwin.checker.linux.litmus;
+package dev.pagetwin.checker.model.litmus;
 
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
-import dev.pagetwin.checker.linux.observe.Answer;
-import dev.pagetwin.checker.linux.oracle.Failure;
-import dev.pagetwin.checker.linux.triage.Finding;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -22,7 +19,7 @@ record ClaimCheck(
         Litmus test, Claim claim, boolean namesCases, BiFunction<TestResult, BreakingRun, TestResult> explain) {
     /** Returns null if the claim holds. */
     @Nullable
-    TestResult judge(Sweep tested, @Nullable Sweep base) {
+    TestResult judge(Column tested, @Nullable Column base) {
         if (coveredCases().isEmpty()) {
             return result(Verdict.SKIP, "is about cases that were skipped");
         }
@@ -43,7 +40,7 @@ record ClaimCheck(
         return null;
     }
 
-    private TestResult blame(List<Litmus.Case> broken, Sweep tested, Sweep base) {
+    private TestResult blame(List<Litmus.Case> broken, Column tested, Column base) {
         List<Litmus.Case> onlyWithPatch = new ArrayList<>(broken);
         onlyWithPatch.removeAll(Set.copyOf(breakingCases(base)));
         if (onlyWithPatch.isEmpty()) {
@@ -54,32 +51,31 @@ record ClaimCheck(
     }
 
     /** The result for cases that count against the tested kernel, explained by the first run that breaks the claim. */
-    private TestResult fails(List<Litmus.Case> cases, Sweep tested, String aboutBase) {
+    private TestResult fails(List<Litmus.Case> cases, Column tested, String aboutBase) {
         TestResult result = doesNotHold(Verdict.FAIL, cases, aboutBase);
         Litmus.Case first = cases.get(0);
         for (Map.Entry<Answer, CaseRuns.Tally> runs :
                 tested.runsOf(first).tallies().entrySet()) {
             if (result.verdict() == Verdict.FAIL && !claim.holds(first, List.of(runs.getKey()))) {
-                return explain.apply(result, breakingRun(runs.getValue(), result.message()));
+                return explain.apply(result, breakingRun(runs.getValue()));
             }
         }
         return result;
     }
 
     /** A run fails at the last call that the claim names. A sweep may have moved that call. */
-    private BreakingRun breakingRun(CaseRuns.Tally run, String message) {
+    private BreakingRun breakingRun(CaseRuns.Tally run) {
         int call = claim.facts().stream()
                 .mapToInt(fact -> run.variant().numbers().get(fact.call()))
                 .max()
                 .orElse(0);
-        Finding finding = new Finding(run.program(), Failure.of(Failure.Kind.WRONG_RESULT, call, message));
-        return new BreakingRun(finding, Math.max(0, run.variant().preempted()));
+        return new BreakingRun(run.program(), call, Math.max(0, run.variant().preempted()));
     }
 
     /** Stricter than not breaking the claim, which is also true of a case that is not judged. */
-    private boolean isShownToHold(Litmus.Case testCase, Sweep sweep) {
-        List<Answer> outcomes = sweep.runsOf(testCase).outcomes();
-        return sweep.isComplete(testCase) && claim.isKnownIn(outcomes) && claim.holds(testCase, outcomes);
+    private boolean isShownToHold(Litmus.Case testCase, Column column) {
+        List<Answer> outcomes = column.runsOf(testCase).outcomes();
+        return column.isComplete(testCase) && claim.isKnownIn(outcomes) && claim.holds(testCase, outcomes);
     }
 
     /** The result of a broken claim. A broken assumption is never a FAIL. */
@@ -99,21 +95,21 @@ record ClaimCheck(
         return test.cases().stream().filter(claim::covers).toList();
     }
 
-    private List<Litmus.Case> breakingCases(Sweep sweep) {
+    private List<Litmus.Case> breakingCases(Column column) {
         return coveredCases().stream()
-                .filter(testCase -> breaks(testCase, sweep))
+                .filter(testCase -> breaks(testCase, column))
                 .toList();
     }
 
-    private boolean breaks(Litmus.Case testCase, Sweep sweep) {
-        List<Answer> outcomes = sweep.runsOf(testCase).outcomes();
+    private boolean breaks(Litmus.Case testCase, Column column) {
+        List<Answer> outcomes = column.runsOf(testCase).outcomes();
         if (!claim.isKnownIn(outcomes) || claim.holds(testCase, outcomes)) {
             return false;
         }
         return switch (claim.kind()) {
             case ASSUME -> true;
             case FORBID, REQUIRE -> meetsAssumptions(testCase, outcomes);
-            case EXISTS -> meetsAssumptions(testCase, outcomes) && sweep.isComplete(testCase);
+            case EXISTS -> meetsAssumptions(testCase, outcomes) && column.isComplete(testCase);
         };
     }
 
@@ -124,9 +120,9 @@ record ClaimCheck(
     }
 
     /** Whether a run without an outcome could have changed the verdict on a case. */
-    private boolean isUndecided(Litmus.Case testCase, Sweep sweep) {
+    private boolean isUndecided(Litmus.Case testCase, Column column) {
         boolean witnessed = claim.kind() == Claim.Kind.EXISTS
-                && claim.holds(testCase, sweep.runsOf(testCase).outcomes());
-        return !witnessed && !sweep.isComplete(testCase);
+                && claim.holds(testCase, column.runsOf(testCase).outcomes());
+        return !witnessed && !column.isComplete(testCase);
     }
 }

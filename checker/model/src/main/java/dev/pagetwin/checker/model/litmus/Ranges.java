@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.linux.litmus;
+package dev.pagetwin.checker.model.litmus;
 
 import dev.pagetwin.checker.common.text.Phrases;
 import java.util.ArrayList;

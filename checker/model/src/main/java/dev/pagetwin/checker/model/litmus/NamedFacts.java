@@ -1,16 +1,13 @@
-package dev.pagetwin.checker.linux.litmus;
+package dev.pagetwin.checker.model.litmus;
 
-import dev.pagetwin.checker.linux.observe.Answer;
-import dev.pagetwin.checker.linux.search.Worker;
-import dev.pagetwin.checker.linux.vm.Trace;
 import dev.pagetwin.spec.syscall.CallType;
-import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BiFunction;
 
 /**
  * The facts that a litmus test asks for.
@@ -36,12 +33,10 @@ public record NamedFacts(List<Fact> named, List<Integer> narrowed) {
         return new NamedFacts(List.copyOf(named), narrowed);
     }
 
-    /** Returns the outcome of a run. {@code numbers} says where each call of the test is in the program, from 1. */
-    Answer outcomeOf(Worker worker, Program program, Trace trace, List<Integer> numbers) {
-        Measurement measurement = new Measurement(worker, program, trace);
-        Answer shown = Answer.of(program, trace, numbers);
+    /** Returns the outcome of a run that has {@code shown} some facts. {@code measures} gives the value of a cost or a counter. */
+    public Answer outcomeOf(Answer shown, BiFunction<CallMeasure, Fact, String> measures) {
         List<Map<String, List<String>>> calls = new ArrayList<>();
-        for (int call = 0; call < numbers.size(); call++) {
+        for (int call = 0; call < shown.calls().size(); call++) {
             Map<String, List<String>> facts = new LinkedHashMap<>();
             if (!narrowed.contains(call)) {
                 facts.putAll(shown.calls().get(call));
@@ -51,9 +46,7 @@ public record NamedFacts(List<Fact> named, List<Integer> narrowed) {
                     CallMeasure measure = CallMeasure.named(fact.name());
                     facts.put(
                             fact.name(),
-                            measure == null
-                                    ? fact.valuesIn(shown)
-                                    : List.of(measurement.value(measure, fact.name(), numbers.get(call))));
+                            measure == null ? fact.valuesIn(shown) : List.of(measures.apply(measure, fact)));
                 }
             }
             calls.add(facts);

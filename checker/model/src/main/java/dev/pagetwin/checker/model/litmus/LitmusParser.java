@@ -1,7 +1,6 @@
-package dev.pagetwin.checker.linux.litmus;
+package dev.pagetwin.checker.model.litmus;
 
 import dev.pagetwin.checker.common.text.Phrases;
-import dev.pagetwin.checker.linux.vm.Protocol;
 import dev.pagetwin.spec.syscall.CallType;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -13,8 +12,8 @@ import java.util.stream.Collectors;
 
 /** Reads one litmus test. Every case is built, so that each mistake shows before a kernel is built. */
 final class LitmusParser {
-    /** Leaves room for the calls that a sweep adds. */
-    private static final int MAX_CALLS = Protocol.MAX_CALLS / 2;
+    /** Half of what a kernel's executor takes, which leaves room for the calls that a sweep adds. */
+    private static final int MAX_CALLS = 2048;
 
     /** The index of the values among the words of {@code for NAME in VALUES}. */
     private static final int FOR_VALUES = 3;

@@ -1,7 +1,6 @@
-package dev.pagetwin.checker.linux.litmus;
+package dev.pagetwin.checker.model.litmus;
 
 import dev.pagetwin.checker.common.result.BadInput;
-import dev.pagetwin.checker.linux.observe.Answer;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;

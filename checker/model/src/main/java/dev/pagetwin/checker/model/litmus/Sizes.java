@@ -1,6 +1,6 @@
-package dev.pagetwin.checker.linux.litmus;
+package dev.pagetwin.checker.model.litmus;
 
-import dev.pagetwin.checker.linux.calls.Capabilities;
+import dev.pagetwin.spec.monitor.ContpteRule;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
@@ -13,7 +13,7 @@ import java.util.stream.Stream;
  *
  * @param pageSize in bytes
  */
-record Sizes(int pageSize) {
+public record Sizes(int pageSize) {
     /** The page sizes of arm64. */
     static final List<Sizes> ALL = List.of(new Sizes(4 << 10), new Sizes(16 << 10), new Sizes(64 << 10));
 
@@ -83,7 +83,7 @@ record Sizes(int pageSize) {
     }
 
     /** Returns a counter's name with the size that sysfs has for {@code hugepages-cont} or {@code hugepages-pmd}. */
-    String counter(String name) {
+    public String counter(String name) {
         String resolved = name;
         for (String size : List.of("cont", "pmd")) {
             resolved = resolved.replace("-" + size + ".", "-" + pageSize / 1024 * operand(size) + "kB.");
@@ -102,9 +102,13 @@ record Sizes(int pageSize) {
 
     private int operand(String text) {
         return switch (text) {
-            case "cont" -> Capabilities.blockPages(pageSize);
+            case "cont" -> ContpteRule.blockSize(pageShift(), pageShift());
             case "pmd" -> pageSize / Long.BYTES;
             default -> text.startsWith("-") ? -operand(text.substring(1)) : Integer.parseInt(text);
         };
+    }
+
+    private int pageShift() {
+        return Integer.numberOfTrailingZeros(pageSize);
     }
 }

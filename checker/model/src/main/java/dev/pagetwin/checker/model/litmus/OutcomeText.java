@@ -1,7 +1,6 @@
-package dev.pagetwin.checker.linux.litmus;
+package dev.pagetwin.checker.model.litmus;
 
 import dev.pagetwin.checker.common.text.Wrap;
-import dev.pagetwin.checker.linux.observe.Answer;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -18,17 +17,18 @@ final class OutcomeText {
 
     private final Litmus test;
     private final List<String> headings;
-    private final List<Sweep> sweeps;
+    private final List<Column> columns;
     private final Map<OutcomeTable.Row, List<Litmus.Case>> rows;
     private final List<Answer> outcomes;
     private final List<Fact> sharedFacts = new ArrayList<>();
     private final List<Fact> varyingFacts = new ArrayList<>();
 
-    /** Each of the {@code sweeps} is a column, with one of the {@code headings}. */
-    OutcomeText(Litmus test, List<String> headings, List<Sweep> sweeps, Map<OutcomeTable.Row, List<Litmus.Case>> rows) {
+    /** Each of the {@code columns} has one of the {@code headings}. */
+    OutcomeText(
+            Litmus test, List<String> headings, List<Column> columns, Map<OutcomeTable.Row, List<Litmus.Case>> rows) {
         this.test = test;
         this.headings = headings;
-        this.sweeps = sweeps;
+        this.columns = columns;
         this.rows = rows;
         this.outcomes = rows.keySet().stream().map(OutcomeTable.Row::outcome).toList();
         Set<Fact> named = new HashSet<>();
@@ -52,7 +52,7 @@ final class OutcomeText {
         for (int call = 0; call < test.calls().size(); call++) {
             lines.addAll(callLines(call, failed.isEmpty() ? " -> always " : " -> in the runs that pass, "));
         }
-        lines.add(columns(headings) + "outcome");
+        lines.add(aligned(headings) + "outcome");
         rows.forEach((row, cases) -> lines.addAll(rowLines(row, cases)));
         if (!failed.isEmpty()) {
             lines.addAll(Wrap.words(counts(failed, CaseRuns::failed), "FAILED" + forCases(failed)));
@@ -61,7 +61,7 @@ final class OutcomeText {
     }
 
     private boolean hasFailed(Litmus.Case testCase) {
-        return sweeps.stream().anyMatch(sweep -> sweep.runsOf(testCase).failed() > 0);
+        return columns.stream().anyMatch(column -> column.runsOf(testCase).failed() > 0);
     }
 
     /** A call with its shared facts, the false ones last. A call that shows nothing of interest has no line. */
@@ -91,14 +91,14 @@ final class OutcomeText {
     /** A column for each kernel, with the sum of a count over some cases. */
     private String counts(List<Litmus.Case> cases, ToLongFunction<CaseRuns> count) {
         List<String> sums = new ArrayList<>();
-        for (Sweep sweep : sweeps) {
-            long sum = cases.stream().map(sweep::runsOf).mapToLong(count).sum();
+        for (Column column : columns) {
+            long sum = cases.stream().map(column::runsOf).mapToLong(count).sum();
             sums.add(String.format(Locale.ROOT, "%,d", sum));
         }
-        return columns(sums);
+        return aligned(sums);
     }
 
-    private String columns(List<String> cells) {
+    private String aligned(List<String> cells) {
         StringBuilder line = new StringBuilder();
         for (int i = 0; i < cells.size(); i++) {
             int width = Math.max(MIN_COLUMN_WIDTH, headings.get(i).length() + 2);

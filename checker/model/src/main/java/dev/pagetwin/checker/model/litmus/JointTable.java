@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.linux.litmus;
+package dev.pagetwin.checker.model.litmus;
 
 import dev.pagetwin.checker.common.text.Phrases;
 import java.util.ArrayList;
@@ -9,10 +9,10 @@ import java.util.Set;
 
 /** The outcomes of one litmus test on several kernels, none of which is another's base. Their page sizes may differ. */
 public final class JointTable {
-    private final Map<String, OutcomeTable> byKernel = new LinkedHashMap<>();
+    private final Map<String, OutcomeTable<?>> byKernel = new LinkedHashMap<>();
 
     /** Adds a column. */
-    public void add(String kernel, OutcomeTable table) {
+    public void add(String kernel, OutcomeTable<?> table) {
         byKernel.put(kernel, table);
     }
 
@@ -36,33 +36,33 @@ public final class JointTable {
         Litmus test = test();
         List<String> lines = new ArrayList<>(test.questionLines());
         Map<OutcomeTable.Row, List<Litmus.Case>> rows =
-                OutcomeTable.rows(test, sweeps(), (testCase, outcome) -> OutcomeTable.Side.EITHER);
-        lines.addAll(new OutcomeText(test, List.copyOf(byKernel.keySet()), sweeps(), rows).lines());
+                OutcomeTable.rows(test, columns(), (testCase, outcome) -> OutcomeTable.Side.EITHER);
+        lines.addAll(new OutcomeText(test, List.copyOf(byKernel.keySet()), columns(), rows).lines());
         return lines;
     }
 
     private boolean isAnsweredByAll(Litmus.Case testCase) {
-        return sweeps().stream()
-                .allMatch(sweep -> sweep.isComplete(testCase)
-                        && !sweep.runsOf(testCase).outcomes().isEmpty());
+        return columns().stream()
+                .allMatch(column -> column.isComplete(testCase)
+                        && !column.runsOf(testCase).outcomes().isEmpty());
     }
 
     private boolean differs(Litmus.Case testCase) {
-        return sweeps().stream()
-                        .map(sweep -> Set.copyOf(sweep.runsOf(testCase).outcomes()))
+        return columns().stream()
+                        .map(column -> Set.copyOf(column.runsOf(testCase).outcomes()))
                         .distinct()
                         .count()
                 > 1;
     }
 
-    private List<Sweep> sweeps() {
-        return byKernel.values().stream().map(OutcomeTable::tested).toList();
+    private List<Column> columns() {
+        return byKernel.values().stream().<Column>map(OutcomeTable::tested).toList();
     }
 
     /** The test with each case that any of the kernels has run. */
     private Litmus test() {
         Map<Map<String, String>, Litmus.Case> cases = new LinkedHashMap<>();
-        for (OutcomeTable table : byKernel.values()) {
+        for (OutcomeTable<?> table : byKernel.values()) {
             table.test().cases().forEach(testCase -> cases.putIfAbsent(testCase.values(), testCase));
         }
         return byKernel.values().iterator().next().test().withCases(List.copyOf(cases.values()));

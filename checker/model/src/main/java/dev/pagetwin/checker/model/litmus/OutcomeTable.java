@@ -1,10 +1,8 @@
-package dev.pagetwin.checker.linux.litmus;
+package dev.pagetwin.checker.model.litmus;
 
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.text.Phrases;
-import dev.pagetwin.checker.linux.observe.Answer;
-import dev.pagetwin.checker.linux.search.CounterGroup;
 import dev.pagetwin.spec.monitor.Exemption;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
@@ -20,8 +18,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * The outcomes of a litmus test on a kernel and on its base, and what follows from them. Counts and delays differ between
  * equivalent builds, so only the sets of outcomes are compared, case by case.
  */
-public record OutcomeTable(
-        Litmus test, Sweep tested, @Nullable Sweep base) {
+public record OutcomeTable<C extends Column>(
+        Litmus test, C tested, @Nullable C base) {
     /** Which kernels have an outcome. */
     enum Side {
         /** Both kernels have the outcome, or they cannot be compared. */
@@ -40,25 +38,25 @@ public record OutcomeTable(
     record Row(Answer outcome, Side side, List<Boolean> seenBy) {}
 
     /** The columns of the table: the base, if there is one, and the kernel under test. */
-    List<Sweep> sweeps() {
-        Sweep unpatched = base;
+    List<Column> columns() {
+        Column unpatched = base;
         return unpatched == null ? List.of(tested) : List.of(unpatched, tested);
     }
 
     /** The rows, each with the cases that have its outcome. */
     private Map<Row, List<Litmus.Case>> rows() {
-        return rows(test, sweeps(), this::side);
+        return rows(test, columns(), this::side);
     }
 
     static Map<Row, List<Litmus.Case>> rows(
-            Litmus test, List<Sweep> sweeps, BiFunction<Litmus.Case, Answer, Side> side) {
+            Litmus test, List<Column> columns, BiFunction<Litmus.Case, Answer, Side> side) {
         Map<Row, List<Litmus.Case>> rows = new LinkedHashMap<>();
         for (Litmus.Case testCase : test.cases()) {
             Set<Answer> outcomes = new LinkedHashSet<>();
-            sweeps.forEach(sweep -> outcomes.addAll(sweep.runsOf(testCase).outcomes()));
+            columns.forEach(column -> outcomes.addAll(column.runsOf(testCase).outcomes()));
             for (Answer outcome : outcomes) {
-                List<Boolean> seenBy = sweeps.stream()
-                        .map(sweep -> sweep.runsOf(testCase).count(outcome) > 0)
+                List<Boolean> seenBy = columns.stream()
+                        .map(column -> column.runsOf(testCase).count(outcome) > 0)
                         .toList();
                 rows.computeIfAbsent(new Row(outcome, side.apply(testCase, outcome), seenBy), row -> new ArrayList<>())
                         .add(testCase);
@@ -69,14 +67,14 @@ public record OutcomeTable(
 
     private Side side(Litmus.Case testCase, Answer outcome) {
         if (!isCompared(testCase)
-                || sweeps().stream().allMatch(sweep -> sweep.runsOf(testCase).has(outcome))) {
+                || columns().stream().allMatch(column -> column.runsOf(testCase).has(outcome))) {
             return Side.EITHER;
         }
         return tested.runsOf(testCase).has(outcome) ? Side.PATCH : Side.BASE;
     }
 
     private boolean isCompared(Litmus.Case testCase) {
-        Sweep unpatched = base;
+        Column unpatched = base;
         return unpatched != null
                 && testCase.comparable()
                 && !tested.isNoisy(testCase)
@@ -122,22 +120,18 @@ public record OutcomeTable(
     }
 
     private List<Exemption> newExemptions() {
-        Sweep unpatched = base;
+        Column unpatched = base;
         if (unpatched == null || uncompared() > 0) {
             return List.of();
         }
         List<Exemption> exemptions = new ArrayList<>();
         for (Exemption exemption : Exemption.values()) {
             // Only the kernel under test runs its schedules to the exit of their processes.
-            if (exemption != Exemption.DEAD_ASID && needs(tested, exemption) && !needs(unpatched, exemption)) {
+            if (exemption != Exemption.DEAD_ASID && tested.needs(exemption) && !unpatched.needs(exemption)) {
                 exemptions.add(exemption);
             }
         }
         return exemptions;
-    }
-
-    private static boolean needs(Sweep sweep, Exemption exemption) {
-        return sweep.results().statistics().get(CounterGroup.EXEMPTION, Output.lower(exemption)) > 0;
     }
 
     /** A result for each claim that does not hold, or cannot be judged. */
@@ -168,7 +162,7 @@ public record OutcomeTable(
 
     /** The table as text. Empty if no run has ended. */
     public List<String> lines() {
-        return new OutcomeText(test, base == null ? List.of("runs") : List.of("base", "patch"), sweeps(), rows())
+        return new OutcomeText(test, base == null ? List.of("runs") : List.of("base", "patch"), columns(), rows())
                 .lines();
     }
 }

@@ -1,7 +1,6 @@
-package dev.pagetwin.checker.linux.litmus;
+package dev.pagetwin.checker.model.litmus;
 
 import dev.pagetwin.checker.common.result.BadInput;
-import dev.pagetwin.checker.linux.observe.Answer;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Program;
@@ -15,7 +14,7 @@ import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The costs and counters of a call. They would split the rows of a table, so only a test that names one has it as a fact. */
-enum CallMeasure {
+public enum CallMeasure {
     FAULTS("faults"),
     TLBI("tlbi"),
     INSTRUCTIONS("instructions"),
@@ -37,7 +36,7 @@ enum CallMeasure {
     }
 
     /** The measure that a fact's name stands for, or null. */
-    static @Nullable CallMeasure named(String name) {
+    public static @Nullable CallMeasure named(String name) {
         for (CallMeasure measure : values()) {
             if (measure.names.matcher(name).matches()) {
                 return measure;

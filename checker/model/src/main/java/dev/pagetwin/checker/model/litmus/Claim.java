@@ -1,7 +1,6 @@
-package dev.pagetwin.checker.linux.litmus;
+package dev.pagetwin.checker.model.litmus;
 
 import dev.pagetwin.checker.common.result.Output;
-import dev.pagetwin.checker.linux.observe.Answer;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;

@@ -1,6 +1,5 @@
-package dev.pagetwin.checker.linux.litmus;
+package dev.pagetwin.checker.model.litmus;
 
-import dev.pagetwin.checker.linux.observe.Answer;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Content;
 import dev.pagetwin.spec.syscall.Errno;
@@ -57,7 +56,7 @@ public record Fact(int call, String name) {
     }
 
     /** The facts that any of some outcomes has. Those of one call are in the order in which it shows them. */
-    static Set<Fact> of(Collection<Answer> outcomes) {
+    public static Set<Fact> of(Collection<Answer> outcomes) {
         Set<Fact> facts = new LinkedHashSet<>();
         for (Answer outcome : outcomes) {
             for (int call = 0; call < outcome.calls().size(); call++) {
@@ -74,7 +73,7 @@ public record Fact(int call, String name) {
     }
 
     /** Whether the kernel has not reported this fact in one of some outcomes. */
-    boolean isUnknownIn(Collection<Answer> outcomes) {
+    public boolean isUnknownIn(Collection<Answer> outcomes) {
         return outcomes.stream().anyMatch(outcome -> valuesIn(outcome).contains(Answer.UNKNOWN));
     }
 
@@ -92,7 +91,7 @@ public record Fact(int call, String name) {
     }
 
     /** This fact's value for each page or granule, or one value if all are equal. */
-    List<String> valuesIn(Answer outcome) {
+    public List<String> valuesIn(Answer outcome) {
         return outcome.values(call, name);
     }
 
@@ -101,7 +100,7 @@ public record Fact(int call, String name) {
         return values.get(page % values.size());
     }
 
-    boolean variesAmong(Collection<Answer> outcomes) {
+    public boolean variesAmong(Collection<Answer> outcomes) {
         return outcomes.stream().map(this::valuesIn).distinct().count() > 1;
     }
 

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.linux.litmus;
+package dev.pagetwin.checker.model.litmus;
 
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Output;
@@ -35,7 +35,7 @@ public record Litmus(
     static final int MAX_CASES = 10_000;
 
     /** Stands for a call's index where there is no such call. */
-    static final int NO_CALL = -1;
+    public static final int NO_CALL = -1;
 
     /**
      * The program for one combination of values.
@@ -50,7 +50,7 @@ public record Litmus(
         }
 
         /** Whether the case can be compared between kernels. A fixed delay or fail-nth hits another place in each build. */
-        boolean comparable() {
+        public boolean comparable() {
             for (int i = 0; i < program.calls().size(); i++) {
                 Call call = program.calls().get(i);
                 boolean fixedFailure = call.has(Arg.FAIL_NTH) && i != injected;

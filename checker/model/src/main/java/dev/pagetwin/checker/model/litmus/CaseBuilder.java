@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.linux.litmus;
+package dev.pagetwin.checker.model.litmus;
 
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.text.Phrases;
@@ -83,7 +83,7 @@ final class CaseBuilder {
     private int defaultPages(List<Call> calls) {
         int pages = calls.stream().mapToInt(CaseBuilder::pagesNeeded).max().orElse(1);
         if (sweptCall(Arg.DELAY) != Litmus.NO_CALL) {
-            // Variant drains the LRU batches with a page that nothing maps.
+            // A kernel's sweep drains the LRU batches with a page that nothing maps.
             pages++;
         }
         return Math.min(pages, Arg.PAGES.max());

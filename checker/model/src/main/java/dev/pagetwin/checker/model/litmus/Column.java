@@ -1,0 +1,22 @@
+package dev.pagetwin.checker.model.litmus;
+
+import dev.pagetwin.spec.monitor.Exemption;
+
+/** The runs of a litmus test on one kernel or design: a column of the table of outcomes. */
+public interface Column {
+    /** The runs of a case. A case that has not run has no outcomes. */
+    CaseRuns runsOf(Litmus.Case testCase);
+
+    /** Whether each run of a case was made, and has an outcome. */
+    boolean isComplete(Litmus.Case testCase);
+
+    /** Whether a case differs from the base's only by noise. */
+    default boolean isNoisy(Litmus.Case testCase) {
+        return false;
+    }
+
+    /** Whether a run has passed the TLB rules only by this exemption. */
+    default boolean needs(Exemption exemption) {
+        return false;
+    }
+}
