@@ -5,6 +5,7 @@ import dev.pagetwin.checker.linux.search.Counter;
 import dev.pagetwin.checker.linux.search.CounterGroup;
 import dev.pagetwin.checker.linux.search.JobResult;
 import dev.pagetwin.checker.linux.search.Statistics;
+import dev.pagetwin.checker.model.litmus.Answer;
 import dev.pagetwin.checker.model.litmus.CaseRuns;
 import dev.pagetwin.checker.model.litmus.Litmus;
 import dev.pagetwin.checker.model.litmus.Variant;
@@ -17,8 +18,8 @@ import java.util.Map;
 
 /** The results of a litmus test's jobs on one kernel. */
 public final class LitmusResults {
-    /** The runs of each case, keyed by its variables' values, which identify it with any page size. */
-    private final Map<Map<String, String>, CaseRuns> cases = new HashMap<>();
+    /** The runs of each case, keyed by {@link Litmus.Case#key}. */
+    private final Map<Object, CaseRuns> cases = new HashMap<>();
 
     private final Statistics statistics = new Statistics();
     private final BitSet coverage = new BitSet();
@@ -29,7 +30,7 @@ public final class LitmusResults {
     LitmusResults() {}
 
     CaseRuns of(Litmus.Case testCase) {
-        return cases.computeIfAbsent(testCase.values(), absent -> new CaseRuns());
+        return cases.computeIfAbsent(testCase.key(), absent -> new CaseRuns());
     }
 
     /** Adds the counters, coverage and failures of a job. */
@@ -38,7 +39,7 @@ public final class LitmusResults {
         coverage.or(result.coverage());
         for (JobResult.Failed failed : result.failures()) {
             if (!failed.ours().isEmpty()) {
-                of(testCase).addFailure();
+                of(testCase).addFailures("", 1);
             }
         }
         if (result.statistics().sum(CounterGroup.NO_OUTCOME) > 0) {
@@ -53,9 +54,10 @@ public final class LitmusResults {
             return false;
         }
         boolean newCode = runs.code().addTo(ranBySamples);
-        boolean newOutcome = !of(testCase).has(runs.answer());
+        Answer outcome = testCase.choice().asWritten(runs.answer());
+        boolean newOutcome = !of(testCase).has(outcome);
         if (variant.hasOutcome()) {
-            of(testCase).add(variant, runs.program(), runs.answer(), runs.count());
+            of(testCase).add(variant, runs.program(), outcome, runs.count());
         }
         if (newCode) {
             samples.add(runs.program());

@@ -20,6 +20,7 @@ import dev.pagetwin.checker.model.litmus.Fact;
 import dev.pagetwin.checker.model.litmus.Litmus;
 import dev.pagetwin.spec.monitor.Exemption;
 import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -27,6 +28,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /** A litmus test on one kernel. The {@link Scheduler} runs its jobs, so its outcomes do not depend on the {@link Engine}. */
@@ -207,6 +209,19 @@ public final class Sweep implements Column {
     }
 
     @Override
+    public String describeRun(Litmus.Case testCase, Answer outcome) {
+        CaseRuns.Tally first = runsOf(testCase).tallies().get(outcome);
+        if (first == null) {
+            return "";
+        }
+        return first.variant().numbers().stream()
+                .map(number -> first.program().calls().get(number - 1))
+                .filter(call -> call.has(Arg.FAIL_NTH) || call.has(Arg.RACE) || call.has(Arg.KILL))
+                .map(Call::toString)
+                .collect(Collectors.joining("; "));
+    }
+
+    @Override
     public boolean needs(Exemption exemption) {
         return results.statistics().get(CounterGroup.EXEMPTION, Output.lower(exemption)) > 0;
     }
@@ -251,7 +266,7 @@ public final class Sweep implements Column {
     public Set<String> unknownFacts() {
         Set<String> lines = new LinkedHashSet<>();
         for (Litmus.Case testCase : cases) {
-            for (Fact fact : testCase.facts().named()) {
+            for (Fact fact : testCase.writtenFacts()) {
                 if (fact.isUnknownIn(runsOf(testCase).outcomes())) {
                     lines.add("the kernel reports no " + fact.name());
                 }

@@ -7,6 +7,7 @@ import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.triage.Disturbance;
 import dev.pagetwin.checker.linux.triage.Noise;
 import dev.pagetwin.checker.model.litmus.Answer;
+import dev.pagetwin.checker.model.litmus.AnyChoice;
 import dev.pagetwin.checker.model.litmus.Fact;
 import dev.pagetwin.checker.model.litmus.Litmus;
 import dev.pagetwin.checker.model.litmus.Variant;
@@ -27,12 +28,14 @@ final class UnsteadyFacts {
     private record Seen(Runner runner, List<Answer> outcomes) {}
 
     private final Program program;
+    private final AnyChoice choice;
     private final List<Seen> kernels;
     private final Set<Fact> unsteady = new HashSet<>();
 
     UnsteadyFacts(Litmus.Case testCase, Runner patched, Runner base) {
         // A disturbance would move a race or an injected failure, so the case runs without them.
         this.program = Variant.inSequence(testCase.program().map(call -> call.with(Arg.FAIL_NTH, 0)));
+        this.choice = testCase.choice();
         this.kernels = List.of(new Seen(patched, new ArrayList<>()), new Seen(base, new ArrayList<>()));
     }
 
@@ -62,7 +65,7 @@ final class UnsteadyFacts {
         List<Integer> numbers = IntStream.rangeClosed(last - program.calls().size() + 1, last)
                 .boxed()
                 .toList();
-        kernel.outcomes.add(KernelAnswer.of(run.program(), run.trace(), numbers));
+        kernel.outcomes.add(choice.asWritten(KernelAnswer.of(run.program(), run.trace(), numbers)));
         for (Fact fact : Fact.of(kernel.outcomes)) {
             if (fact.variesAmong(kernel.outcomes)) {
                 unsteady.add(fact);

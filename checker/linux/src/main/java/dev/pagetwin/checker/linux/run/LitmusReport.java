@@ -23,7 +23,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -39,13 +38,17 @@ record LitmusReport(
     /** Adds the test's results. {@code skipped} says which cases have not run. */
     void addToSummary(List<String> skipped) {
         KernelSummary summary = run.summary();
-        summary.counted(table.tested().results().statistics());
+        if (!hidesCounts()) {
+            summary.counted(table.tested().results().statistics());
+        }
         addCaveats();
         Bug bug = triage.newBug();
         List<TestResult> claims = triage.withholdsAny()
                 ? table.brokenClaimsWithoutCases()
                 : table.brokenClaims(new FailurePages(run)::explainClaim);
-        TestResult verdict = bug == null ? verdictByClaims(claims) : verdictByBug(bug);
+        TestResult verdict = bug == null
+                ? table.verdict(claims, table.tested().results().runs(), triage.endedEarly())
+                : verdictByBug(bug);
         summary.show(verdict.withDetail(String.join("\n", detail(bug, skipped))));
         for (TestResult claim : claims) {
             if (bug == null || claim.isNewFailure()) {
@@ -57,6 +60,11 @@ record LitmusReport(
         }
     }
 
+    /** The choices of {@code any} run in a fixed order, so the number of runs would tell which has a possible security bug. */
+    private boolean hidesCounts() {
+        return test().hasAny() && triage.withholdsAny();
+    }
+
     private Litmus test() {
         return table.test();
     }
@@ -65,38 +73,6 @@ record LitmusReport(
     private TestResult verdictByBug(Bug bug) {
         String signature = run.failures().replayed(test().name(), bug).signature();
         return result(Verdict.FAIL, bug.finding().failure().title()).withSignature(signature);
-    }
-
-    private TestResult verdictByClaims(List<TestResult> brokenClaims) {
-        String counts = Phrases.count(table.examples().size(), "outcome") + " in "
-                + Phrases.count(table.tested().results().runs(), "run") + " of "
-                + Phrases.count(test().cases().size(), "case");
-        for (TestResult claim : brokenClaims) {
-            if (claim.isNewFailure()) {
-                TestResult failed =
-                        result(Verdict.FAIL, counts + "; a claim does not hold").withSignature(claim.signature());
-                Supplier<String> pages = claim.html();
-                return pages == null ? failed : failed.withHtml(pages);
-            }
-        }
-        if (triage.endedEarly()) {
-            return result(Verdict.INCONCLUSIVE, "interrupted");
-        }
-        if (table.unanswered() > 0) {
-            return result(
-                    Verdict.INCONCLUSIVE,
-                    "no outcome for " + Phrases.count(table.unanswered(), "case") + " of " + test().name());
-        }
-        for (TestResult claim : brokenClaims) {
-            if (claim.verdict() == Verdict.INCONCLUSIVE) {
-                return result(Verdict.INCONCLUSIVE, claim.message());
-            }
-        }
-        int held = test().claims().size() - brokenClaims.size();
-        if (held == 0) {
-            return result(Verdict.PASS, counts);
-        }
-        return result(Verdict.PASS, counts + "; " + Phrases.count(held, "claim") + (held == 1 ? " holds" : " hold"));
     }
 
     private TestResult result(Verdict verdict, String message) {
@@ -143,8 +119,9 @@ record LitmusReport(
             lines.addAll(withhold(table.lines()));
         } else {
             lines.addAll(run.summary().present(table));
+            table.witnesses().forEach(witness -> lines.addAll(Wrap.words("  - ", witness)));
         }
-        for (String statement : extent(skipped)) {
+        for (String statement : hidesCounts() ? skipped : extent(skipped)) {
             lines.addAll(Wrap.words("  - ", statement));
         }
         if (bug != null && !run.failures().of(bug).withheld(bug.finding())) {

@@ -1,10 +1,8 @@
 package dev.pagetwin.checker.linux.run;
 
 import dev.pagetwin.checker.common.host.Directories;
-import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
-import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.linux.calls.Capabilities;
 import dev.pagetwin.checker.linux.calls.Feature;
 import dev.pagetwin.checker.linux.litmus.Sweep;
@@ -22,11 +20,9 @@ import dev.pagetwin.checker.linux.vm.Code;
 import dev.pagetwin.checker.linux.vm.VmConfig;
 import dev.pagetwin.checker.model.litmus.Litmus;
 import dev.pagetwin.checker.model.litmus.OutcomeTable;
+import dev.pagetwin.checker.model.litmus.RunnableCases;
 import dev.pagetwin.spec.syscall.Program;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Runs one litmus test: connects the sweeps of both kernels to an engine and to the judge. {@link LitmusReport} prints the result. */
@@ -39,37 +35,19 @@ final class LitmusRun {
     /** The test, with only the cases that this kernel can run. */
     private final Litmus test;
 
-    /** A statement for each reason why other cases are skipped. */
-    private final List<String> skipped;
+    private final RunnableCases runnable;
 
     /** {@code built} is null for a kernel image. */
     LitmusRun(KernelRun run, UserTests.@Nullable Built built, Debugger debugger, Litmus parsed) {
-        Map<String, Long> skipCounts = new TreeMap<>();
-        List<Litmus.Case> runnable = new ArrayList<>();
-        Litmus written;
-        try {
-            written = parsed.forPageSize(run.features().pageSize());
-        } catch (BadInput mistake) {
-            written = parsed.withCases(List.of());
-            skipCounts.put("with " + run.features().pageSize() / 1024 + " KB pages, " + mistake.getMessage(), (long)
-                    parsed.cases().size());
-        }
-        for (Litmus.Case testCase : written.cases()) {
-            String reason = whySkipped(testCase.program(), run.features(), built == null);
-            if (reason == null) {
-                runnable.add(testCase);
-            } else {
-                skipCounts.merge(reason, 1L, Long::sum);
-            }
-        }
         this.run = run;
         this.built = built;
         this.debugger = debugger;
         this.triage = new Triage(run, /* failFast= */ true, executed -> false);
-        this.test = written.withCases(runnable);
-        this.skipped = skipCounts.entrySet().stream()
-                .map(skip -> Phrases.count(skip.getValue(), "case") + " skipped: " + skip.getKey())
-                .toList();
+        this.runnable = RunnableCases.of(
+                parsed,
+                run.features().pageSize(),
+                testCase -> whySkipped(testCase.program(), run.features(), built == null));
+        this.test = runnable.test();
     }
 
     private static @Nullable String whySkipped(Program program, Capabilities kernel, boolean isImage) {
@@ -114,11 +92,11 @@ final class LitmusRun {
 
     /** Runs the test, and adds its results to the summary. The test takes {@code share} of the remaining progress. */
     void run(boolean exhaustive, double share) {
-        if (!skipped.isEmpty()) {
+        if (!runnable.skipped().isEmpty()) {
             run.summary().caveat("some cases were skipped");
         }
         if (test.cases().isEmpty()) {
-            run.summary().show(TestResult.of(test.name(), Verdict.SKIP, String.join("; ", skipped)));
+            run.summary().show(TestResult.of(test.name(), Verdict.SKIP, String.join("; ", runnable.skipped())));
             return;
         }
         int earlierResults = run.summary().tests().size();
@@ -127,7 +105,7 @@ final class LitmusRun {
             OutcomeTable<Sweep> table = sweep(exhaustive, share);
             swept = true;
             run.runner().coverage().or(table.tested().results().coverage());
-            new LitmusReport(run, built, debugger, triage, table).addToSummary(skipped);
+            new LitmusReport(run, built, debugger, triage, table).addToSummary(runnable.statements());
         } finally {
             triage.report(swept);
         }

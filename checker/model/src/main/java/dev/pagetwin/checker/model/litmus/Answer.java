@@ -67,6 +67,30 @@ public record Answer(List<Map<String, List<String>>> calls) {
         return calls.get(call).getOrDefault(fact, List.of(NOTHING));
     }
 
+    Answer without(Set<Fact> facts) {
+        List<Map<String, List<String>>> kept = new ArrayList<>();
+        calls.forEach(call -> kept.add(new LinkedHashMap<>(call)));
+        facts.forEach(fact -> kept.get(fact.call()).remove(fact.name()));
+        return new Answer(kept);
+    }
+
+    /** Whether two outcomes have the same value wherever both know a fact. */
+    boolean agreesWith(Answer other) {
+        for (Fact fact : Fact.of(List.of(this))) {
+            int pages = fact.isIn(other)
+                    ? Math.max(fact.valuesIn(this).size(), fact.valuesIn(other).size())
+                    : 0;
+            for (int page = 0; page < pages; page++) {
+                String ours = fact.valueIn(this, page);
+                String theirs = fact.valueIn(other, page);
+                if (!ours.equals(theirs) && !ours.equals(UNKNOWN) && !theirs.equals(UNKNOWN)) {
+                    return false;
+                }
+            }
+        }
+        return true;
+    }
+
     private static List<Content.Field> fields(Call call) {
         return Stream.of(Content.Field.values()).filter(call.type()::reads).toList();
     }

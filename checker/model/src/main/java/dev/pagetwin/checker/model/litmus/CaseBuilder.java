@@ -34,10 +34,17 @@ final class CaseBuilder {
     private final List<List<LitmusWord>> callLines;
     private final Map<String, String> values;
     private final Sizes sizes;
+    private final boolean hasAny;
     private final Set<String> usedVariables = new HashSet<>();
 
     /** {@code setupLine} is empty if the test has none. {@code values} has the value of each variable. */
-    CaseBuilder(List<LitmusWord> setupLine, List<List<LitmusWord>> callLines, Map<String, String> values, Sizes sizes) {
+    CaseBuilder(
+            List<LitmusWord> setupLine,
+            List<List<LitmusWord>> callLines,
+            Map<String, String> values,
+            Sizes sizes,
+            boolean hasAny) {
+        this.hasAny = hasAny;
         this.sizes = sizes;
         this.setupLine = setupLine;
         this.callLines = callLines;
@@ -67,7 +74,7 @@ final class CaseBuilder {
         Call setup = setupLine.isEmpty() ? Call.of(CallType.SETUP) : parseCall(setupLine);
         List<Call> calls = callLines.stream().map(this::parseCall).toList();
         if (setupLine.stream().noneMatch(word -> word.text().startsWith("pages="))) {
-            setup = setup.with(Arg.PAGES, defaultPages(calls));
+            setup = setup.with(Arg.PAGES, defaultPages(setup, calls));
         }
         if (!Limits.consistent(setup)) {
             throw setupLine
@@ -80,8 +87,11 @@ final class CaseBuilder {
         return program;
     }
 
-    private int defaultPages(List<Call> calls) {
+    private int defaultPages(Call setup, List<Call> calls) {
         int pages = calls.stream().mapToInt(CaseBuilder::pagesNeeded).max().orElse(1);
+        if (hasAny) {
+            pages = AnyCalls.withRoomToMove(pages, setup);
+        }
         if (sweptCall(Arg.DELAY) != Litmus.NO_CALL) {
             // A kernel's sweep drains the LRU batches with a page that nothing maps.
             pages++;

@@ -3,7 +3,6 @@ package dev.pagetwin.checker.model.litmus;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -19,21 +18,42 @@ public final class CaseRuns {
     }
 
     private final Map<Answer, Tally> tallies = new LinkedHashMap<>();
-    private final Set<Answer> behaviours = new LinkedHashSet<>();
+
     private long failed;
+    private String failure = "";
     private boolean incomplete;
 
     /** Adds {@code count} runs that have one outcome. {@code program} is the first of them. */
     public void add(Variant variant, Program program, Answer outcome, long count) {
-        behaviours.add(CallMeasure.removeFrom(outcome));
+
         tallies.merge(
                 outcome,
                 new Tally(variant, program, count),
                 (first, next) -> new Tally(first.variant, first.program, first.count + next.count));
     }
 
-    public void addFailure() {
-        failed++;
+    /** Adds runs that have failed. {@code reason} is for the table, and is empty for a kernel, whose failures may be private. */
+    public void addFailures(String reason, long count) {
+        failure = reason;
+        failed += count;
+    }
+
+    String failure() {
+        return failure;
+    }
+
+    boolean hasRun() {
+        return !tallies.isEmpty() || failed > 0 || incomplete;
+    }
+
+    /** These runs without some facts. Outcomes that differed only in those become one. */
+    CaseRuns without(Set<Fact> facts) {
+        CaseRuns narrowed = new CaseRuns();
+        tallies.forEach(
+                (outcome, tally) -> narrowed.add(tally.variant, tally.program, outcome.without(facts), tally.count));
+        narrowed.addFailures(failure, failed);
+        narrowed.incomplete = incomplete;
+        return narrowed;
     }
 
     /** Notes that a run was left out, or has no outcome. */
@@ -56,12 +76,12 @@ public final class CaseRuns {
 
     /** The outcomes without their measures. */
     public List<Answer> behaviours() {
-        return List.copyOf(behaviours);
+        return tallies.keySet().stream().map(CallMeasure::removeFrom).distinct().toList();
     }
 
     /** Whether a run had this outcome, apart from its measures. */
     public boolean has(Answer outcome) {
-        return behaviours.contains(CallMeasure.removeFrom(outcome));
+        return tallies.containsKey(outcome) || behaviours().contains(CallMeasure.removeFrom(outcome));
     }
 
     public long count(Answer outcome) {

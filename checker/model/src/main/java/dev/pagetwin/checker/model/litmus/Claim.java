@@ -111,13 +111,15 @@ public record Claim(int line, String text, Kind kind, Map<String, List<String>> 
         return terms.stream().flatMap(term -> term.facts().stream()).toList();
     }
 
-    /** Whether the kernel has reported all facts of the claim. */
+    /** Whether all facts of the claim were read. */
     boolean isKnownIn(Collection<Answer> outcomes) {
         return facts().stream().noneMatch(fact -> fact.isUnknownIn(outcomes));
     }
 
+    /** Whether the claim is about a case. After some choices of {@code any}, a call that it names is not made. */
     boolean covers(Litmus.Case testCase) {
-        return testCase.isWithin(limits);
+        return testCase.isWithin(limits)
+                && facts().stream().allMatch(fact -> testCase.choice().placeOf(fact.call()) != Litmus.NO_CALL);
     }
 
     /** Whether the claim holds for a case that has these outcomes. */

@@ -7,6 +7,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BiFunction;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -28,13 +30,15 @@ record ClaimCheck(
             return base == null ? fails(broken, tested, "") : blame(broken, tested, base);
         }
         for (Fact fact : claim.facts()) {
-            if (coveredCases().stream()
+            if (openCases(tested).stream()
                     .anyMatch(
                             testCase -> fact.isUnknownIn(tested.runsOf(testCase).outcomes()))) {
-                return result(Verdict.INCONCLUSIVE, "cannot be judged: the kernel reports no " + fact.name());
+                return tested.isModel()
+                        ? result(Verdict.SKIP, "cannot be judged: the model lacks the fact " + fact.name())
+                        : result(Verdict.INCONCLUSIVE, "cannot be judged: the kernel reports no " + fact.name());
             }
         }
-        if (coveredCases().stream().anyMatch(testCase -> isUndecided(testCase, tested))) {
+        if (!openCases(tested).stream().allMatch(tested::isComplete)) {
             return result(Verdict.INCONCLUSIVE, "cannot be judged: some runs have no outcome");
         }
         return null;
@@ -57,16 +61,16 @@ record ClaimCheck(
         for (Map.Entry<Answer, CaseRuns.Tally> runs :
                 tested.runsOf(first).tallies().entrySet()) {
             if (result.verdict() == Verdict.FAIL && !claim.holds(first, List.of(runs.getKey()))) {
-                return explain.apply(result, breakingRun(runs.getValue()));
+                return explain.apply(result, breakingRun(first, runs.getValue()));
             }
         }
         return result;
     }
 
     /** A run fails at the last call that the claim names. A sweep may have moved that call. */
-    private BreakingRun breakingRun(CaseRuns.Tally run) {
+    private BreakingRun breakingRun(Litmus.Case testCase, CaseRuns.Tally run) {
         int call = claim.facts().stream()
-                .mapToInt(fact -> run.variant().numbers().get(fact.call()))
+                .mapToInt(fact -> run.variant().numbers().get(testCase.choice().placeOf(fact.call())))
                 .max()
                 .orElse(0);
         return new BreakingRun(run.program(), call, Math.max(0, run.variant().preempted()));
@@ -80,7 +84,10 @@ record ClaimCheck(
 
     /** The result of a broken claim. A broken assumption is never a FAIL. */
     private TestResult doesNotHold(Verdict verdict, List<Litmus.Case> cases, String aboutBase) {
-        String values = namesCases ? test.describe(cases) : "";
+        String values = "";
+        if (namesCases) {
+            values = needsOneWitness() ? test.describeValues(cases) : test.describe(cases);
+        }
         String message = "does not hold" + (values.isEmpty() ? "" : " for " + values) + aboutBase;
         return result(claim.kind() == Claim.Kind.ASSUME ? Verdict.INCONCLUSIVE : verdict, message)
                 .withSignature(claim.text() + " in " + test.fileName())
@@ -95,10 +102,64 @@ record ClaimCheck(
         return test.cases().stream().filter(claim::covers).toList();
     }
 
+    /** Whether one case settles the claim for its whole family. With {@code any}, an assumption only selects among the choices. */
+    private boolean needsOneWitness() {
+        return claim.kind() == Claim.Kind.EXISTS || claim.kind() == Claim.Kind.ASSUME && test.hasAny();
+    }
+
+    private boolean isWitness(Litmus.Case testCase, Column column) {
+        List<Answer> outcomes = column.runsOf(testCase).outcomes();
+        return !outcomes.isEmpty()
+                && claim.isKnownIn(outcomes)
+                && claim.holds(testCase, outcomes)
+                && meetsAssumptions(testCase, outcomes);
+    }
+
+    /** The covered cases that no witness has settled. */
+    private List<Litmus.Case> openCases(Column column) {
+        List<Litmus.Case> open = new ArrayList<>();
+        for (List<Litmus.Case> family : Litmus.families(coveredCases())) {
+            if (!needsOneWitness() || family.stream().noneMatch(testCase -> isWitness(testCase, column))) {
+                open.addAll(family);
+            }
+        }
+        return open;
+    }
+
+    /** Describes the run with the fewest calls that bears out an {@code exists}. Null for another claim, or if there is no such run. */
+    @Nullable
+    String shortestWitness(Column column) {
+        if (claim.kind() != Claim.Kind.EXISTS) {
+            return null;
+        }
+        for (Litmus.Case testCase : coveredCases()) {
+            if (isWitness(testCase, column)) {
+                Answer outcome = column.runsOf(testCase).outcomes().stream()
+                        .filter(seen -> claim.holds(testCase, List.of(seen)))
+                        .findFirst()
+                        .orElseThrow();
+                String witness = Stream.of(test.describe(List.of(testCase)), column.describeRun(testCase, outcome))
+                        .filter(part -> !part.isEmpty())
+                        .collect(Collectors.joining("; "));
+                return "shortest witness of " + claim.text() + ": "
+                        + (witness.isEmpty() ? "the test as written" : witness);
+            }
+        }
+        return null;
+    }
+
     private List<Litmus.Case> breakingCases(Column column) {
-        return coveredCases().stream()
-                .filter(testCase -> breaks(testCase, column))
-                .toList();
+        List<Litmus.Case> breaking = new ArrayList<>();
+        for (List<Litmus.Case> family : Litmus.families(openCases(column))) {
+            boolean mayHideWitness = claim.kind() == Claim.Kind.EXISTS
+                    && !family.stream()
+                            .allMatch(testCase -> column.isComplete(testCase)
+                                    && claim.isKnownIn(column.runsOf(testCase).outcomes()));
+            if (!mayHideWitness) {
+                family.stream().filter(testCase -> breaks(testCase, column)).forEach(breaking::add);
+            }
+        }
+        return breaking;
     }
 
     private boolean breaks(Litmus.Case testCase, Column column) {
@@ -106,23 +167,12 @@ record ClaimCheck(
         if (!claim.isKnownIn(outcomes) || claim.holds(testCase, outcomes)) {
             return false;
         }
-        return switch (claim.kind()) {
-            case ASSUME -> true;
-            case FORBID, REQUIRE -> meetsAssumptions(testCase, outcomes);
-            case EXISTS -> meetsAssumptions(testCase, outcomes) && column.isComplete(testCase);
-        };
+        return claim.kind() == Claim.Kind.ASSUME || meetsAssumptions(testCase, outcomes);
     }
 
     private boolean meetsAssumptions(Litmus.Case testCase, List<Answer> outcomes) {
         return test.claims().stream()
                 .filter(other -> other.kind() == Claim.Kind.ASSUME && other.covers(testCase))
                 .allMatch(assumption -> assumption.isKnownIn(outcomes) && assumption.holds(testCase, outcomes));
-    }
-
-    /** Whether a run without an outcome could have changed the verdict on a case. */
-    private boolean isUndecided(Litmus.Case testCase, Column column) {
-        boolean witnessed = claim.kind() == Claim.Kind.EXISTS
-                && claim.holds(testCase, column.runsOf(testCase).outcomes());
-        return !witnessed && !column.isComplete(testCase);
     }
 }

@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -17,8 +18,14 @@ import java.util.stream.Stream;
  *
  * @param variables the values of each variable
  * @param labels the name of each call
+ * @param anyLines the indexes of the calls that are {@code any}
  */
-record ClaimParser(Map<String, List<String>> variables, List<String> labels, List<Litmus.Case> cases, Sizes sizes) {
+record ClaimParser(
+        Map<String, List<String>> variables,
+        List<String> labels,
+        Set<Integer> anyLines,
+        List<Litmus.Case> cases,
+        Sizes sizes) {
     private static final Pattern TERM =
             Pattern.compile("(?<call>\\w+):(?<not>!)?(?<fact>[\\w.-]+)((?<relation>=|[<>]=?)(?<values>.+))?");
 
@@ -133,6 +140,7 @@ record ClaimParser(Map<String, List<String>> variables, List<String> labels, Lis
     private Fact fact(LitmusWord word, String label, String name, List<Litmus.Case> covered) {
         int call = labels.indexOf(label);
         word.expect(call >= 0, "one of the calls " + Ranges.text(labels));
+        word.expect(!anyLines.contains(call), "a call other than any, such as an observe after it");
         Fact fact = new Fact(call, name);
         covered.forEach(testCase -> checkShown(word, fact, testCase.program()));
         return fact;

@@ -10,6 +10,14 @@ public interface Column {
     /** Whether each run of a case was made, and has an outcome. */
     boolean isComplete(Litmus.Case testCase);
 
+    /** What sets a run with an outcome apart from the other runs of its case. Empty if the case has only one. */
+    String describeRun(Litmus.Case testCase, Answer outcome);
+
+    /** Whether the outcomes are those that the model allows, and not those that a kernel has shown. */
+    default boolean isModel() {
+        return false;
+    }
+
     /** Whether a case differs from the base's only by noise. */
     default boolean isNoisy(Litmus.Case testCase) {
         return false;

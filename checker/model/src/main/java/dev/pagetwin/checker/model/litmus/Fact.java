@@ -95,6 +95,10 @@ public record Fact(int call, String name) {
         return outcome.values(call, name);
     }
 
+    boolean isIn(Answer outcome) {
+        return outcome.calls().get(call).containsKey(name);
+    }
+
     String valueIn(Answer outcome, int page) {
         List<String> values = valuesIn(outcome);
         return values.get(page % values.size());

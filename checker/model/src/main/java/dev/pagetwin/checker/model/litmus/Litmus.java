@@ -9,22 +9,27 @@ import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Program;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.StringJoiner;
 
 /**
  * A litmus test: a question to a kernel, as a program with ranges.
  *
  * @param name the name of the test's file
  * @param text the contents of that file
+ * @param pageSize in bytes, which gives {@code cont} and {@code pmd} their sizes
  * @param question the comment at its top, or empty
  * @param labels the name of each call, by default its number
  * @param calls the text of each call, with its variables
- * @param cases one for each combination of the variables' values
+ * @param cases one for each combination of the variables' values, and each choice of {@code any}
  */
 public record Litmus(
         String name,
         String text,
+        int pageSize,
         String question,
         List<String> labels,
         List<String> calls,
@@ -44,9 +49,32 @@ public record Litmus(
      * @param injected the index from 0 of the call with {@code fail-nth=*}, or -1
      * @param preempted the index from 0 of the call with {@code delay=*}, or -1
      */
-    public record Case(Map<String, String> values, Program program, int injected, int preempted, NamedFacts facts) {
+    public record Case(
+            Map<String, String> values,
+            Program program,
+            int injected,
+            int preempted,
+            NamedFacts facts,
+            AnyChoice choice) {
+        /** A case of a test without {@code any}. */
+        public Case(Map<String, String> values, Program program, int injected, int preempted, NamedFacts facts) {
+            this(values, program, injected, preempted, facts, AnyChoice.NONE);
+        }
+
+        /** Identifies the case within its test, with any page size. */
+        public Object key() {
+            return List.of(values, choice);
+        }
+
+        /** The facts that the test names, with their calls counted as in the file and in the table. */
+        public List<Fact> writtenFacts() {
+            return facts.named().stream()
+                    .map(fact -> new Fact(choice.writtenAt(fact.call()), fact.name()))
+                    .toList();
+        }
+
         Case withFacts(NamedFacts named) {
-            return new Case(values, program, injected, preempted, named);
+            return new Case(values, program, injected, preempted, named, choice);
         }
 
         /** Whether the case can be compared between kernels. A fixed delay or fail-nth hits another place in each build. */
@@ -93,17 +121,29 @@ public record Litmus(
      * @throws BadInput if the test cannot run with those sizes
      */
     public Litmus forPageSize(int bytes) {
-        return new LitmusParser(name, new Sizes(bytes)).parse(text);
+        return bytes == pageSize ? this : new LitmusParser(name, new Sizes(bytes)).parse(text);
     }
 
     /** This test with only some of its cases. */
     public Litmus withCases(List<Case> kept) {
-        return new Litmus(name, text, question, labels, calls, kept, claims);
+        return new Litmus(name, text, pageSize, question, labels, calls, kept, claims);
     }
 
     /** Whether a call has {@code delay=*}. */
     public boolean sweepsDelay() {
         return cases.stream().anyMatch(testCase -> testCase.preempted != NO_CALL);
+    }
+
+    /** Whether the test has a line {@code any}. */
+    public boolean hasAny() {
+        return !cases.isEmpty() && !cases.get(0).choice.places().isEmpty();
+    }
+
+    /** Whether an outcome of a case is known to break an {@code assume} line. */
+    public boolean rulesOut(Case testCase, Answer outcome) {
+        return claims.stream()
+                .filter(claim -> claim.kind() == Claim.Kind.ASSUME && claim.covers(testCase))
+                .anyMatch(claim -> claim.isKnownIn(List.of(outcome)) && !claim.holds(testCase, List.of(outcome)));
     }
 
     /** The question as the first lines of a result. Empty if there is none. */
@@ -116,8 +156,33 @@ public record Litmus(
         return String.valueOf(Path.of(name).getFileName());
     }
 
+    /** Names cases by their values and their choices of {@code any}. Empty if the test has neither. */
+    public String describe(List<Case> chosen) {
+        if (!hasAny()) {
+            return describeValues(chosen);
+        }
+        Map<String, List<Case>> byChoices = new LinkedHashMap<>();
+        for (List<Case> family : families(chosen)) {
+            byChoices
+                    .computeIfAbsent(
+                            AnyChoice.describe(family.stream().map(Case::choice).toList()), text -> new ArrayList<>())
+                    .add(family.get(0));
+        }
+        StringJoiner text = new StringJoiner("; ");
+        byChoices.forEach((choices, firstCases) -> text.add((describeValues(firstCases) + " " + choices).strip()));
+        return text.toString();
+    }
+
+    /** Groups cases into families. The cases of a family differ only in their choice of {@code any}. */
+    public static Collection<List<Case>> families(List<Case> cases) {
+        Map<Map<String, String>, List<Case>> byValues = new LinkedHashMap<>();
+        cases.forEach(testCase -> byValues.computeIfAbsent(testCase.values, values -> new ArrayList<>())
+                .add(testCase));
+        return byValues.values();
+    }
+
     /** Names cases by their values, such as {@code to=33..47 n=1,15}. Empty if there is no variable. */
-    String describe(List<Case> chosen) {
+    String describeValues(List<Case> chosen) {
         List<String> variables = List.copyOf(cases.get(0).values.keySet());
         return String.join(
                 "; ",

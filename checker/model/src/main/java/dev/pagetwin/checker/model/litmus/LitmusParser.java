@@ -3,6 +3,7 @@ package dev.pagetwin.checker.model.litmus;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.spec.syscall.CallType;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -28,6 +29,7 @@ final class LitmusParser {
     private final List<List<LitmusWord>> calls = new ArrayList<>();
     private final List<ClaimLine> claimLines = new ArrayList<>();
     private final List<LitmusWord> shownWords = new ArrayList<>();
+    private final Map<Integer, AnyExpander.AnyLine> anyLines = new HashMap<>();
     private List<LitmusWord> setup = List.of();
     private List<Map<String, String>> combinations = List.of(Map.of());
 
@@ -48,19 +50,28 @@ final class LitmusParser {
                 .expect(!calls.isEmpty(), "a call such as mmap");
 
         List<Litmus.Case> cases = buildCases();
-        ClaimParser claimParser = new ClaimParser(variables, labels, cases, sizes);
+        ClaimParser claimParser = new ClaimParser(variables, labels, anyLines.keySet(), cases, sizes);
         List<Claim> claims = claimLines.stream()
                 .map(line -> claimParser.parse(line.kind, line.words))
                 .toList();
-        List<String> callTexts =
-                calls.stream().map(call -> LitmusWord.join(call).text()).toList();
+        List<String> callTexts = new ArrayList<>();
+        calls.forEach(call -> callTexts.add(LitmusWord.join(call).text()));
+        anyLines.forEach((index, line) -> callTexts.set(index, line.word().text()));
         List<Fact> shown = shownWords.stream()
                 .flatMap(word -> claimParser.parseShow(word).stream())
                 .toList();
         List<Litmus.Case> asking = cases.stream()
                 .map(testCase -> testCase.withFacts(NamedFacts.of(testCase, shown, claims)))
                 .toList();
-        return new Litmus(name, text, question(lines), labels, callTexts, asking, claims);
+        return new Litmus(
+                name,
+                text,
+                sizes.pageSize(),
+                question(lines),
+                labels,
+                callTexts,
+                anyLines.isEmpty() ? asking : AnyExpander.expand(asking, anyLines),
+                claims);
     }
 
     /** The first paragraph of the comment at the top of the file. */
@@ -101,7 +112,20 @@ final class LitmusParser {
         LitmusWord.at(words, 1).expect(!labelled || words.size() > 1, "a call such as mmap");
         first.expect(calls.size() < MAX_CALLS, "at most " + Phrases.count(MAX_CALLS, "call"));
         labels.add(label);
-        calls.add(labelled ? words.subList(1, words.size()) : words);
+        List<LitmusWord> call = labelled ? words.subList(1, words.size()) : words;
+        if (call.get(0).text().equals("any")) {
+            addAny(LitmusWord.join(call));
+        } else {
+            calls.add(call);
+        }
+    }
+
+    private void addAny(LitmusWord line) {
+        line.expect(line.text().matches("any( [1-9])?"), "any alone, or with a number of calls as in any 2");
+        int maxCalls =
+                line.text().equals("any") ? 1 : Integer.parseInt(line.text().substring("any ".length()));
+        anyLines.put(calls.size(), new AnyExpander.AnyLine(line, maxCalls));
+        calls.add(List.of(line.part(0, AnyExpander.PLACEHOLDER.text())));
     }
 
     private void addVariable(List<LitmusWord> words) {
@@ -146,7 +170,7 @@ final class LitmusParser {
         List<Litmus.Case> cases = new ArrayList<>();
         Set<String> used = new HashSet<>();
         for (Map<String, String> combination : combinations) {
-            CaseBuilder builder = new CaseBuilder(setup, calls, combination, sizes);
+            CaseBuilder builder = new CaseBuilder(setup, calls, combination, sizes, !anyLines.isEmpty());
             cases.add(builder.build());
             used.addAll(builder.usedVariables());
         }

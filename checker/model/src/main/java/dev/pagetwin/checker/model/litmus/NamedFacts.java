@@ -33,6 +33,16 @@ public record NamedFacts(List<Fact> named, List<Integer> narrowed) {
         return new NamedFacts(List.copyOf(named), narrowed);
     }
 
+    /** These facts, for the program in which {@code any} stands for some calls. */
+    NamedFacts movedBy(AnyChoice choice) {
+        return new NamedFacts(
+                named.stream()
+                        .map(fact -> new Fact(choice.placeOf(fact.call()), fact.name()))
+                        .filter(fact -> fact.call() != Litmus.NO_CALL)
+                        .toList(),
+                narrowed.stream().map(choice::placeOf).toList());
+    }
+
     /** Returns the outcome of a run that has {@code shown} some facts. {@code measures} gives the value of a cost or a counter. */
     public Answer outcomeOf(Answer shown, BiFunction<CallMeasure, Fact, String> measures) {
         List<Map<String, List<String>>> calls = new ArrayList<>();

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.model.litmus;
 
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.spec.monitor.Exemption;
 import dev.pagetwin.spec.syscall.Program;
@@ -12,10 +13,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The outcomes of a litmus test on a kernel and on its base, and what follows from them. Counts and delays differ between
+ * The outcomes of a litmus test on a design, or on a kernel and its base, and what follows from them. Counts and delays differ between
  * equivalent builds, so only the sets of outcomes are compared, case by case.
  */
 public record OutcomeTable<C extends Column>(
@@ -25,7 +28,9 @@ public record OutcomeTable<C extends Column>(
         /** Both kernels have the outcome, or they cannot be compared. */
         EITHER(""),
         BASE("only on the base"),
-        PATCH("only with the patch");
+        PATCH("only with the patch"),
+        /** Linux shows the outcome, and the reference forbids it. */
+        GAP("a gap in pagetwin's model");
 
         final String text;
 
@@ -34,8 +39,8 @@ public record OutcomeTable<C extends Column>(
         }
     }
 
-    /** One row of the table. {@code seenBy} says for each column whether it has the outcome in all cases of the row, or in none. */
-    record Row(Answer outcome, Side side, List<Boolean> seenBy) {}
+    /** One row of the table. For each column, it says whether all cases of the row or none have the outcome, and have run. */
+    record Row(Answer outcome, Side side, List<Boolean> seenBy, List<Boolean> runBy) {}
 
     /** The columns of the table: the base, if there is one, and the kernel under test. */
     List<Column> columns() {
@@ -45,20 +50,27 @@ public record OutcomeTable<C extends Column>(
 
     /** The rows, each with the cases that have its outcome. */
     private Map<Row, List<Litmus.Case>> rows() {
-        return rows(test, columns(), this::side);
+        return rows(test, this::runsOf, this::side);
+    }
+
+    private List<CaseRuns> runsOf(Litmus.Case testCase) {
+        return columns().stream().map(column -> column.runsOf(testCase)).toList();
     }
 
     static Map<Row, List<Litmus.Case>> rows(
-            Litmus test, List<Column> columns, BiFunction<Litmus.Case, Answer, Side> side) {
+            Litmus test, Function<Litmus.Case, List<CaseRuns>> runsOf, BiFunction<Litmus.Case, Answer, Side> side) {
         Map<Row, List<Litmus.Case>> rows = new LinkedHashMap<>();
         for (Litmus.Case testCase : test.cases()) {
             Set<Answer> outcomes = new LinkedHashSet<>();
-            columns.forEach(column -> outcomes.addAll(column.runsOf(testCase).outcomes()));
+            List<CaseRuns> columns = runsOf.apply(testCase);
+            List<Boolean> runBy = columns.stream().map(CaseRuns::hasRun).toList();
+            columns.forEach(runs -> outcomes.addAll(runs.outcomes()));
             for (Answer outcome : outcomes) {
-                List<Boolean> seenBy = columns.stream()
-                        .map(column -> column.runsOf(testCase).count(outcome) > 0)
-                        .toList();
-                rows.computeIfAbsent(new Row(outcome, side.apply(testCase, outcome), seenBy), row -> new ArrayList<>())
+                List<Boolean> seenBy =
+                        columns.stream().map(runs -> runs.count(outcome) > 0).toList();
+                rows.computeIfAbsent(
+                                new Row(outcome, side.apply(testCase, outcome), seenBy, runBy),
+                                row -> new ArrayList<>())
                         .add(testCase);
             }
         }
@@ -160,9 +172,59 @@ public record OutcomeTable<C extends Column>(
         return results;
     }
 
+    /** The result of a test in which no run has a new failure. */
+    public TestResult verdict(List<TestResult> brokenClaims, long runs, boolean interrupted) {
+        String counts = Phrases.count(examples().size(), "outcome") + " in "
+                + Phrases.count(runs, "run") + " of "
+                + Phrases.count(test.cases().size(), "case");
+        for (TestResult claim : brokenClaims) {
+            if (claim.isNewFailure()) {
+                TestResult failed = TestResult.of(test.name(), Verdict.FAIL, counts + "; a claim does not hold")
+                        .withSignature(claim.signature());
+                Supplier<String> pages = claim.html();
+                return pages == null ? failed : failed.withHtml(pages);
+            }
+        }
+        if (interrupted) {
+            return TestResult.of(test.name(), Verdict.INCONCLUSIVE, "interrupted");
+        }
+        if (unanswered() > 0) {
+            return TestResult.of(
+                    test.name(),
+                    Verdict.INCONCLUSIVE,
+                    "no outcome for " + Phrases.count(unanswered(), "case") + " of " + test.name());
+        }
+        for (TestResult claim : brokenClaims) {
+            if (claim.verdict() == Verdict.INCONCLUSIVE) {
+                return TestResult.of(test.name(), Verdict.INCONCLUSIVE, claim.message());
+            }
+        }
+        int held = test.claims().size() - brokenClaims.size();
+        if (held == 0) {
+            return TestResult.of(test.name(), Verdict.PASS, counts);
+        }
+        return TestResult.of(
+                test.name(),
+                Verdict.PASS,
+                counts + "; " + Phrases.count(held, "claim") + (held == 1 ? " holds" : " hold"));
+    }
+
+    /** A statement for each {@code exists} that a run bears out. Each names a case, as the table does. */
+    public List<String> witnesses() {
+        List<String> statements = new ArrayList<>();
+        for (Claim claim : test.claims()) {
+            String witness = new ClaimCheck(test, claim, /* namesCases= */ true, (result, run) -> result)
+                    .shortestWitness(tested);
+            if (witness != null) {
+                statements.add(witness);
+            }
+        }
+        return statements;
+    }
+
     /** The table as text. Empty if no run has ended. */
     public List<String> lines() {
-        return new OutcomeText(test, base == null ? List.of("runs") : List.of("base", "patch"), columns(), rows())
+        return new OutcomeText(test, base == null ? List.of("runs") : List.of("base", "patch"), this::runsOf, rows())
                 .lines();
     }
 }

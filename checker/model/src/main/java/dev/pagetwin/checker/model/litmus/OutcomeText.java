@@ -4,47 +4,62 @@ import dev.pagetwin.checker.common.text.Wrap;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.StringJoiner;
+import java.util.function.Function;
 import java.util.function.ToLongFunction;
 
 /** Prints an {@link OutcomeTable}: the calls with the facts that all outcomes share, and then a row with the other facts for each outcome. */
 final class OutcomeText {
     private static final int MIN_COLUMN_WIDTH = 8;
 
+    /** A row of failed runs. {@code failedBy} says for each column whether it has failed for this reason. */
+    private record FailedRow(String reason, List<Boolean> failedBy) {}
+
     private final Litmus test;
     private final List<String> headings;
-    private final List<Column> columns;
+    private final Function<Litmus.Case, List<CaseRuns>> runsOf;
     private final Map<OutcomeTable.Row, List<Litmus.Case>> rows;
     private final List<Answer> outcomes;
     private final List<Fact> sharedFacts = new ArrayList<>();
     private final List<Fact> varyingFacts = new ArrayList<>();
 
-    /** Each of the {@code columns} has one of the {@code headings}. */
+    /** {@code runsOf} gives the runs of a case under each of the {@code headings}. */
     OutcomeText(
-            Litmus test, List<String> headings, List<Column> columns, Map<OutcomeTable.Row, List<Litmus.Case>> rows) {
+            Litmus test,
+            List<String> headings,
+            Function<Litmus.Case, List<CaseRuns>> runsOf,
+            Map<OutcomeTable.Row, List<Litmus.Case>> rows) {
         this.test = test;
         this.headings = headings;
-        this.columns = columns;
+        this.runsOf = runsOf;
         this.rows = rows;
         this.outcomes = rows.keySet().stream().map(OutcomeTable.Row::outcome).toList();
         Set<Fact> named = new HashSet<>();
-        test.cases().forEach(testCase -> named.addAll(testCase.facts().named()));
+        test.cases().forEach(testCase -> named.addAll(testCase.writtenFacts()));
         for (Fact fact : Fact.of(outcomes)) {
-            if (fact.variesAmong(outcomes)) {
+            List<Answer> withCall = outcomesWith(fact.call(), outcomes);
+            if (fact.variesAmong(withCall)) {
                 varyingFacts.add(fact);
-            } else if (named.contains(fact) || !fact.isUsualIn(outcomes.get(0))) {
+            } else if (named.contains(fact) || !fact.isUsualIn(withCall.get(0))) {
                 sharedFacts.add(fact);
             }
         }
-        varyingFacts.sort(Comparator.comparingInt(Fact::call));
+    }
+
+    /** The outcomes in which a call has shown something. After some choices of {@code any}, it is not made. */
+    private static List<Answer> outcomesWith(int call, List<Answer> outcomes) {
+        return outcomes.stream()
+                .filter(outcome -> !outcome.calls().get(call).isEmpty())
+                .toList();
     }
 
     List<String> lines() {
-        List<Litmus.Case> failed = test.cases().stream().filter(this::hasFailed).toList();
+        Map<FailedRow, List<Litmus.Case>> failed = failedRows();
         if (rows.isEmpty() && failed.isEmpty()) {
             return List.of();
         }
@@ -54,21 +69,36 @@ final class OutcomeText {
         }
         lines.add(aligned(headings) + "outcome");
         rows.forEach((row, cases) -> lines.addAll(rowLines(row, cases)));
-        if (!failed.isEmpty()) {
-            lines.addAll(Wrap.words(counts(failed, CaseRuns::failed), "FAILED" + forCases(failed)));
-        }
+        failed.forEach((row, cases) -> lines.addAll(Wrap.words(
+                counts(cases, runs -> runs.failure().equals(row.reason) ? runs.failed() : 0),
+                (row.reason.isEmpty() ? "FAILED" : "FAILED: " + row.reason) + forCases(cases))));
         return lines;
     }
 
-    private boolean hasFailed(Litmus.Case testCase) {
-        return columns.stream().anyMatch(column -> column.runsOf(testCase).failed() > 0);
+    private Map<FailedRow, List<Litmus.Case>> failedRows() {
+        Map<FailedRow, List<Litmus.Case>> failed = new LinkedHashMap<>();
+        for (Litmus.Case testCase : test.cases()) {
+            List<CaseRuns> columns = runsOf.apply(testCase);
+            for (String reason : columns.stream()
+                    .filter(runs -> runs.failed() > 0)
+                    .map(CaseRuns::failure)
+                    .distinct()
+                    .toList()) {
+                List<Boolean> failedBy = columns.stream()
+                        .map(runs -> runs.failed() > 0 && runs.failure().equals(reason))
+                        .toList();
+                failed.computeIfAbsent(new FailedRow(reason, failedBy), row -> new ArrayList<>())
+                        .add(testCase);
+            }
+        }
+        return failed;
     }
 
     /** A call with its shared facts, the false ones last. A call that shows nothing of interest has no line. */
     private List<String> callLines(int call, String beforeFacts) {
         List<String> shared = sharedFacts.stream()
                 .filter(fact -> fact.call() == call)
-                .map(fact -> fact.textIn(outcomes.get(0)))
+                .map(fact -> fact.textIn(outcomesWith(call, outcomes).get(0)))
                 .sorted(Comparator.comparing(text -> text.startsWith("!")))
                 .toList();
         if (shared.isEmpty() && varyingFacts.stream().noneMatch(fact -> fact.call() == call)) {
@@ -81,19 +111,35 @@ final class OutcomeText {
     private List<String> rowLines(OutcomeTable.Row row, List<Litmus.Case> cases) {
         StringJoiner facts =
                 new StringJoiner(" ").setEmptyValue(sharedFacts.isEmpty() ? "every call succeeds" : "as above");
-        for (Fact fact : varyingFacts) {
-            facts.add(test.labels().get(fact.call()) + ":" + fact.textIn(row.outcome()));
+        for (int call = 0; call < test.calls().size(); call++) {
+            String label = test.labels().get(call);
+            if (row.outcome().calls().get(call).isEmpty()
+                    && !outcomesWith(call, outcomes).isEmpty()) {
+                facts.add("(call " + label + " is not made)");
+                continue;
+            }
+            for (Fact fact : varyingFacts) {
+                if (fact.call() == call) {
+                    facts.add(label + ":" + fact.textIn(row.outcome()));
+                }
+            }
         }
         String side = row.side() == OutcomeTable.Side.EITHER ? "" : " (" + row.side().text + ")";
         return Wrap.words(counts(cases, runs -> runs.count(row.outcome())), facts + forCases(cases) + side);
     }
 
-    /** A column for each kernel, with the sum of a count over some cases. */
+    /** The sum of a count over some cases, in each column. A column that has run none of them has a dash. */
     private String counts(List<Litmus.Case> cases, ToLongFunction<CaseRuns> count) {
         List<String> sums = new ArrayList<>();
-        for (Column column : columns) {
-            long sum = cases.stream().map(column::runsOf).mapToLong(count).sum();
-            sums.add(String.format(Locale.ROOT, "%,d", sum));
+        for (int column = 0; column < headings.size(); column++) {
+            long sum = 0;
+            boolean hasRun = false;
+            for (Litmus.Case testCase : cases) {
+                CaseRuns runs = runsOf.apply(testCase).get(column);
+                sum += count.applyAsLong(runs);
+                hasRun |= runs.hasRun();
+            }
+            sums.add(hasRun ? String.format(Locale.ROOT, "%,d", sum) : "-");
         }
         return aligned(sums);
     }
