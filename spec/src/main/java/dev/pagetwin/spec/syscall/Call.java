@@ -122,6 +122,15 @@ public final class Call {
         return get(Arg.LEN);
     }
 
+    /** The data or tag that the call writes to a granule of its i-th page. */
+    public int written(int i, int granule) {
+        boolean tags = type.takes(Arg.TAG);
+        int first = get(tags ? Arg.TAG : Arg.DATA) + (has(Arg.VARY) ? i : 0);
+        // The quotient keeps the tags of a page from repeating every 16 granules.
+        int step = is(Arg.VARY, "by-granule") ? granule + granule / Content.TAGS : 0;
+        return (first + step) % (tags ? Content.TAGS : Content.TORN);
+    }
+
     /** The pages that the call names. */
     public Range range() {
         return new Range(mm(), va(), len());

@@ -63,11 +63,7 @@ final class Writes {
                     Field.DATA, 0, Content.GRANULES, at -> at == call.get(Arg.GRANULE) ? call.get(Arg.DATA) : 0);
         }
         boolean tags = call.type().takes(Arg.TAG);
-        boolean byGranule = call.is(Arg.VARY, "by-granule");
-        int first = call.get(tags ? Arg.TAG : Arg.DATA) + (call.has(Arg.VARY) ? i : 0);
-        // The quotient keeps the tags of a page from repeating every 16 granules.
-        IntUnaryOperator value = granule ->
-                (first + (byGranule ? granule + granule / Content.TAGS : 0)) % (tags ? Content.TAGS : Content.TORN);
+        IntUnaryOperator value = granule -> call.written(i, granule);
         return content ->
                 content.with(tags ? Field.TAG : Field.DATA, call.get(Arg.GRANULE), call.get(Arg.GRANULES), value);
     }

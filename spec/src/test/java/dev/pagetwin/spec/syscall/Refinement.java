@@ -42,9 +42,9 @@ record Refinement(Machine machine, Oracle oracle, List<Call> pending) {
     Refinement after(Op op, Outcome outcome, Consumer<CallType> reached) throws Violation {
         List<Call> calls = new ArrayList<>(pending);
         if (outcome.result() instanceof Result.Failed) {
-            CallMapping.undo(op, machine, calls);
+            Linearization.undo(op, machine, calls);
         } else {
-            calls.addAll(CallMapping.calls(op, machine));
+            calls.addAll(Linearization.calls(op, machine));
         }
         List<Call> waiting = new ArrayList<>();
         List<Call> ready = new ArrayList<>();
@@ -89,7 +89,7 @@ record Refinement(Machine machine, Oracle oracle, List<Call> pending) {
             Call last = merged.isEmpty() ? null : merged.get(merged.size() - 1);
             if (last != null
                     && last.type().takes(Arg.LEN)
-                    && CallMapping.page(last, last.len()).equals(call.with(Arg.GROW, 0))) {
+                    && Linearization.page(last, last.len()).equals(call.with(Arg.GROW, 0))) {
                 merged.set(merged.size() - 1, last.with(Arg.LEN, last.len() + 1).with(Arg.GROW, call.get(Arg.GROW)));
             } else {
                 merged.add(call);
@@ -147,7 +147,7 @@ record Refinement(Machine machine, Oracle oracle, List<Call> pending) {
                 }
                 boolean uncopied =
                         machine.beingForked(mm) && !machine.mm(mm).ptes().has(va);
-                Call read = CallMapping.call(CallType.READ, mm, va);
+                Call read = Linearization.call(CallType.READ, mm, va);
                 if (vma.has(Flag.READ) && !uncopied) {
                     accept(oracle, content(mm, va, vma), read);
                 } else if (vma.mapped() && !uncopied) {

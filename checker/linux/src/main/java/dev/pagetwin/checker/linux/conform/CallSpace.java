@@ -2,6 +2,8 @@ package dev.pagetwin.checker.linux.conform;
 
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
+import dev.pagetwin.spec.plan.CallPlans;
+import dev.pagetwin.spec.plan.FolioSizes;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.Program;
@@ -46,6 +48,10 @@ public record CallSpace(String name, Program start, List<Call> calls, int depth)
         return pmd() ? 1 << Bounds.MAX_ORDER - 1 : 1;
     }
 
+    CallPlans plans() {
+        return new CallPlans(new FolioSizes(bounds().order(), /* smaller= */ false, pmd()), List.of(0));
+    }
+
     boolean asynchronous() {
         return start.setup().is(Arg.SWAP, "loop");
     }
@@ -55,7 +61,7 @@ public record CallSpace(String name, Program start, List<Call> calls, int depth)
         Profile.Device device = asynchronous() ? Profile.Device.ASYNC : Profile.Device.SYNC;
         Profile profile = new Profile(Profile.SaveAt.WRITEBACK, /* slotCache= */ false, device);
         int ample = 2 * PROCESSES * pages();
-        return new Bounds(PROCESSES, pages(), ample, ample, 1, 2, 2, profile)
+        return new Bounds(PROCESSES, pages(), 2 * ample, ample, 1, 2, 2, profile)
                 .withOffsets(pages())
                 .withOrder(pmd() ? 1 : start.setup().get(Arg.ORDER));
     }

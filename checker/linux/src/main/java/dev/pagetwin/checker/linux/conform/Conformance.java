@@ -156,7 +156,7 @@ public final class Conformance {
         inLinux.add(node.pages(), call, observed);
 
         Map<List<AbstractPage>, Set<Machine>> results = new LinkedHashMap<>();
-        Machines possible = new CallSteps(call, space.pmd()).after(node.model()).where(Conformance::atRest);
+        Machines possible = node.model().after(space.plans().of(call)).where(Conformance::atRest);
         for (Machine m : possible.states()) {
             results.computeIfAbsent(pages(m), unused -> new LinkedHashSet<>()).add(m);
         }

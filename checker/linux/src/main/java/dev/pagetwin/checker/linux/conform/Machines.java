@@ -7,35 +7,33 @@ import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.plan.Choosing;
+import dev.pagetwin.spec.plan.Move;
+import dev.pagetwin.spec.plan.Plan;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.BiFunction;
-import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.function.UnaryOperator;
 
 /**
- * The states that the model may be in, and the ways to advance them all. Only the guards and steps of the specification
- * change a state. An operation is given by its type and its first arguments; {@link OpChoices} supplies the others.
+ * The states that the model may be in, and how a call advances them all.
  *
  * @param taken for each state, the arrows that all ways to it have taken since the call began
  */
-record Machines(Map<Machine, Set<Sighting>> taken, OpChoices choices) {
+record Machines(Map<Machine, Set<Sighting>> taken, Choosing choices) {
+    /** A state within a call. */
+    private record Point(Machine machine, Plan rest) {}
+
     /** The model at boot, restricted to the operations of a release. */
     static Machines boot(Bounds bounds, Predicate<Op> release) {
-        return new Machines(Map.of(Machine.boot(bounds), Set.of()), new OpChoices(bounds, release));
+        return new Machines(Map.of(Machine.boot(bounds), Set.of()), Choosing.everyPolicy(release));
     }
 
     Set<Machine> states() {
         return Collections.unmodifiableSet(taken.keySet());
-    }
-
-    boolean isEmpty() {
-        return taken.isEmpty();
     }
 
     /** The same states at the start of a new call. */
@@ -56,79 +54,42 @@ record Machines(Map<Machine, Set<Sighting>> taken, OpChoices choices) {
         return intersection;
     }
 
-    /** Takes an operation. A state in which it is not enabled is dropped. */
-    Machines take(Class<? extends Op> type, Object... leading) {
-        Map<Machine, Set<Sighting>> next = new LinkedHashMap<>();
-        taken.forEach((m, earlier) -> {
-            for (Op op : choices.enabled(m, type, List.of(leading))) {
+    /** Every state in which a plan may end. */
+    Machines after(Plan plan) {
+        Map<Machine, Set<Sighting>> ends = new LinkedHashMap<>();
+        Map<Point, Set<Sighting>> reached = new HashMap<>();
+        taken.forEach((m, arrows) -> follow(new Point(m, plan), arrows, reached, ends));
+        return new Machines(ends, choices);
+    }
+
+    private void follow(
+            Point point, Set<Sighting> arrows, Map<Point, Set<Sighting>> reached, Map<Machine, Set<Sighting>> ends) {
+        Set<Sighting> known = reached.get(point);
+        if (known != null && arrows.containsAll(known)) {
+            return;
+        }
+        Set<Sighting> sure = known == null ? arrows : common(known, arrows);
+        reached.put(point, sure);
+        Machine m = point.machine();
+        for (Move move : point.rest().next(m, choices)) {
+            Op op = move.op();
+            if (op != null) {
                 Machine after = op.step(m).machine();
-                Set<Sighting> arrows = new HashSet<>(earlier);
+                Set<Sighting> longer = new HashSet<>(sure);
                 for (Arrow arrow : Projection.of(m).arrowsTo(Projection.of(after))) {
-                    arrows.add(new Sighting(arrow, Sighting.ANY));
-                    arrows.add(new Sighting(arrow, Ops.kindOf(type).name()));
+                    longer.add(new Sighting(arrow, Sighting.ANY));
+                    longer.add(new Sighting(arrow, Ops.kindOf(op).name()));
                 }
-                next.merge(after, arrows, Machines::common);
+                follow(new Point(after, move.rest()), longer, reached, ends);
+            } else if (!move.waits() && !move.leavesModel()) {
+                ends.merge(m, sure, Machines::common);
             }
-        });
-        return new Machines(next, choices);
-    }
-
-    /** Takes an operation where it is enabled, and leaves the other states as they are. */
-    Machines attempt(Class<? extends Op> type, Object... leading) {
-        return each((single, m) -> {
-            Machines next = single.take(type, leading);
-            return next.isEmpty() ? single : next;
-        });
-    }
-
-    /** Takes an operation, or does not: that is the kernel's policy. */
-    Machines maybe(Class<? extends Op> type, Object... leading) {
-        return or(take(type, leading));
-    }
-
-    /** Takes an operation until it changes nothing more. */
-    Machines repeat(Class<? extends Op> type, Object... leading) {
-        return repeat(now -> now.attempt(type, leading));
-    }
-
-    /** Takes some steps until they change nothing more. */
-    Machines repeat(UnaryOperator<Machines> steps) {
-        Machines next = steps.apply(this);
-        return next.states().equals(states()) ? this : next.repeat(steps);
-    }
-
-    Machines or(Machines other) {
-        Map<Machine, Set<Sighting>> union = new LinkedHashMap<>(taken);
-        other.addTo(union);
-        return new Machines(union, choices);
-    }
-
-    private void addTo(Map<Machine, Set<Sighting>> union) {
-        taken.forEach((m, arrows) -> union.merge(m, arrows, Machines::common));
+        }
     }
 
     Machines where(Predicate<Machine> test) {
         Map<Machine, Set<Sighting>> kept = new LinkedHashMap<>(taken);
         kept.keySet().removeIf(test.negate());
         return new Machines(kept, choices);
-    }
-
-    /** Advances each state by itself. The function gets it twice: as a set of one to advance, and to look at. */
-    Machines each(BiFunction<Machines, Machine, Machines> steps) {
-        Map<Machine, Set<Sighting>> next = new LinkedHashMap<>();
-        taken.forEach((m, arrows) ->
-                steps.apply(new Machines(Map.of(m, arrows), choices), m).addTo(next));
-        return new Machines(next, choices);
-    }
-
-    /** Takes some steps for each item in turn, such as each folio that a state has at the start. */
-    <T> Machines forEach(Function<Machine, List<T>> items, BiFunction<Machines, T, Machines> steps) {
-        return each((single, m) -> {
-            Machines now = single;
-            for (T item : items.apply(m)) {
-                now = steps.apply(now, item);
-            }
-            return now;
-        });
     }
 }

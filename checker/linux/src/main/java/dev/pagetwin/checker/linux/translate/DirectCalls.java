@@ -1,31 +1,16 @@
 package dev.pagetwin.checker.linux.translate;
 
 import dev.pagetwin.spec.Bounds;
-import dev.pagetwin.spec.id.Advice;
-import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.op.Age;
 import dev.pagetwin.spec.op.Cow;
-import dev.pagetwin.spec.op.Dma;
-import dev.pagetwin.spec.op.Exit;
-import dev.pagetwin.spec.op.Fork;
 import dev.pagetwin.spec.op.LargeReuse;
-import dev.pagetwin.spec.op.LazyFree;
-import dev.pagetwin.spec.op.Ldg;
-import dev.pagetwin.spec.op.Load;
 import dev.pagetwin.spec.op.Madvise;
-import dev.pagetwin.spec.op.Mlock;
-import dev.pagetwin.spec.op.Mmap;
-import dev.pagetwin.spec.op.Mprotect;
 import dev.pagetwin.spec.op.Mremap;
-import dev.pagetwin.spec.op.Munlock;
-import dev.pagetwin.spec.op.Munmap;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.Pin;
 import dev.pagetwin.spec.op.Pmd;
-import dev.pagetwin.spec.op.Ptrace;
 import dev.pagetwin.spec.op.Punch;
 import dev.pagetwin.spec.op.Shmem;
-import dev.pagetwin.spec.op.Stg;
 import dev.pagetwin.spec.op.Store;
 import dev.pagetwin.spec.op.SwapIn;
 import dev.pagetwin.spec.op.Swapoff;
@@ -33,6 +18,7 @@ import dev.pagetwin.spec.op.TagRange;
 import dev.pagetwin.spec.op.Unpin;
 import dev.pagetwin.spec.op.Willneed;
 import dev.pagetwin.spec.op.ZeroPage;
+import dev.pagetwin.spec.plan.OpCalls;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Offset;
 import dev.pagetwin.spec.state.Va;
@@ -40,6 +26,7 @@ import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Content;
+import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Translates the steps that are a single system call or memory access. */
@@ -50,7 +37,7 @@ record DirectCalls(Script script, Bounds bounds) {
             remap(remap);
             return true;
         }
-        Call call = mapping(op);
+        Call call = fromTable(op);
         if (call == null) {
             call = access(op);
         }
@@ -66,63 +53,28 @@ record DirectCalls(Script script, Bounds bounds) {
         return call != null;
     }
 
-    private @Nullable Call mapping(Op op) {
-        if (op instanceof Mmap step) {
-            return protect(script.on(CallType.MMAP, step.mm(), step.va(), step.len()), step.prot(), step.mte());
-        } else if (op instanceof Shmem.Mmap step) {
-            return protect(script.on(CallType.MMAP, step.mm(), step.va(), step.len()), step.prot(), step.mte())
-                    .with(Arg.MAP, "shared")
-                    .with(Arg.OFF, step.off().index() * script.scale);
-        } else if (op instanceof Mprotect step) {
-            return protect(script.on(CallType.MPROTECT, step.mm(), step.va(), step.len()), step.prot(), step.mte());
-        } else if (op instanceof Munmap step) {
-            return script.on(CallType.MUNMAP, step.mm(), step.va(), step.len());
-        } else if (op instanceof Mlock step) {
-            return script.on(CallType.MLOCK, step.mm(), step.va(), step.len());
-        } else if (op instanceof Munlock step) {
-            return script.on(CallType.MUNLOCK, step.mm(), step.va(), step.len());
-        } else if (op instanceof Madvise step) {
-            // In the model MADV_PAGEOUT is only a hint; reclaim has its own steps.
-            return script.on(
-                    step.advice() == Advice.DONTNEED ? CallType.DONTNEED : CallType.COLD,
-                    step.mm(),
-                    step.va(),
-                    step.len());
-        } else if (op instanceof LazyFree.Mark step) {
-            return page(CallType.FREE, step.mm(), step.va());
-        } else if (op instanceof Willneed step) {
-            return page(CallType.WILLNEED, step.mm(), step.va());
+    /** The call of the table, with the model's pages and granules scaled to real ones. */
+    private @Nullable Call fromTable(Op op) {
+        Call call = OpCalls.of(op);
+        if (call == null) {
+            return null;
         }
-        return null;
+        for (Arg pages : List.of(Arg.VA, Arg.LEN, Arg.OFF)) {
+            call = call.with(pages, call.get(pages) * script.scale);
+        }
+        return op instanceof Store ? granules(call, 0, bounds.granules()) : granule(call, call.get(Arg.GRANULE));
     }
 
     private @Nullable Call access(Op op) {
         int granuleCount = bounds.granules();
-        if (op instanceof Store step) {
-            return granules(page(CallType.STORE, step.mm(), step.va()), 0, granuleCount)
-                    .with(Arg.DATA, step.data());
-        } else if (op instanceof Stg step) {
-            return granule(page(CallType.STG, step.mm(), step.va()), step.granule())
-                    .with(Arg.TAG, step.tag());
-        } else if (op instanceof TagRange step) {
+        if (op instanceof TagRange step) {
             return granules(
                             page(CallType.STG, step.mm(), step.va()),
                             step.granules().first(granuleCount),
                             step.granules().end(granuleCount))
                     .with(Arg.TAG, step.tag());
-        } else if (op instanceof Ptrace.Poke step) {
-            return granule(page(CallType.PTRACE_POKE, step.mm(), step.va()), step.granule())
-                    .with(Arg.TAG, step.tag());
-        } else if (op instanceof Ptrace.Peek step) {
-            return granule(page(CallType.PTRACE_PEEK, step.mm(), step.va()), step.granule());
-        } else if (op instanceof Ldg step) {
-            return granule(page(CallType.LDG, step.mm(), step.va()), step.granule());
-        } else if (op instanceof Load step) {
-            return page(CallType.LOAD, step.mm(), step.va());
         } else if (op instanceof Age.Touch step) {
             return page(CallType.LOAD, step.mm(), step.va());
-        } else if (op instanceof Dma step) {
-            return page(CallType.DMA, step.mm(), step.va()).with(Arg.DATA, step.data());
         }
         return null;
     }
@@ -151,12 +103,11 @@ record DirectCalls(Script script, Bounds bounds) {
     }
 
     private @Nullable Call other(Op op) {
-        if (op instanceof Fork step) {
-            return Call.of(CallType.FORK)
-                    .with(Arg.MM, step.mm().index())
-                    .with(Arg.CHILD, step.child().index());
-        } else if (op instanceof Exit step) {
-            return Call.of(CallType.EXIT).with(Arg.MM, step.mm().index());
+        if (op instanceof Madvise step) {
+            // In the model MADV_PAGEOUT is only a hint; reclaim has its own steps.
+            return script.on(CallType.COLD, step.mm(), step.va(), step.len());
+        } else if (op instanceof Willneed step) {
+            return page(CallType.WILLNEED, step.mm(), step.va());
         } else if (op instanceof Pin step) {
             return page(CallType.PIN, step.mm(), step.va());
         } else if (op instanceof Unpin step) {
@@ -200,10 +151,5 @@ record DirectCalls(Script script, Bounds bounds) {
     private Call granules(Call call, int first, int end) {
         int from = first * Content.GRANULES / bounds.granules();
         return call.with(Arg.GRANULE, from).with(Arg.GRANULES, end * Content.GRANULES / bounds.granules() - from);
-    }
-
-    private static Call protect(Call call, Prot prot, boolean mte) {
-        String accessible = prot.writable() ? "rw" : "ro";
-        return call.with(Arg.PROT, prot == Prot.NONE ? "none" : accessible).with(Arg.MTE, mte);
     }
 }

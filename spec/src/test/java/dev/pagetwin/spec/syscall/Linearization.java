@@ -2,31 +2,17 @@ package dev.pagetwin.spec.syscall;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.HeapTags;
-import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.op.Batch;
 import dev.pagetwin.spec.op.Dma;
-import dev.pagetwin.spec.op.Exit;
 import dev.pagetwin.spec.op.Fork;
 import dev.pagetwin.spec.op.ForkCopy;
-import dev.pagetwin.spec.op.LazyFree;
-import dev.pagetwin.spec.op.Ldg;
-import dev.pagetwin.spec.op.Load;
-import dev.pagetwin.spec.op.MadviseFork;
-import dev.pagetwin.spec.op.Mlock;
-import dev.pagetwin.spec.op.Mmap;
-import dev.pagetwin.spec.op.Mprotect;
 import dev.pagetwin.spec.op.Mremap;
-import dev.pagetwin.spec.op.Munlock;
-import dev.pagetwin.spec.op.Munmap;
 import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.op.Ptrace;
 import dev.pagetwin.spec.op.Punch;
-import dev.pagetwin.spec.op.Shmem;
 import dev.pagetwin.spec.op.Smmu;
-import dev.pagetwin.spec.op.Stg;
-import dev.pagetwin.spec.op.Store;
 import dev.pagetwin.spec.op.TagHeap;
 import dev.pagetwin.spec.op.TagRange;
+import dev.pagetwin.spec.plan.OpCalls;
 import dev.pagetwin.spec.state.Call.Forking;
 import dev.pagetwin.spec.state.Call.Moving;
 import dev.pagetwin.spec.state.Mm;
@@ -35,34 +21,34 @@ import dev.pagetwin.spec.state.PinnedPage;
 import dev.pagetwin.spec.state.Va;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.stream.IntStream;
 
-/** The calls that a step of the machine starts. Any step not named here must change nothing that a process can read. */
-final class CallMapping {
-    private CallMapping() {}
+/**
+ * Cuts the calls of {@link OpCalls} into the parts that take effect at once. A step that has no call must change nothing that a
+ * process can read.
+ */
+final class Linearization {
+    private Linearization() {}
 
     static List<Call> calls(Op op, Machine m) {
-        if (op instanceof Load o) {
-            return List.of(call(CallType.LOAD, o.mm(), o.va()));
-        } else if (op instanceof Ldg o) {
-            return List.of(call(CallType.LDG, o.mm(), o.va()).with(Arg.GRANULE, o.granule()));
-        } else if (op instanceof Ptrace.Peek o) {
-            return List.of(call(CallType.PTRACE_PEEK, o.mm(), o.va()).with(Arg.GRANULE, o.granule()));
-        } else if (op instanceof Ptrace.Poke o) {
-            return List.of(call(CallType.PTRACE_POKE, o.mm(), o.va())
-                    .with(Arg.GRANULE, o.granule())
-                    .with(Arg.TAG, o.tag()));
-        } else if (op instanceof Store o) {
+        if (op instanceof Dma o) {
+            return dma(o, m);
+        }
+        Call call = OpCalls.of(op);
+        if (call == null) {
+            return withoutOwnCall(op, m);
+        }
+        return switch (call.type()) {
+            case STORE, STG -> write(m, call);
+            case MUNMAP, MPROTECT, DONTNEED -> pages(call);
+            case EXIT -> exit(m, MmId.of(call.mm()));
+            default -> List.of(call);
+        };
+    }
+
+    private static List<Call> withoutOwnCall(Op op, Machine m) {
+        if (op instanceof Smmu.Store o) {
             return write(m, call(CallType.STORE, o.mm(), o.va()).with(Arg.DATA, o.data()));
-        } else if (op instanceof Smmu.Store o) {
-            return write(m, call(CallType.STORE, o.mm(), o.va()).with(Arg.DATA, o.data()));
-        } else if (op instanceof Stg o) {
-            return write(
-                    m,
-                    call(CallType.STG, o.mm(), o.va())
-                            .with(Arg.GRANULE, o.granule())
-                            .with(Arg.TAG, o.tag()));
         } else if (op instanceof TagRange o) {
             return write(m, tagRange(o, m.bounds().granules()));
         } else if (op instanceof TagHeap o) {
@@ -73,48 +59,17 @@ final class CallMapping {
                             .with(Arg.TAG, tags[granule]))
                     .flatMap(stg -> write(m, stg).stream())
                     .toList();
-        } else if (op instanceof Dma o) {
-            return dma(o, m);
-        }
-        return systemCalls(op, m);
-    }
-
-    private static List<Call> systemCalls(Op op, Machine m) {
-        if (op instanceof Mmap o) {
-            return List.of(protect(call(CallType.MMAP, o.mm(), o.va()).with(Arg.LEN, o.len()), o.prot(), o.mte()));
-        } else if (op instanceof Shmem.Mmap o) {
-            return List.of(protect(call(CallType.MMAP, o.mm(), o.va()).with(Arg.LEN, o.len()), o.prot(), o.mte())
-                    .with(Arg.MAP, "shared")
-                    .with(Arg.OFF, o.off().index()));
-        } else if (op instanceof Munmap o) {
-            return pages(call(CallType.MUNMAP, o.mm(), o.va()).with(Arg.LEN, o.len()));
-        } else if (op instanceof Mprotect o) {
-            return pages(protect(call(CallType.MPROTECT, o.mm(), o.va()).with(Arg.LEN, o.len()), o.prot(), o.mte()));
         } else if (op instanceof Mremap o) {
             return mremap(o);
         } else if (op instanceof dev.pagetwin.spec.op.Madvise o) {
             return pages(
                     call(CallType.valueOf(o.advice().name()), o.mm(), o.va()).with(Arg.LEN, o.len()));
-        } else if (op instanceof MadviseFork o) {
-            return List.of(
-                    call(CallType.valueOf(o.advice().name()), o.mm(), o.va()).with(Arg.LEN, o.len()));
-        } else if (op instanceof Mlock o) {
-            return List.of(call(CallType.MLOCK, o.mm(), o.va()).with(Arg.LEN, o.len()));
-        } else if (op instanceof Munlock o) {
-            return List.of(call(CallType.MUNLOCK, o.mm(), o.va()).with(Arg.LEN, o.len()));
-        } else if (op instanceof LazyFree.Mark o) {
-            return List.of(call(CallType.FREE, o.mm(), o.va()));
         } else if (op instanceof Batch.Free o) {
             return List.of(call(CallType.FREE, o.mm(), o.va())
                     .with(Arg.LEN, m.folio(m.mm(o.mm()).page(o.va())).pages()));
         } else if (op instanceof Punch o) {
             return List.of(call(CallType.PUNCH, m.mms().keys().get(0), Va.of(0))
                     .with(Arg.OFF, o.off().index()));
-        } else if (op instanceof Fork o) {
-            return List.of(call(CallType.FORK, o.mm(), Va.of(0))
-                    .with(Arg.CHILD, o.child().index()));
-        } else if (op instanceof Exit o) {
-            return exit(m, o.mm());
         }
         return List.of();
     }
@@ -212,10 +167,6 @@ final class CallMapping {
                 .with(Arg.TO, call.get(Arg.TO) + i)
                 .with(Arg.LEN, 1)
                 .with(Arg.GROW, i == call.len() - 1 ? call.get(Arg.GROW) : 0);
-    }
-
-    private static Call protect(Call call, Prot prot, boolean mte) {
-        return call.with(Arg.PROT, prot.name().toLowerCase(Locale.ROOT)).with(Arg.MTE, mte);
     }
 
     static Call call(CallType type, MmId mm, Va va) {

@@ -1,0 +1,171 @@
+package dev.pagetwin.spec.plan;
+
+import static dev.pagetwin.spec.plan.Plans.DONE;
+import static dev.pagetwin.spec.plan.Plans.attempt;
+import static dev.pagetwin.spec.plan.Plans.first;
+import static dev.pagetwin.spec.plan.Plans.forEach;
+import static dev.pagetwin.spec.plan.Plans.given;
+import static dev.pagetwin.spec.plan.Plans.lacks;
+import static dev.pagetwin.spec.plan.Plans.orFailing;
+import static dev.pagetwin.spec.plan.Plans.prefer;
+import static dev.pagetwin.spec.plan.Plans.returns;
+import static dev.pagetwin.spec.plan.Plans.sequence;
+import static dev.pagetwin.spec.plan.Plans.show;
+import static dev.pagetwin.spec.plan.Plans.take;
+import static dev.pagetwin.spec.plan.Plans.usuallyIf;
+import static dev.pagetwin.spec.plan.Plans.when;
+
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.op.Age;
+import dev.pagetwin.spec.op.Batch;
+import dev.pagetwin.spec.op.Collapse;
+import dev.pagetwin.spec.op.Ksm;
+import dev.pagetwin.spec.op.LazyFree;
+import dev.pagetwin.spec.op.Pmd;
+import dev.pagetwin.spec.op.Willneed;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Page;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Va;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+
+/** The calls that ask the kernel to move, free or merge the pages of a range. */
+final class AdvicePlans {
+    /** The executor gives move_pages(2) at most this many addresses, spread over the range. */
+    private static final int MOVED_ADDRESSES = 32;
+
+    private AdvicePlans() {}
+
+    /** A folio that another process maps too is passed over. */
+    static Plan pageout(Span at) {
+        return sequence(
+                splitPartlyCovered(at),
+                at.eachFolio(folio -> usuallyIf(
+                        m -> !Rmap.of(m, folio).isShared(m) && at.mapsWhole(m, folio), ReclaimPlans.reclaim(folio))));
+    }
+
+    static Plan cold(Span at) {
+        return sequence(
+                splitPartlyCovered(at), at.eachPage(va -> attempt(new Age.Cold(at.mm(), va, /* races= */ false))));
+    }
+
+    static Plan free(Span at) {
+        return sequence(
+                splitPartlyCovered(at),
+                at.eachPage(va -> prefer(take(new Batch.Free(at.mm(), va)), attempt(new LazyFree.Mark(at.mm(), va)))));
+    }
+
+    private static Plan splitPartlyCovered(Span at) {
+        return at.eachFolio(folio -> usuallyIf(
+                m -> !at.mapsWhole(m, folio) && !Rmap.of(m, folio).isShared(m), MigrationPlans.split(folio, 0)));
+    }
+
+    /** The model's VMAs lack the flag, so the caller must keep large folios out. A PMD mapping across either end is split. */
+    static Plan noHugePages(Span at) {
+        return at.eachPage(va -> given(m -> {
+            Va pmd = m.mm(at.mm()).leafOf(va);
+            if (pmd == null
+                    || pmd.index() >= at.va().index()
+                            && pmd.index() + m.mm(at.mm()).pagesAt(pmd).size()
+                                    <= at.va().index() + at.len()) {
+                return DONE;
+            }
+            return take(new Pmd.Split(at.mm(), pmd, /* freeze= */ false));
+        }));
+    }
+
+    static Plan willneed(Span at) {
+        return at.eachPage(va -> given(m -> m.mm(at.mm()).mapped(va) != null
+                ? DONE
+                : first(Allocation.folio(0, page -> new Willneed(at.mm(), va, page)), DONE)));
+    }
+
+    static Plan split(Span at, int order) {
+        boolean exists = order == 0 || order >= FolioSizes.LEAST_ORDER;
+        return exists ? at.eachFolio(folio -> prefer(MigrationPlans.split(folio, order), DONE)) : DONE;
+    }
+
+    /** If a folio stays, the result of move_pages(2) depends on the reason and on its batches. */
+    static Plan migrate(Span at, int node) {
+        int count = Math.min(at.len(), MOVED_ADDRESSES);
+        List<Span> addresses = IntStream.range(0, count)
+                .mapToObj(i -> new Span(at.mm(), at.va().plus(i * at.len() / count), 1))
+                .toList();
+        Function<Pfn, Plan> move = folio -> usuallyIf(
+                m -> Allocation.nodeOf(m, folio) != node,
+                MigrationPlans.migrate(folio, node, show(Remark.Kind.RESULT, Remark.UNKNOWN)));
+        return sequence(
+                at.eachFolio(folio -> prefer(DONE, MigrationPlans.split(folio, 0))),
+                count == at.len() ? at.eachFolio(move) : forEach(m -> addresses, address -> address.eachFolio(move)));
+    }
+
+    /** Collapses each aligned range of a PMD's size. The model does not tell Linux's reasons for a refusal apart. */
+    static Plan collapse(Span at, FolioSizes sizes) {
+        int order = sizes.pmd() ? sizes.order() : Bounds.MAX_ORDER;
+        List<Va> starts = at.pages().stream()
+                .filter(va -> Bounds.aligned(va.index(), order, at.va().index() + at.len()))
+                .toList();
+        return sequence(
+                show(Remark.Kind.RESULT, Remark.UNKNOWN),
+                forEach(m -> starts, va -> prefer(collapse(at.mm(), va, order, sizes), DONE)));
+    }
+
+    private static Plan collapse(MmId mm, Va start, int order, FolioSizes sizes) {
+        return sequence(
+                when(m -> m.offset(mm, start) != null, lacks("large shmem folios")),
+                new Span(mm, start, 1 << order)
+                        .eachPage(va -> when(
+                                m -> m.mm(mm).swap(va) != null,
+                                new FaultPlans(mm, va, /* write= */ false, sizes, DONE).then(DONE, signal -> DONE))),
+                orFailing(
+                        first(
+                                Allocation.folio(
+                                        order, page -> new Collapse(mm, start, order, page, /* busy= */ false)),
+                                DONE),
+                        take(new Collapse(mm, start, order, null, /* busy= */ false))),
+                attempt(new Collapse.Copy(mm)),
+                attempt(new Collapse.Install(mm)));
+    }
+
+    /** ksmd merges each page of the range into the first equal one. */
+    static Plan merge(Span at) {
+        MmId mm = at.mm();
+        return sequence(
+                at.eachFolio(folio -> usuallyIf(m -> m.pagesOf(folio).size() > 1, lacks("KSM on large folios"))),
+                at.eachPage(va -> usuallyIf(
+                        m -> equalPages(m, at, va).size() > 1, take(new Ksm.Protect(mm, va, /* busy= */ false)))),
+                at.eachPage(va -> given(m -> {
+                    List<Pfn> equal = equalPages(m, at, va);
+                    return equal.isEmpty() ? DONE : prefer(take(new Ksm.Merge(mm, va, equal.get(0))), DONE);
+                })));
+    }
+
+    /** The untagged pages of the range with the data of one address, including its own. */
+    private static List<Pfn> equalPages(Machine m, Span at, Va va) {
+        Page own = m.mappedContent(at.mm(), va);
+        List<Pfn> equal = new ArrayList<>();
+        for (Va other : at.pages()) {
+            Pfn page = m.mm(at.mm()).page(other);
+            if (page != null
+                    && !own.tagged()
+                    && !m.page(page).tagged()
+                    && m.page(page).data() == own.data()) {
+                equal.add(page);
+            }
+        }
+        return equal;
+    }
+
+    static Plan unmerge(Span at, FolioSizes sizes) {
+        return at.eachPage(va -> given(m -> {
+            Pfn page = m.mm(at.mm()).page(va);
+            return page != null && m.folio(page).ksm()
+                    ? new FaultPlans(at.mm(), va, /* write= */ false, sizes, returns("ENOMEM")).unshare()
+                    : DONE;
+        }));
+    }
+}

@@ -1,0 +1,73 @@
+package dev.pagetwin.spec.plan;
+
+import static dev.pagetwin.spec.plan.Plans.NEVER;
+import static dev.pagetwin.spec.plan.Plans.given;
+import static dev.pagetwin.spec.plan.Plans.lacks;
+import static dev.pagetwin.spec.plan.Plans.orFailing;
+import static dev.pagetwin.spec.plan.Plans.sequence;
+import static dev.pagetwin.spec.plan.Plans.take;
+
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.id.SlotState;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.SlotId;
+import java.util.EnumSet;
+import java.util.Set;
+import java.util.function.BiPredicate;
+import java.util.function.Function;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Chooses frames and swap slots: the lowest that fit. The lower half of the frames is NUMA node 0, and the upper half node 1. */
+public final class Allocation {
+    /** The rejections after which another frame or slot may do. */
+    private static final Set<Rejection> UNSUITABLE =
+            EnumSet.of(Rejection.PAGE_IN_USE, Rejection.NOT_TAGGABLE, Rejection.HOLDS_TAGS, Rejection.SLOT_IN_USE);
+
+    private Allocation() {}
+
+    public static int nodeOf(Machine m, Pfn page) {
+        return 2 * page.index() / m.bounds().pages();
+    }
+
+    /** Takes an operation that allocates a folio on node 0, where the processes run. */
+    static Plan folio(int order, Function<Pfn, Op> operation) {
+        return folio(order, (m, page) -> nodeOf(m, page) == 0, operation);
+    }
+
+    static Plan folio(int order, BiPredicate<Machine, Pfn> wanted, Function<Pfn, Op> operation) {
+        return given(m -> {
+            for (int frame = 0; frame + (1 << order) <= m.bounds().pages(); frame += 1 << order) {
+                Pfn page = Pfn.of(frame);
+                if (m.free(page) && wanted.test(m, page) && isSuitable(operation.apply(page), m)) {
+                    return take(operation.apply(page));
+                }
+            }
+            return lacks("a free folio of order " + order);
+        });
+    }
+
+    /** Takes an operation that allocates one page. If that fails by injection, {@code afterFailure} follows. */
+    static Plan page(Function<@Nullable Pfn, Op> operation, Plan afterFailure) {
+        return orFailing(folio(0, operation::apply), sequence(take(operation.apply(null)), afterFailure));
+    }
+
+    /** Takes an operation that allocates the slots of a folio. Not enabled if swap is full. */
+    static Plan slots(int order, Function<SlotId, Op> operation) {
+        return given(m -> {
+            for (int index = 0; index + (1 << order) <= m.bounds().slots(); index += 1 << order) {
+                SlotId slot = SlotId.of(index);
+                if (m.slot(slot).state() == SlotState.FREE && isSuitable(operation.apply(slot), m)) {
+                    return take(operation.apply(slot));
+                }
+            }
+            return NEVER;
+        });
+    }
+
+    private static boolean isSuitable(Op op, Machine m) {
+        Rejection rejection = op.guard(m);
+        return rejection == null || !UNSUITABLE.contains(rejection);
+    }
+}

@@ -1,0 +1,157 @@
+package dev.pagetwin.spec.plan;
+
+import static dev.pagetwin.spec.plan.Plans.DONE;
+import static dev.pagetwin.spec.plan.Plans.WAIT;
+import static dev.pagetwin.spec.plan.Plans.first;
+import static dev.pagetwin.spec.plan.Plans.given;
+import static dev.pagetwin.spec.plan.Plans.lacks;
+import static dev.pagetwin.spec.plan.Plans.returns;
+import static dev.pagetwin.spec.plan.Plans.sequence;
+import static dev.pagetwin.spec.plan.Plans.take;
+import static dev.pagetwin.spec.plan.Plans.when;
+
+import dev.pagetwin.spec.id.ForkAdvice;
+import dev.pagetwin.spec.op.Mlock;
+import dev.pagetwin.spec.op.Munlock;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Vma;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * The table of calls. A call gets only the operations of its own kernel path, on its own pages, so a load cannot be
+ * explained by a write fault. {@link OpCalls} reads it from right to left.
+ *
+ * @param shownGranules the granules that {@code read} shows
+ */
+public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
+    /** The number of data values that a page of the model can have. */
+    public static final int DATA_VALUES = 16;
+
+    /** The arguments that the table follows with every value. Races and failures are for whoever runs the plans. */
+    private static final Set<Arg> FOLLOWED = EnumSet.of(
+            Arg.MM,
+            Arg.CHILD,
+            Arg.VA,
+            Arg.OFF,
+            Arg.LEN,
+            Arg.TO,
+            Arg.GROW,
+            Arg.SHRINK,
+            Arg.DONTUNMAP,
+            Arg.MTE,
+            Arg.POPULATE,
+            Arg.GRANULE,
+            Arg.GRANULES,
+            Arg.DATA,
+            Arg.TAG,
+            Arg.VARY,
+            Arg.NODE,
+            Arg.WAIT,
+            Arg.SWAP,
+            Arg.ORDER,
+            Arg.SMALLER,
+            Arg.ERROR,
+            Arg.FAIL_NTH,
+            Arg.RACE,
+            Arg.DELAY);
+
+    /** The values of other arguments that the table follows, besides their defaults. */
+    private static final Set<String> FOLLOWED_VALUES = Set.of("prot=ro", "prot=none", "map=shared", "view=each");
+
+    /** The model's data value for a byte that a call writes. Only 0 gives 0, since the kernel tells zero-filled pages apart. */
+    public static int dataValue(int written) {
+        return written == 0 ? 0 : 1 + (written - 1) % (DATA_VALUES - 1);
+    }
+
+    /** The plan of a call. If the model lacks the call or one of its arguments, the first move says so. */
+    public Plan of(Call call) {
+        for (Arg arg : call.type().args()) {
+            if (call.has(arg) && !FOLLOWED.contains(arg)) {
+                String written = arg.text() + "=" + call.word(arg);
+                if (!FOLLOWED_VALUES.contains(written)) {
+                    return lacks(call.type().text() + " " + written);
+                }
+            }
+        }
+        Span at = Span.of(call);
+        return when(
+                m -> m.alive(at.mm()) && !m.beingForked(at.mm()),
+                access(call, at, new AccessPlans(call, at, sizes)),
+                WAIT);
+    }
+
+    private Plan access(Call call, Span at, AccessPlans pages) {
+        return switch (call.type()) {
+            case READ -> pages.read(shownGranules);
+            case LOAD, MEM_READ -> pages.load();
+            case VM_READ, DIRECT_WRITE -> pages.pinnedLoad();
+            case LDG -> pages.ldg();
+            case CHECKED_LOAD -> pages.checkedLoad();
+            case STORE, VM_WRITE, MEM_WRITE, DIRECT_READ -> pages.store();
+            case STG -> pages.stg();
+            case PTRACE_PEEK -> pages.peek();
+            case PTRACE_POKE -> pages.poke();
+            case PIN -> pages.pin();
+            case DMA -> pages.dma();
+            case UNPIN -> pages.unpin();
+            case FILE_READ, FILE_SPLICE -> FilePlans.read(call);
+            default -> mapping(call, at, pages);
+        };
+    }
+
+    private Plan mapping(Call call, Span at, AccessPlans pages) {
+        MmId mm = at.mm();
+        return switch (call.type()) {
+            case MMAP -> sequence(VmaPlans.mmap(call, at), pages.populateIfAsked(DONE));
+            case MUNMAP -> VmaPlans.munmap(at);
+            case MUNMAP_ALL -> VmaPlans.munmapAll(mm);
+            case MPROTECT -> at.untilHole(part -> VmaPlans.mprotect(part, VmaPlans.prot(call), call.has(Arg.MTE)));
+            case MREMAP -> VmaPlans.mremap(call, at);
+            case MLOCK ->
+                sequence(
+                        at.untilHole(part -> take(new Mlock(mm, part.va(), part.len()))),
+                        pages.populateIfAsked(returns("ENOMEM")));
+            case MUNLOCK -> at.untilHole(part -> take(new Munlock(mm, part.va(), part.len())));
+            case VMLCK -> given(m -> returns(m.mm(mm).vmas().count(Vma::locked)));
+            case FORK -> VmaPlans.fork(mm, MmId.of(call.get(Arg.CHILD)));
+            case EXIT -> VmaPlans.exit(mm);
+            case DONTFORK, DOFORK, WIPEONFORK, KEEPONFORK ->
+                VmaPlans.adviseFork(at, ForkAdvice.valueOf(call.type().name()));
+            case DONTNEED -> at.advise(Vma::locked, VmaPlans::dontneed);
+            case DONTNEED_LOCKED ->
+                at.advise(vma -> false, part -> first(VmaPlans.dontneed(part), lacks("zapping in a locked VMA")));
+            case REMOVE -> at.advise(vma -> vma.locked() || !vma.shared(), FilePlans::remove);
+            case PUNCH -> FilePlans.punch(call, call.len());
+            case TRUNCATE -> FilePlans.punch(call, Integer.MAX_VALUE);
+            case FALLOCATE -> FilePlans.fallocate(call);
+            default -> paging(call, at, pages);
+        };
+    }
+
+    private Plan paging(Call call, Span at, AccessPlans pages) {
+        return switch (call.type()) {
+            case POPULATE_READ -> pages.populate(/* write= */ false);
+            case POPULATE_WRITE -> pages.populate(/* write= */ true);
+            case FREE -> at.advise(vma -> vma.locked() || vma.shared(), AdvicePlans::free);
+            case COLD -> at.advise(Vma::locked, AdvicePlans::cold);
+            case PAGEOUT -> at.advise(Vma::locked, AdvicePlans::pageout);
+            case WILLNEED -> at.advise(vma -> false, AdvicePlans::willneed);
+            case RECLAIM -> ReclaimPlans.reclaimAll(call.len(), call.has(Arg.WAIT));
+            case SWAPOFF -> ReclaimPlans.swapoff();
+            case MIGRATE -> AdvicePlans.migrate(at, call.get(Arg.NODE));
+            case SOFT_OFFLINE -> pages.softOffline();
+            case SPLIT -> AdvicePlans.split(at, call.get(Arg.ORDER));
+            case COLLAPSE -> AdvicePlans.collapse(at, sizes);
+            case KSM -> at.advise(vma -> false, AdvicePlans::merge);
+            case UNMERGEABLE -> at.advise(vma -> false, part -> AdvicePlans.unmerge(part, sizes));
+            case NOHUGEPAGE -> at.advise(vma -> false, AdvicePlans::noHugePages);
+            // Each call completes its own I/O, and thp only changes the sizes for later calls.
+            case OBSERVE, SLEEP, THP -> DONE;
+            default -> lacks(call.type().text());
+        };
+    }
+}

@@ -1,0 +1,91 @@
+package dev.pagetwin.spec.plan;
+
+import static dev.pagetwin.spec.plan.Plans.DONE;
+import static dev.pagetwin.spec.plan.Plans.WAIT;
+import static dev.pagetwin.spec.plan.Plans.forEach;
+import static dev.pagetwin.spec.plan.Plans.given;
+import static dev.pagetwin.spec.plan.Plans.returns;
+import static dev.pagetwin.spec.plan.Plans.sequence;
+import static dev.pagetwin.spec.plan.Plans.show;
+
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.state.IdMap;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Pte;
+import dev.pagetwin.spec.state.Va;
+import dev.pagetwin.spec.state.Vma;
+import dev.pagetwin.spec.syscall.Call;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/** The pages of one process that a call works on. */
+record Span(MmId mm, Va va, int len) {
+    static Span of(Call call) {
+        return new Span(MmId.of(call.mm()), Va.of(call.va()), call.len());
+    }
+
+    List<Va> pages() {
+        return Va.first(va.index() + len).subList(va.index(), va.index() + len);
+    }
+
+    Plan eachPage(Function<Va, Plan> plan) {
+        return forEach(m -> pages(), plan);
+    }
+
+    /** Runs a plan for the first page of each folio that is mapped here. */
+    Plan eachFolio(Function<Pfn, Plan> plan) {
+        return forEach(m -> folios(m).stream().distinct().toList(), plan);
+    }
+
+    boolean mapsWhole(Machine m, Pfn folio) {
+        return Collections.frequency(folios(m), folio) == m.pagesOf(folio).size();
+    }
+
+    private List<Pfn> folios(Machine m) {
+        List<Pfn> folios = new ArrayList<>();
+        for (Va page : pages()) {
+            Pte.Present pte = m.mm(mm).present(page);
+            if (pte != null) {
+                folios.add(m.head(pte.page()));
+            }
+        }
+        return folios;
+    }
+
+    /** As madvise(2): a VMA that refuses ends the call with EINVAL, and a hole is passed over but gives ENOMEM. */
+    Plan advise(Predicate<Vma> refuses, Function<Span, Plan> plan) {
+        return eachPart(refuses, plan, show(Remark.Kind.RESULT, "ENOMEM"));
+    }
+
+    /** As mprotect(2): the first hole ends the call with ENOMEM. */
+    Plan untilHole(Function<Span, Plan> plan) {
+        return eachPart(vma -> false, plan, returns("ENOMEM"));
+    }
+
+    /** As munmap(2): holes do not matter. */
+    Plan whereMapped(Function<Span, Plan> plan) {
+        return eachPart(vma -> false, plan, DONE);
+    }
+
+    private Plan eachPart(Predicate<Vma> refuses, Function<Span, Plan> plan, Plan atHole) {
+        return given(m -> {
+            if (m.mmapLocked(mm)) {
+                return WAIT;
+            }
+            IdMap<Va, Vma> vmas = m.mm(mm).vmas();
+            boolean hole = !vmas.has(va);
+            Predicate<Va> belongs = page -> hole ? !vmas.has(page) : vmas.has(page) && !refuses.test(vmas.at(page));
+            int size = (int) pages().stream().takeWhile(belongs).count();
+            if (size == 0) {
+                return returns("EINVAL");
+            }
+            return sequence(
+                    hole ? atHole : plan.apply(new Span(mm, va, size)),
+                    size == len ? DONE : new Span(mm, va.plus(size), len - size).eachPart(refuses, plan, atHole));
+        });
+    }
+}

@@ -1,0 +1,147 @@
+package dev.pagetwin.spec.plan;
+
+import static dev.pagetwin.spec.plan.Plans.DONE;
+import static dev.pagetwin.spec.plan.Plans.WAIT;
+import static dev.pagetwin.spec.plan.Plans.byRelease;
+import static dev.pagetwin.spec.plan.Plans.first;
+import static dev.pagetwin.spec.plan.Plans.given;
+import static dev.pagetwin.spec.plan.Plans.lacks;
+import static dev.pagetwin.spec.plan.Plans.orFailing;
+import static dev.pagetwin.spec.plan.Plans.repeat;
+import static dev.pagetwin.spec.plan.Plans.repeatWhile;
+import static dev.pagetwin.spec.plan.Plans.returns;
+import static dev.pagetwin.spec.plan.Plans.sequence;
+import static dev.pagetwin.spec.plan.Plans.take;
+import static dev.pagetwin.spec.plan.Plans.when;
+
+import dev.pagetwin.spec.id.Advice;
+import dev.pagetwin.spec.id.ForkAdvice;
+import dev.pagetwin.spec.id.Prot;
+import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.op.Batch;
+import dev.pagetwin.spec.op.Exit;
+import dev.pagetwin.spec.op.Fork;
+import dev.pagetwin.spec.op.ForkCopy;
+import dev.pagetwin.spec.op.Madvise;
+import dev.pagetwin.spec.op.MadviseFork;
+import dev.pagetwin.spec.op.Mmap;
+import dev.pagetwin.spec.op.Mprotect;
+import dev.pagetwin.spec.op.Mremap;
+import dev.pagetwin.spec.op.Munmap;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.Shmem;
+import dev.pagetwin.spec.op.Zap;
+import dev.pagetwin.spec.state.Folio;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Offset;
+import dev.pagetwin.spec.state.Va;
+import dev.pagetwin.spec.state.Vma;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import java.util.Locale;
+import java.util.function.Predicate;
+
+/** The calls that change VMAs and processes. After an injected failure a call is made again, as the executor does. */
+final class VmaPlans {
+    private VmaPlans() {}
+
+    static Prot prot(Call call) {
+        return Prot.valueOf(call.word(Arg.PROT).toUpperCase(Locale.ROOT));
+    }
+
+    /** With {@code MAP_FIXED}. */
+    static Plan mmap(Call call, Span at) {
+        Op map = call.is(Arg.MAP, "shared")
+                ? new Shmem.Mmap(
+                        at.mm(), at.va(), at.len(), Offset.of(call.get(Arg.OFF)), prot(call), call.has(Arg.MTE))
+                : new Mmap(at.mm(), at.va(), at.len(), prot(call), call.has(Arg.MTE));
+        return sequence(munmap(at), take(map));
+    }
+
+    static Plan munmap(Span span) {
+        return span.whereMapped(part -> sequence(take(new Munmap(part.mm(), part.va(), part.len())), zap(part.mm())));
+    }
+
+    static Plan munmapAll(MmId mm) {
+        return given(m -> munmap(new Span(mm, Va.of(0), m.bounds().vas())));
+    }
+
+    static Plan dontneed(Span at) {
+        return sequence(take(new Madvise(at.mm(), at.va(), at.len(), Advice.DONTNEED)), zap(at.mm()));
+    }
+
+    /** The model's last process cannot exit, so it only gives up its memory. */
+    static Plan exit(MmId mm) {
+        return first(sequence(take(new Exit(mm)), zap(mm)), munmapAll(mm));
+    }
+
+    private static Plan zap(MmId mm) {
+        return repeat(first(take(new Batch.Zap(mm)), take(new Zap(mm))));
+    }
+
+    /** Linux leaves the PTEs alone if no VMA changes. */
+    static Plan mprotect(Span at, Prot prot, boolean mte) {
+        MmId mm = at.mm();
+        Predicate<Vma> changes = vma -> vma.prot() != prot || mte && !vma.mte();
+        Plan single = first(take(new Mprotect.ClearTags(mm)), take(new Mprotect.ChangePte(mm)));
+        return when(
+                m -> at.pages().stream().map(m.mm(mm).vmas()::at).anyMatch(changes),
+                sequence(take(new Mprotect(mm, at.va(), at.len(), prot, mte)), eachPte(new Batch.Protect(mm), single)));
+    }
+
+    /** mprotect and mremap take the PTEs of a large folio in batches in Linux 7.3, and singly in 6.12. */
+    private static Plan eachPte(Op batch, Plan single) {
+        return when(
+                m -> m.folios().any(Folio::large),
+                byRelease(repeat(single), repeat(first(take(batch), single))),
+                repeat(single));
+    }
+
+    static Plan mremap(Call call, Span at) {
+        MmId mm = at.mm();
+        Va to = call.get(Arg.TO) == call.va() ? null : Va.of(call.get(Arg.TO));
+        Op begin = new Mremap(mm, at.va(), at.len(), call.destination().len(), to);
+        return given(m -> {
+            Rejection rejection = begin.guard(m);
+            if (rejection != null) {
+                return switch (rejection) {
+                    case MMAP_LOCKED -> WAIT;
+                    case NOT_MAPPED -> returns("EFAULT");
+                    case ALREADY_MAPPED -> returns("ENOMEM");
+                    case OVERLAPS -> returns("EINVAL");
+                    default -> lacks("an mremap that is " + rejection.text());
+                };
+            }
+            Plan moveAll = eachPte(new Batch.Move(mm), take(new Mremap.MovePte(mm, Op.Alloc.OK)));
+            Plan moved = sequence(
+                    moveAll,
+                    call.has(Arg.DONTUNMAP) ? mapAgain(at, m.mm(mm).vmas().at(at.va())) : DONE);
+            Plan failed = sequence(take(new Mremap.MovePte(mm, Op.Alloc.FAILS)), moveAll, mremap(call, at));
+            return sequence(take(begin), zap(mm), repeat(take(new Mremap.Clear(mm))), orFailing(moved, failed));
+        });
+    }
+
+    private static Plan mapAgain(Span at, Vma vma) {
+        return vma.equals(new Vma(vma.prot(), vma.mte()))
+                ? take(new Mmap(at.mm(), at.va(), at.len(), vma.prot(), vma.mte()))
+                : lacks("dontunmap=yes on a shared, locked or advised VMA");
+    }
+
+    static Plan fork(MmId mm, MmId child) {
+        Plan copyNext = first(
+                take(new Batch.Fork(mm)),
+                orFailing(
+                        take(new Fork.CopyPte(mm, Op.Alloc.OK)),
+                        sequence(take(new Fork.CopyPte(mm, Op.Alloc.FAILS)), zap(child))),
+                Allocation.page(page -> new ForkCopy(mm, page), zap(child)));
+        return repeatWhile(
+                m -> !m.alive(child),
+                sequence(take(new Fork(mm, child)), repeatWhile(m -> m.beingForked(child), copyNext)));
+    }
+
+    static Plan adviseFork(Span span, ForkAdvice advice) {
+        return span.advise(
+                vma -> advice == ForkAdvice.WIPEONFORK && vma.shared(),
+                part -> take(new MadviseFork(part.mm(), part.va(), part.len(), advice)));
+    }
+}
