@@ -1,5 +1,6 @@
 package dev.pagetwin.impl.path;
 
+import dev.pagetwin.impl.arch.tagstorage.TagStorage;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Function;
@@ -42,6 +43,11 @@ public final class Paths {
     public <P extends Object> P make(Class<P> part, Core k, Function<Core, ? extends P> reference) {
         Function<Core, ? extends Object> other = others.get(part);
         return other == null ? reference.apply(k) : part.cast(other.apply(k));
+    }
+
+    /** Whether the management of tag storage, or its fault handler, is replaced. */
+    public boolean replacesTagStorage() {
+        return others.containsKey(TagStorage.class) || others.containsKey(Storage.class);
     }
 
     /** Whether no part is replaced. */

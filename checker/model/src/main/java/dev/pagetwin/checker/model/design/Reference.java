@@ -33,6 +33,11 @@ public record Reference(String name, Function<Profile, ArchHooks> hooks, Paths p
     }
 
     @Override
+    public boolean managesTagStorage() {
+        return paths.replacesTagStorage();
+    }
+
+    @Override
     public Kernel boot(Bounds bounds) {
         return boot(bounds, hooks.apply(bounds.profile()), paths);
     }

@@ -229,6 +229,11 @@ public final class UserDesign implements Design {
     }
 
     @Override
+    public boolean managesTagStorage() {
+        return sample instanceof TagStorageHooks;
+    }
+
+    @Override
     public List<Cpu> cpus() {
         if (!(sample instanceof PageTableHooks)) {
             return Design.super.cpus();

@@ -29,6 +29,11 @@ public interface Design {
         return List.of(Cpu.DEFAULT);
     }
 
+    /** Whether the design has code of its own for dynamic tag storage. A litmus test then gets a machine with such storage. */
+    default boolean managesTagStorage() {
+        return false;
+    }
+
     /** Why these bounds do not apply to the design; null if they do. */
     default @Nullable String skipReason(Bounds bounds) {
         return null;

@@ -1,0 +1,110 @@
+package dev.pagetwin.checker.model.litmus.run;
+
+import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.model.litmus.Answer;
+import dev.pagetwin.checker.model.litmus.Fact;
+import dev.pagetwin.checker.model.litmus.Litmus;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.ModelSize;
+import dev.pagetwin.checker.model.twin.Observer;
+import dev.pagetwin.checker.model.twin.Thrown;
+import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.spec.Bounds;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Runs a case of a litmus test on a design: once for each interleaving, each injected failure, and each release of Linux that
+ * acts differently. A design cannot be copied, so each run starts at boot. Those with the fewest preemptions come first.
+ */
+public final class CaseRunner {
+    /** No further run of a case starts after this many steps, each weighted by the size of the machine. */
+    private static final long MOST_WORK = 30_000_000;
+
+    /** What a step costs on the smallest machine. */
+    private static final int BASE_WORK = 100;
+
+    private final Design design;
+    private final Compare compare;
+    private final long mostWork;
+
+    public CaseRunner(Design design, Compare compare) {
+        this(design, compare, MOST_WORK);
+    }
+
+    CaseRunner(Design design, Compare compare, long mostWork) {
+        this.design = design;
+        this.compare = compare;
+        this.mostWork = mostWork;
+    }
+
+    /**
+     * Makes all runs of a case, which must be written for 4K pages.
+     *
+     * @throws Unsupported if the design meets a limit of pagetwin
+     */
+    public CaseResult run(Litmus.Case testCase) {
+        try {
+            CaseLimits.check(testCase);
+            Bounds bounds = CaseBounds.fitting(testCase.program(), design);
+            String skipReason = design.skipReason(bounds);
+            return skipReason == null ? explore(testCase, bounds) : CaseResult.skipped(skipReason);
+        } catch (ModelLacks lack) {
+            return CaseResult.skipped(String.valueOf(lack.getMessage()));
+        }
+    }
+
+    private CaseResult explore(Litmus.Case testCase, Bounds bounds) throws ModelLacks {
+        Map<Answer, Integer> outcomes = new LinkedHashMap<>();
+        Map<String, CaseResult.FailedRun> failures = new LinkedHashMap<>();
+        int failedRuns = 0;
+        Decisions decisions = new Decisions();
+        SetupEffects effects = new SetupEffects(testCase.program());
+        DataValues data = new DataValues(testCase.program());
+        long work = 0;
+        while (work < mostWork && decisions.startNextRun()) {
+            Twin twin;
+            try {
+                twin = new Twin(bounds, design, compare, Observer.NONE);
+            } catch (RuntimeException | LinkageError e) {
+                Unsupported.rethrow(e);
+                return CaseResult.skipped("the design does not boot on a machine for this test, " + Thrown.describe(e));
+            }
+            CaseSteps steps = new CaseSteps(twin);
+            Answer outcome = new CaseRun(testCase, steps, decisions, effects, data).run();
+            CaseResult.FailedRun failure = steps.failure();
+            if (failure != null) {
+                failedRuns++;
+                failures.putIfAbsent(failure.divergence().brief(), failure);
+            } else {
+                outcomes.merge(outcome, 1, Integer::sum);
+            }
+            work += (1L + steps.count()) * (BASE_WORK + ModelSize.entries(bounds));
+        }
+        List<String> notes = outcomes.isEmpty() ? List.of() : effects.notes(testCase.injected());
+        return new CaseResult(
+                null,
+                outcomes,
+                List.copyOf(failures.values()),
+                failedRuns,
+                lackingFacts(testCase, outcomes.keySet()),
+                notes,
+                decisions.leftOut());
+    }
+
+    private static Set<String> lackingFacts(Litmus.Case testCase, Set<Answer> outcomes) {
+        Set<String> names = new LinkedHashSet<>();
+        for (Fact fact : testCase.facts().named()) {
+            if (outcomes.stream()
+                    .anyMatch(
+                            outcome -> outcome.values(fact.call(), fact.name()).contains(Answer.UNKNOWN))) {
+                names.add(fact.name());
+            }
+        }
+        return names;
+    }
+}
