@@ -232,6 +232,7 @@ enum {
 	MPOL_BIND = 2,
 	MPOL_F_NODE = 1,
 	MPOL_F_ADDR = 2,
+	MPOL_MF_MOVE = 2,
 	MPOL_MF_MOVE_ALL = 4
 };
 

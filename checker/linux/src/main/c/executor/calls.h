@@ -169,18 +169,19 @@ static long do_migrate(const struct call *call)
 	u64 from = 1 << !call->node;
 	u64 pages[BATCH];
 	int nodes[BATCH], results[BATCH];
+	int flags = call->move == ARG_MOVE_ALL ? MPOL_MF_MOVE_ALL : MPOL_MF_MOVE;
 	int count = call->len < BATCH ? call->len : BATCH;
 
 	if (call->via == ARG_VIA_MBIND)
 		return sys(mbind, pointer_to(call->va), call->len * shared->unit, MPOL_PREFERRED,
-		           &to, NODE_BITS, MPOL_MF_MOVE_ALL);
+		           &to, NODE_BITS, flags);
 	if (call->via == ARG_VIA_MIGRATE_PAGES)
 		return sys(migrate_pages, 0, NODE_BITS, &from, &to);
 	for (int i = 0; i < count; i++) {
 		pages[i] = pointer_to(call->va + i * call->len / count);
 		nodes[i] = call->node;
 	}
-	return sys(move_pages, 0, count, pages, nodes, results, MPOL_MF_MOVE_ALL);
+	return sys(move_pages, 0, count, pages, nodes, results, flags);
 }
 
 static long do_inspect(const struct call *call, u64 address, u64 size)

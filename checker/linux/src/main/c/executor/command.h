@@ -26,13 +26,19 @@ struct command {
 
 static __attribute__((noinline)) void exec_command(int output)
 {
-	static const char *const environment[] = { "PATH=/bin", "HOME=/tmp", NULL };
 	char text[COMMAND_SIZE], *words[COMMAND_SIZE + 1];
+	const char *environment[COMMAND_SIZE / 2];
 	long size = sys(read, open("/" COMMAND_FILE, O_RDONLY), text, sizeof(text));
 	u64 no_signals = 0;
-	int count = 0;
+	int at = 0, variables = 0, count = 0;
 
-	for (int at = 0; at < size; at += length_of(text + at) + 1)
+	/* getenv() takes the first of two values, so the user's come before the defaults. */
+	for (; text[at] != '/'; at += length_of(text + at) + 1)
+		environment[variables++] = text + at;
+	environment[variables++] = "PATH=/bin";
+	environment[variables++] = "HOME=/tmp";
+	environment[variables] = NULL;
+	for (; at < size; at += length_of(text + at) + 1)
 		words[count++] = text + at;
 	words[count] = NULL;
 	sys(dup3, open("/dev/null", O_RDONLY), 0);

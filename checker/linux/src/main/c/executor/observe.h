@@ -64,17 +64,17 @@ static void observe_pages(struct thread *self, int va, int len)
 	result = sys(move_pages, 0, SAMPLES, pointers, NULL, nodes);
 	for (int i = 0; i < SAMPLES; i++) {
 		u64 entry = read_entry(pagemap, address_of(pages[i]) / page_size);
-		int present = entry >> PAGEMAP_PRESENT_BIT;
+		u64 pfn = entry >> PAGEMAP_PRESENT_BIT ? entry & PAGEMAP_PFN : self->call.pfn;
 		u8 resident = 0;
 
 		states[i].pagemap = entry;
-		states[i].flags = present ? read_entry(page_flags_fd, entry & PAGEMAP_PFN) : 0;
-		states[i].count = present ? read_entry(page_count_fd, entry & PAGEMAP_PFN) : 0;
+		states[i].flags = pfn ? read_entry(page_flags_fd, pfn) : 0;
+		states[i].count = pfn ? read_entry(page_count_fd, pfn) : 0;
 		states[i].resident = sys(mincore, pointers[i], page_size, &resident) ?: resident;
 		states[i].node = result ?: nodes[i];
 		/* A search has no use for the order, and observes pages after every call. */
 		if (self->call.view == ARG_VIEW_EACH)
-			states[i].order = folio_order(entry & PAGEMAP_PFN);
+			states[i].order = folio_order(pfn);
 	}
 	sys(close, pagemap);
 	send(self, MESSAGE_PAGE_STATES, SAMPLES * sizeof(*states));

@@ -96,6 +96,8 @@ static struct shared {
 	int tuned;
 	/* One bit for each knob that the user has set. */
 	int pinned_knobs;
+	/* One bit for each THP size whose switch the user has set. */
+	int pinned_anon_orders, pinned_shmem_orders;
 	/* The top byte of each address in the current call. A call that has one is in no race. */
 	u64 address_tag;
 	u64 base;

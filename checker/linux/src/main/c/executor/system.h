@@ -217,29 +217,54 @@ static void open_thp_statistics(struct directory *files, int order)
 	open_directory(files, path);
 }
 
+static int order_of_pmd(void)
+{
+	return __builtin_ctzl(page_size / sizeof(u64));
+}
+
+/* The PMD size follows the switches at the top, which every release has. */
+static char *thp_path(char path[TEXT_SIZE], int order, const char *name)
+{
+	if (order == order_of_pmd())
+		format(path, THP "%s", name);
+	else
+		format(path, THP "hugepages-%dkB/%s", kilobytes_of(order), name);
+	return path;
+}
+
+/* If a user's setting is the switch of a THP size, no program changes that switch. */
+static void pin_thp(const char *setting)
+{
+	char path[TEXT_SIZE];
+
+	for (int order = 1; order <= order_of_pmd(); order++) {
+		if (same_text(thp_path(path, order, "enabled"), setting))
+			shared->pinned_anon_orders |= 1 << order;
+		if (same_text(thp_path(path, order, "shmem_enabled"), setting))
+			shared->pinned_shmem_orders |= 1 << order;
+	}
+}
+
 static long set_thp(const struct call *call)
 {
-	int pmd_order = __builtin_ctzl(page_size / sizeof(u64));
-	char directory[TEXT_SIZE], path[TEXT_SIZE];
+	char path[TEXT_SIZE];
 	long result = 0;
 
-	for (int order = 1; order <= pmd_order; order++) {
+	for (int order = 1; order <= order_of_pmd(); order++) {
 		int on = enables_order(call, order);
-		int pmd = order == pmd_order;
+		int pmd = order == order_of_pmd();
+		const char *shmem_off = pmd ? "advise" : "never";
+		const char *anon_off = pmd ? "madvise" : "never";
 
 		if (on == shared->anon_orders[order] && on == shared->shmem_orders[order])
 			continue;
-		format(directory, pmd ? THP : THP "hugepages-%dkB/", kilobytes_of(order));
-		format(path, "%sshmem_enabled", directory);
-		change(&shared->shmem_orders[order], on, path,
-		       on    ? "always"
-		       : pmd ? "advise"
-		             : "never");
-		format(path, "%senabled", directory);
-		if (change(&shared->anon_orders[order], on, path,
-		           on    ? "always"
-		           : pmd ? "madvise"
-		                 : "never") &&
+		if (!(shared->pinned_shmem_orders >> order & 1))
+			change(&shared->shmem_orders[order], on,
+			       thp_path(path, order, "shmem_enabled"), on ? "always" : shmem_off);
+		if (shared->pinned_anon_orders >> order & 1)
+			continue;
+		if (change(&shared->anon_orders[order], on, thp_path(path, order, "enabled"),
+		           on ? "always" : anon_off) &&
 		    order == call->order)
 			result = -ENOENT;
 	}
@@ -594,6 +619,8 @@ static void apply_user_settings(struct thread *self)
 		if (result) {
 			self->message.result.value = result;
 			send(self, MESSAGE_REFUSED_SETTING, sizeof(struct result));
+		} else {
+			pin_thp(setting->path);
 		}
 	}
 }

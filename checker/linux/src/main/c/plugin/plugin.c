@@ -173,7 +173,8 @@ static void emit_cost(int call)
 	struct cost spent = { work - cost_before.instructions,
 		              cost.invalidations - cost_before.invalidations,
 		              cost.interrupts - cost_before.interrupts,
-		              cost.faults - cost_before.faults };
+		              cost.faults - cost_before.faults,
+		              cost.local_invalidations - cost_before.local_invalidations };
 
 	if (call == current_call)
 		emit(MESSAGE_COST, call, &spent, sizeof(spent));
@@ -466,9 +467,18 @@ static void on_fault(unsigned int cpu, void *unused)
 		cost.faults++;
 }
 
-static void on_invalidation(unsigned int cpu, void *unused)
+/* A lower CRm stands for the inner or the outer shareable domain. */
+static int is_local_tlbi(u32 word)
+{
+	u32 crm = word >> 8 & 0xf;
+
+	return crm >= 6;
+}
+
+static void on_invalidation(unsigned int cpu, void *word)
 {
 	cost.invalidations++;
+	cost.local_invalidations += is_local_tlbi((u64)word);
 	race.invalidating |= race.flushes_left && running_cpu() == race.racer;
 }
 
@@ -674,7 +684,7 @@ static void on_translate(void *block, void *unused)
 		if (record && (is_tlbi(word) || acknowledges_interrupt(word)))
 			qemu_plugin_register_vcpu_insn_exec_cb(
 				instruction, is_tlbi(word) ? on_invalidation : on_interrupt,
-				NO_REGISTERS, NULL);
+				NO_REGISTERS, (void *)(u64)word);
 		if (record && (word & ~31U) == MRS_FAR)
 			qemu_plugin_register_vcpu_insn_exec_cb(instruction, on_fault,
 			                                       READS_REGISTERS, NULL);

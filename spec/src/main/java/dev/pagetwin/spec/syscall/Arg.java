@@ -70,6 +70,7 @@ public enum Arg {
                     + " undumpable unknown-bit preference store-only"),
     NODE("the NUMA node", 0, 1),
     VIA("the system call that migrates, by default move_pages()", "move_pages mbind migrate_pages"),
+    MOVE("the pages that may move: MPOL_MF_MOVE_ALL or MPOL_MF_MOVE", "all exclusive"),
     WALK(
             "the interface, by default pagemap",
             "pagemap mincore smaps numa_maps clear_refs pagemap_scan move_pages get_mempolicy"
@@ -83,6 +84,7 @@ public enum Arg {
             "what is reported: three pages, the process's VMAs, the system's counters, the file's holes, each page,"
                     + " or the THP counters of every size",
             "pages process system file each thp"),
+    PFN("if not 0, the frame that is reported for a page without one", 0, 999_999_999),
     WAIT("microseconds to sleep, or for which reclaim may try longer", 0, 1_000_000),
     COUNT("the number of children", 1, 200),
     NO_ROOM("the swap device is too small for the image"),

@@ -113,7 +113,7 @@ public enum CallType {
     SOFT_OFFLINE("soft-offline va", Rule.INVISIBLE),
     KSM("ksm va len", Rule.INVISIBLE),
     SPLIT("split va order", Rule.SPLIT),
-    MIGRATE("migrate va len node via", Rule.INVISIBLE),
+    MIGRATE("migrate va len node via move", Rule.INVISIBLE),
     INSPECT("inspect va len walk", Rule.INVISIBLE),
     VMSPLICE("vmsplice va len", Rule.INVISIBLE),
     VMSPLICE_CLOSE("vmsplice.close", Rule.INVISIBLE),
@@ -137,7 +137,7 @@ public enum CallType {
     COMPACT("compact", Rule.INVISIBLE),
     SHRINK_SLAB("shrink-slab", Rule.INVISIBLE),
     SLEEP("sleep wait", Rule.INVISIBLE),
-    OBSERVE("observe va len view", Rule.INVISIBLE);
+    OBSERVE("observe va len view pfn", Rule.INVISIBLE);
 
     private final String text;
     private final Rule rule;

@@ -224,16 +224,42 @@ class StockKernelTest {
                 read len=cont+2
                 require w:faults=3 w:vmstat.pgfault=3 w:hugepages-cont.anon_fault_alloc=1 w:hugepages-pmd.nr_anon=0
                 require large:order=cont small:order=0 p:tlbi>0 m:smaps.Rss=-8 w:instructions>1000
+                require p:tlbi.broadcast=p:tlbi p:tlbi.local=0
                 """);
-        assertThat(run(ExitCode.PASS, "run", "--kernel", "6.12", "--out", out, test)
+        Path unmapped = Files.writeString(out.resolve("unmapped.litmus"), """
+                setup swap=loop order=cont
+                mmap len=2 map=shared
+                fallocate
+                allocated: observe
+                hole: observe va=1
+                mmap va=2 len=2 mte=yes
+                store va=2 len=2 data=1
+                madvise.pageout va=2
+                out: observe va=2
+                fork child=B
+                migrate va=3 node=1 move=exclusive
+                kept: observe va=3
+                migrate va=3 node=1
+                mprotect va=3 prot=none
+                moved: observe mm=B va=3
+                hidden: observe va=3
+                require allocated:swapbacked allocated:order=0 hole:!swapbacked
+                require out:swapcache out:mte-tagged out:mapcount=0
+                require kept:node=0 moved:node=1
+                require hidden:!valid hidden:read-only
+                """);
+        assertThat(run(ExitCode.PASS, "run", "--kernel", "6.12", "--out", out, test, unmapped)
                         .out())
-                .contains("2 claims hold");
+                .contains("3 claims hold", "4 claims hold", "instructions include slab debugging")
+                .containsOnlyOnce("had no effect")
+                .contains("order=4 had no effect: the file");
     }
 
     @Test
     void aProgramOfTwoFilesShowsItsOutputAndItsTagFault(@TempDir Path work) throws IOException {
         Path main = Files.writeString(work.resolve("main.c"), """
                 #include <stdio.h>
+                #include <stdlib.h>
                 #include <sys/mman.h>
                 #include <sys/prctl.h>
                 #include "lib/util.h"
@@ -242,7 +268,7 @@ class StockKernelTest {
                     char *page = mmap(0, 4096, PROT_READ | PROT_WRITE | PROT_MTE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
 
                     prctl(PR_SET_TAGGED_ADDR_CTRL, PR_TAGGED_ADDR_ENABLE | PR_MTE_TCF_SYNC, 0, 0, 0);
-                    printf("hello %s\\n", argv[1]);
+                    printf("%s %s\\n", getenv("GREETING"), argv[1]);
                     return *with_tag(page);
                 }
                 """);
@@ -252,7 +278,7 @@ class StockKernelTest {
         assertThat(run(ExitCode.BAD_INPUT, "run", "--kernel", "6.12", main, util)
                         .err())
                 .contains("quote all C files");
-        assertThat(run(ExitCode.FAIL, "run", "--kernel", "6.12", main + " " + util + " world")
+        assertThat(run(ExitCode.FAIL, "run", "--kernel", "6.12", "GREETING=hello " + main + " " + util + " world")
                         .out())
                 .contains("killed by SIGSEGV", "| hello world", "si_code 9 (SEGV_MTESERR), address 0x0300");
     }

@@ -29,7 +29,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -75,8 +74,10 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
         } catch (IOException e) {
             throw new BadInput(program.file() + ": cannot be built, " + Output.reason(e));
         }
-        String command = "/" + path + "\0"
-                + program.arguments().stream().map(word -> word + "\0").collect(Collectors.joining());
+        List<String> words = new ArrayList<>(program.environment());
+        words.add("/" + path);
+        words.addAll(program.arguments());
+        String command = String.join("\0", words) + "\0";
         return archive.file(Protocol.COMMAND_FILE, command.getBytes(StandardCharsets.UTF_8))
                 .end();
     }

@@ -23,11 +23,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * A program that the user has named, or a selftest of the series.
  *
+ * @param environment its variables, each as {@code NAME=VALUE}
  * @param file the C file or binary; for a selftest, its C file relative to the tree
  * @param moreSources the further C files of the program
  * @param tree where a selftest is; null for a C file or a binary
  */
 public record UserProgram(
+        List<String> environment,
         Path file,
         List<Path> moreSources,
         List<String> arguments,
@@ -35,6 +37,7 @@ public record UserProgram(
     public static final String SELFTESTS = "tools/testing/selftests/";
 
     private static final Pattern INCLUDE = Pattern.compile("#\\s*include\\s*\"([\\w.][\\w./+-]*\\.h)\"");
+    private static final Pattern VARIABLE = Pattern.compile("[A-Za-z_]\\w*=.*");
     private static final String ELF = "\177ELF";
     private static final int HEADER_BYTES = 4096;
     private static final int MACHINE_OFFSET = 18;
@@ -43,17 +46,33 @@ public record UserProgram(
 
     /** A program of one file. */
     public UserProgram(Path file, List<String> arguments, @Nullable Path tree) {
-        this(file, List.of(), arguments, tree);
+        this(List.of(), file, List.of(), arguments, tree);
     }
 
     /**
-     * Reads a file name, which further C files and then arguments may follow after spaces. Empty if it names no program.
+     * Reads a file name, which further C files and then arguments may follow after spaces. As in a shell, words such as
+     * {@code NAME=VALUE} may come first. Empty if it names no program.
      *
      * @param linux the tree of {@code --linux}, or null. Its selftests need not exist before the series is applied.
      * @throws BadInput for a missing C file, a binary for another machine, or too many arguments
      */
     public static Optional<UserProgram> parse(String text, @Nullable Path linux) {
         List<String> words = commandWords(text);
+        List<String> environment = leadingVariables(words);
+        return parse(words.subList(environment.size(), words.size()), linux)
+                .map(program -> new UserProgram(
+                        environment, program.file, program.moreSources, program.arguments, program.tree));
+    }
+
+    /** The assignments at the start of a command. A file's name may look like one, and the last word is never one. */
+    private static List<String> leadingVariables(List<String> words) {
+        return words.stream()
+                .limit(words.size() - 1)
+                .takeWhile(word -> VARIABLE.matcher(word).matches() && !Files.exists(Path.of(word)))
+                .toList();
+    }
+
+    private static Optional<UserProgram> parse(List<String> words, @Nullable Path linux) {
         Path file = Path.of(words.get(0)).normalize();
         List<String> arguments = words.subList(1, words.size());
         boolean inLinux = linux != null && file.startsWith(SELFTESTS);
@@ -92,7 +111,11 @@ public record UserProgram(
             }
         }
         return new UserProgram(
-                sources.get(0), sources.subList(1, sources.size()), words.subList(sources.size(), words.size()), null);
+                List.of(),
+                sources.get(0),
+                sources.subList(1, sources.size()),
+                words.subList(sources.size(), words.size()),
+                null);
     }
 
     /** The first word of a command, and the C files that follow it. */
@@ -109,7 +132,8 @@ public record UserProgram(
      * @throws BadInput for too many arguments
      */
     public static List<Path> filesIn(String text) {
-        return leadingFiles(commandWords(text));
+        List<String> words = commandWords(text);
+        return leadingFiles(words.subList(leadingVariables(words).size(), words.size()));
     }
 
     /** The headers of a user's C file, as absolute paths: those beside it, and all that they or it include by a relative path. */
@@ -181,9 +205,11 @@ public record UserProgram(
                         .find();
     }
 
-    /** Returns the program's name and arguments, for reports. */
+    /** Returns the program's variables, name and arguments, for reports. */
     public String name() {
-        StringJoiner name = new StringJoiner(" ").add(file.toString().replace(SELFTESTS, "selftests/"));
+        StringJoiner name = new StringJoiner(" ");
+        environment.forEach(name::add);
+        name.add(file.toString().replace(SELFTESTS, "selftests/"));
         moreSources.forEach(source -> name.add(source.toString()));
         arguments.forEach(name::add);
         return name.toString();

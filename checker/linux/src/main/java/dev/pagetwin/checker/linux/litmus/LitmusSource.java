@@ -8,6 +8,7 @@ import dev.pagetwin.checker.linux.search.Job;
 import dev.pagetwin.checker.linux.search.JobResult;
 import dev.pagetwin.checker.linux.search.LeakCheck;
 import dev.pagetwin.checker.linux.search.Source;
+import dev.pagetwin.checker.model.litmus.CallMeasure;
 import dev.pagetwin.checker.model.litmus.Litmus;
 import dev.pagetwin.checker.model.litmus.Variant;
 import dev.pagetwin.spec.syscall.Arg;
@@ -63,6 +64,12 @@ final class LitmusSource implements Source {
 
     /** Plans the single runs of a case, and the jobs that add its {@link #races}. */
     void addCase(Litmus.Case testCase) {
+        if (kernel.countsSlabs()
+                && testCase.facts().named().stream()
+                        .anyMatch(fact -> CallMeasure.named(fact.name()) == CallMeasure.INSTRUCTIONS)) {
+            notes.add(
+                    "instructions include slab debugging, which makes each allocation cost more; --append slub_debug=- turns it off, and the check for slab leaks with it");
+        }
         if (testCase.injected() == Litmus.NO_CALL) {
             addProgram(testCase, testCase.program());
         } else {

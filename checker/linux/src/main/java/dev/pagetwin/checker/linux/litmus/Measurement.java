@@ -39,6 +39,8 @@ final class Measurement {
         return switch (measure) {
             case FAULTS -> cost(call, Trace.Cost::faults);
             case TLBI -> cost(call, Trace.Cost::invalidations);
+            case LOCAL_TLBI -> cost(call, Trace.Cost::localInvalidations);
+            case BROADCAST_TLBI -> cost(call, cost -> cost.invalidations() - cost.localInvalidations());
             case INSTRUCTIONS -> cost(call, Trace.Cost::instructions);
             case VMSTAT -> change(call, "system", name);
             case SMAPS -> change(call, "process", name);

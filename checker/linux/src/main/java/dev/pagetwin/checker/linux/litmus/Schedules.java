@@ -10,12 +10,16 @@ import dev.pagetwin.checker.linux.search.Worker;
 import dev.pagetwin.checker.linux.vm.Code;
 import dev.pagetwin.checker.linux.vm.Trace;
 import dev.pagetwin.checker.model.litmus.Answer;
+import dev.pagetwin.checker.model.litmus.Fact;
 import dev.pagetwin.checker.model.litmus.NamedFacts;
 import dev.pagetwin.checker.model.litmus.Variant;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The job that runs a variant with each of some delays, or once as it is if there are none. */
@@ -67,7 +71,7 @@ record Schedules(Variant variant, List<Integer> delays, NamedFacts facts) implem
         }
         Measurement measurement = new Measurement(worker, program, trace);
         Answer answer = facts.outcomeOf(
-                KernelAnswer.of(program, trace, variant.numbers()),
+                KernelAnswer.of(program, trace, variant.numbers(), number -> pages(worker, program, trace, number)),
                 (measure, fact) -> measurement.value(
                         measure, fact.name(), variant.numbers().get(fact.call())));
         boolean reachedNewCode = trace.addCoverageTo(executed);
@@ -77,6 +81,15 @@ record Schedules(Variant variant, List<Integer> delays, NamedFacts facts) implem
         } else {
             answers.set(earlier, answers.get(earlier).plus(1));
         }
+    }
+
+    private List<Map<String, String>> pages(Worker worker, Program program, Trace trace, int number) {
+        Set<String> named = facts.named().stream()
+                .filter(fact -> variant.numbers().get(fact.call()) == number)
+                .map(Fact::name)
+                .collect(Collectors.toSet());
+        int savedAfter = delays.isEmpty() ? 0 : variant.preempted();
+        return new PageProbes(worker, program, savedAfter, number).read(trace, named);
     }
 
     private Code codeOfCalls(Trace trace) {

@@ -7,9 +7,9 @@ import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.Errno;
 import dev.pagetwin.spec.syscall.Observation;
 import dev.pagetwin.spec.syscall.Program;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.function.IntFunction;
 
 /** Reads the facts of a litmus test from the trace of a kernel. */
 public final class KernelAnswer {
@@ -17,11 +17,25 @@ public final class KernelAnswer {
 
     /** Collects the facts of the calls with these numbers, which count from 1. */
     public static Answer of(Program program, Trace trace, List<Integer> numbers) {
-        return new Answer(
-                numbers.stream().map(number -> facts(program, trace, number)).toList());
+        return of(
+                program,
+                trace,
+                numbers,
+                number -> ObservedPage.of(program, trace, number).stream()
+                        .map(ObservedPage::facts)
+                        .toList());
     }
 
-    private static Map<String, List<String>> facts(Program program, Trace trace, int number) {
+    /** As {@link #of(Program, Trace, List)}. {@code pages} gives the facts of each page that the call with a number has observed. */
+    public static Answer of(
+            Program program, Trace trace, List<Integer> numbers, IntFunction<List<Map<String, String>>> pages) {
+        return new Answer(numbers.stream()
+                .map(number -> facts(program, trace, number, pages.apply(number)))
+                .toList());
+    }
+
+    private static Map<String, List<String>> facts(
+            Program program, Trace trace, int number, List<Map<String, String>> pages) {
         Call call = program.calls().get(number - 1);
         Trace.Completion completion = trace.completion(number);
         if (completion == null || call.has(Arg.KILL)) {
@@ -36,11 +50,14 @@ public final class KernelAnswer {
                 facts.addAccess(call, page, granule);
             }
         }
-        for (PageState page : new LinkedHashSet<>(PageState.of(program, trace, number))) {
-            page.facts().forEach(facts::add);
-        }
-        if (call.is(Arg.VIEW, "each")) {
-            PageState.folioOrders(call, trace, number).forEach(order -> facts.add(Answer.ORDER, order));
+        List<String> names = Answer.names(call);
+        for (Map<String, String> page : pages) {
+            for (String name : names) {
+                String value = page.get(name);
+                if (value != null) {
+                    facts.add(name, value);
+                }
+            }
         }
         if (call.is(Arg.VIEW, "process") || call.is(Arg.VIEW, "file")) {
             Behaviour.of(program.first(number), trace, number, Map.of())

@@ -92,6 +92,12 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
             return (word & masks.getOrDefault(name, 0L)) != 0;
         }
 
+        Map<String, String> facts(long word) {
+            Map<String, String> facts = new LinkedHashMap<>();
+            masks.keySet().forEach(name -> facts.put(name, isSet(name, word) ? Answer.YES : Answer.NO));
+            return facts;
+        }
+
         String text(long word) {
             StringJoiner names = new StringJoiner("|").setEmptyValue("empty");
             for (String name : masks.keySet()) {
@@ -155,27 +161,23 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
         return !program.setup().has(Arg.HUGETLB) || program.setup().get(Arg.HUGETLB) >= MIN_PMD_ORDER;
     }
 
-    /** The folio order of each page that a call with {@code view=each} has reported, as the values of a fact. */
-    public static List<String> folioOrders(Call call, Trace trace, int index) {
-        long[] words = trace.pageStates(index);
-        List<String> orders = new ArrayList<>();
-        for (int page = 0; words != null && page < Math.min(call.len(), words.length / WORDS); page++) {
-            long order = words[page * WORDS + ORDER_WORD];
-            if (order < 0) {
-                orders.add(Answer.UNKNOWN);
-            } else if (PAGEMAP.isSet("present", words[page * WORDS + PAGEMAP_WORD])) {
-                orders.add(Long.toString(order));
-            } else {
-                orders.add(Answer.NOTHING);
-            }
-        }
-        return orders;
+    /** The folio order of the n-th page, from 0, that a call with {@code view=each} has reported. Negative without kpageflags. */
+    static long folioOrder(Trace trace, int index, int nth) {
+        return word(trace, index, nth * WORDS + ORDER_WORD);
     }
 
     /** The frame number or the swap entry, as pagemap encodes it, of the first page that a call has reported; else 0. */
     public static long frameOrSwapEntry(Trace trace, int index) {
+        return frameOrSwapEntry(trace, index, 0);
+    }
+
+    static long frameOrSwapEntry(Trace trace, int index, int nth) {
+        return word(trace, index, nth * WORDS + PAGEMAP_WORD) & FRAME_OR_SWAP_ENTRY;
+    }
+
+    private static long word(Trace trace, int index, int position) {
         long[] words = trace.pageStates(index);
-        return words == null ? 0 : words[PAGEMAP_WORD] & FRAME_OR_SWAP_ENTRY;
+        return words == null ? 0 : words[position];
     }
 
     /** Reduces a descriptor to the bits that {@link #PTE} names. */
@@ -213,19 +215,21 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
         return new PageState(mm, page, pte, pagemap, flags & LASTING.mask, mapcount, resident, node);
     }
 
-    /** Each lasting bit and number by its own name, for an {@link Answer}. */
-    Map<String, String> facts() {
-        Map<String, String> facts = new LinkedHashMap<>();
-        for (Bits word : List.of(PTE, PAGEMAP, LASTING)) {
-            for (String bit : word.masks().keySet()) {
-                facts.put(bit, hasBit(bit) ? Answer.YES : Answer.NO);
-            }
-        }
+    /** The bits of the page's descriptor as facts. Under {@code PROT_NONE}, Linux keeps them where a valid PTE has them. */
+    Map<String, String> pteFacts(long descriptor) {
+        boolean protNone = pte == INVALID && has("present");
+        return PTE.facts(protNone ? pte(descriptor | VALID) & ~VALID | INVALID : pte);
+    }
+
+    Map<String, String> pagemapFacts() {
+        return PAGEMAP.facts(pagemap);
+    }
+
+    /** The lasting flags of the page's frame as facts. */
+    Map<String, String> flagFacts() {
+        Map<String, String> facts = LASTING.facts(flags);
         // Linux 6.12 reports KPF_KSM for every anonymous page.
         facts.remove("ksm");
-        facts.put("resident", has("resident") ? Answer.YES : Answer.NO);
-        facts.put("mapcount", Long.toString(mapcount));
-        facts.put("node", node < 0 ? Answer.NOTHING : Long.toString(node));
         return facts;
     }
 

@@ -140,14 +140,20 @@ final class MainFunction {
             // Anonymous memory has no folios of order 1.
             if (order > 1) {
                 String off = order == pmdOrder ? "madvise" : "never";
-                add(set(directory + "enabled", on ? "always" : off));
+                setUnlessPinned(directory + "enabled", on ? "always" : off);
             }
             if (program.uses(Arg.MAP)) {
                 String off = order == pmdOrder ? "advise" : "never";
-                add(set(directory + "shmem_enabled", on ? "always" : off));
+                setUnlessPinned(directory + "shmem_enabled", on ? "always" : off);
             }
         }
         thp = wanted;
+    }
+
+    private void setUnlessPinned(String path, String value) {
+        if (cex.settings().stream().noneMatch(setting -> setting.path().equals(path))) {
+            add(set(path, value));
+        }
     }
 
     private static boolean enables(Call call, int order) {

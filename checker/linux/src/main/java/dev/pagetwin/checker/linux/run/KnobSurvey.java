@@ -125,7 +125,8 @@ final class KnobSurvey {
     private Stream<Setting> settings(Knob knob, String value) {
         return files(knob).stream().flatMap(path -> {
             try {
-                return Setting.parse(List.of(path + "=" + value)).stream();
+                // The search varies the THP sizes itself.
+                return Setting.parse(List.of(path + "=" + value)).stream().filter(setting -> !setting.pinsThp());
             } catch (BadInput notForSet) {
                 return Stream.empty();
             }

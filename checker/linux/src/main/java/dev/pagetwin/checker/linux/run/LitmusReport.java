@@ -8,6 +8,7 @@ import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.linux.cex.KernelCexText;
 import dev.pagetwin.checker.linux.coverage.PatchCoverage;
 import dev.pagetwin.checker.linux.coverage.Stacks;
+import dev.pagetwin.checker.linux.litmus.IdleSettings;
 import dev.pagetwin.checker.linux.litmus.LitmusResults;
 import dev.pagetwin.checker.linux.litmus.Sweep;
 import dev.pagetwin.checker.linux.search.Counter;
@@ -150,6 +151,7 @@ record LitmusReport(
     private List<String> extent(List<String> skipped) {
         List<String> lines = new ArrayList<>(table.tested().extent());
         lines.addAll(skipped);
+        lines.addAll(idleSettings());
         Sweep base = table.base();
         if (base != null) {
             base.unknownFacts().forEach(text -> lines.add("on the base, " + text));
@@ -171,6 +173,11 @@ record LitmusReport(
             }
         }
         return lines;
+    }
+
+    /** The settings that had no effect. Naming their cases could give away the case with a possible security bug. */
+    private List<String> idleSettings() {
+        return triage.withholdsAny() ? List.of() : IdleSettings.of(test(), table.tested(), run.runner());
     }
 
     /** The kernel log and the trace of one run for each outcome. */

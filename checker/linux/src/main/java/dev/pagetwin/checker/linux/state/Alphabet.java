@@ -38,7 +38,7 @@ public record Alphabet(List<Move> all, List<Move> builders) {
     private static final int NEW_DATA = 40, NEW_TAG = 12;
 
     /** The arguments that make no variants of a call. */
-    private static final Set<Arg> FIXED = EnumSet.of(Arg.MM, Arg.CHILD, Arg.ERROR, Arg.KILL, Arg.VARY);
+    private static final Set<Arg> FIXED = EnumSet.of(Arg.MM, Arg.CHILD, Arg.ERROR, Arg.KILL, Arg.VARY, Arg.MOVE);
 
     private static final Map<Context, Alphabet> KNOWN = new ConcurrentHashMap<>();
 

@@ -51,7 +51,7 @@ public final class Protocol {
     static final int BRANCH_NOT_TAKEN = 1 << 16;
 
     static final int BRANCH_TAKEN = 2 << 16;
-    /** The initramfs file with the path and arguments of a user's program, each followed by a NUL. */
+    /** The initramfs file with the environment variables, absolute path and arguments of a user's program, each followed by a NUL. */
     public static final String COMMAND_FILE = "command";
 
     /** The most bytes in {@link #COMMAND_FILE}. */
@@ -99,7 +99,7 @@ public final class Protocol {
             struct block { u32 first, count; };
             struct point { u32 delay, mark, context; };
             struct touch { int time, section, instruction; };
-            struct cost { u64 instructions, invalidations, interrupts, faults; };
+            struct cost { u64 instructions, invalidations, interrupts, faults, local_invalidations; };
             struct event {
             \tu8 type, shift, cpu, cpus, atomic, bbm_level, page_bits, unused;
             \tu64 asid, thread, address, was, now, stack[EVENT_FRAMES];

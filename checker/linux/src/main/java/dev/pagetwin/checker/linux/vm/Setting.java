@@ -20,7 +20,6 @@ public record Setting(String path, String value) {
     private static final Pattern RESERVED = Pattern.compile(".*/("
             + String.join(
                     "|",
-                    "transparent_hugepage/(hugepages-\\w+/)?(shmem_)?enabled",
                     "khugepaged/scan_sleep_millisecs",
                     "ksm/run",
                     "lru_gen/enabled",
@@ -69,6 +68,11 @@ public record Setting(String path, String value) {
 
     private static BadInput refused(String text, String reason) {
         return new BadInput(Output.oneLine("--set " + text + ": " + reason));
+    }
+
+    /** Whether this is the switch of a THP size. The executor then leaves that switch alone, whatever a program asks for. */
+    public boolean pinsThp() {
+        return path.matches(".*/transparent_hugepage/(hugepages-\\w+/)?(shmem_)?enabled");
     }
 
     /** The text to write: the value as {@code echo} prints it. */

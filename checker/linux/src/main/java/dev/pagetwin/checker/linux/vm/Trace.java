@@ -61,8 +61,9 @@ public final class Trace {
      *
      * @param invalidations TLBI instructions
      * @param faults the aborts that a CPU took at the pages of the call
+     * @param localInvalidations the TLBI instructions that are not broadcast
      */
-    public record Cost(long instructions, long invalidations, long interrupts, long faults) {}
+    public record Cost(long instructions, long invalidations, long interrupts, long faults, long localInvalidations) {}
 
     /** One outcome of a conditional branch among the changed instructions. */
     public record Branch(int instruction, boolean taken) {}
@@ -336,7 +337,14 @@ public final class Trace {
             case WORK -> instructions += payload.getLong();
             case PAGE_STATES -> pageStates.merge(call, longs(payload), Trace::concat);
             case COST ->
-                costs.put(call, new Cost(payload.getLong(), payload.getLong(), payload.getLong(), payload.getLong()));
+                costs.put(
+                        call,
+                        new Cost(
+                                payload.getLong(),
+                                payload.getLong(),
+                                payload.getLong(),
+                                payload.getLong(),
+                                payload.getLong()));
             case TEXT ->
                 texts.computeIfAbsent(call, unused -> new StringBuilder())
                         .append(new String(payload.array(), StandardCharsets.ISO_8859_1));

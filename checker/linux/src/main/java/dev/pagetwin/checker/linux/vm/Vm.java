@@ -43,6 +43,20 @@ public interface Vm extends AutoCloseable {
             return null;
         }
 
+        /**
+         * The same kernel in VMs whose traces have a {@link GuestState} after each step.
+         *
+         * @param stockLayout asked only if the kernel came without a layout. An image may remember the answer.
+         */
+        default Image readingState(Supplier<Layout> stockLayout) {
+            return this;
+        }
+
+        /** Whether the {@link GuestState}s of this image have a part. */
+        default boolean reads(Layout.Part part) {
+            return true;
+        }
+
         /** Why runs on two CPUs would not repeat, or null if they do. */
         default @Nullable String oneCpuBecause() {
             return null;

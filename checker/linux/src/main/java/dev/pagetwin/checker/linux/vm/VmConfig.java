@@ -10,6 +10,7 @@ import java.util.BitSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -169,6 +170,16 @@ public record VmConfig(
     @Override
     public Vm.@Nullable Image recording() {
         return layout.missingForFootprints().isEmpty() ? withParameters(parameters + FOOTPRINTS) : null;
+    }
+
+    @Override
+    public Vm.Image readingState(Supplier<Layout> stockLayout) {
+        return layout.equals(Layout.NONE) && monitored() ? withLayout(stockLayout.get()) : this;
+    }
+
+    @Override
+    public boolean reads(Layout.Part part) {
+        return monitored() && layout.missing(part).isEmpty();
     }
 
     @Override

@@ -27,6 +27,7 @@ public final class VmPool implements Vm.Image, AutoCloseable {
     private final Map<Class<?>, Record> remembered = new ConcurrentHashMap<>();
     private @Nullable String symbols;
     private @Nullable VmPool recording;
+    private @Nullable VmPool readingState;
     private volatile boolean closed;
 
     public VmPool(Vm.Image image) {
@@ -131,6 +132,25 @@ public final class VmPool implements Vm.Image, AutoCloseable {
         return recording;
     }
 
+    @Override
+    public synchronized Vm.Image readingState(Supplier<Layout> stockLayout) {
+        VmPool pool = readingState;
+        if (pool == null) {
+            Vm.Image reading = image.readingState(stockLayout);
+            if (reading == image) {
+                return this;
+            }
+            pool = new VmPool(reading);
+            readingState = pool;
+        }
+        return pool;
+    }
+
+    @Override
+    public boolean reads(Layout.Part part) {
+        return image.reads(part);
+    }
+
     /** Ends the VMs that nobody uses. */
     @Override
     public synchronized void close() {
@@ -147,6 +167,10 @@ public final class VmPool implements Vm.Image, AutoCloseable {
         VmPool recordingPool = recording;
         if (recordingPool != null) {
             recordingPool.close();
+        }
+        VmPool readingPool = readingState;
+        if (readingPool != null) {
+            readingPool.close();
         }
     }
 }

@@ -15,10 +15,15 @@ import dev.pagetwin.checker.linux.search.Patch;
 import dev.pagetwin.checker.linux.triage.Finding;
 import dev.pagetwin.checker.linux.vm.FakeKernel;
 import dev.pagetwin.checker.linux.vm.FakeVm;
+import dev.pagetwin.checker.linux.vm.Traces;
+import dev.pagetwin.checker.linux.vm.Vm;
 import dev.pagetwin.checker.model.litmus.JointTable;
 import dev.pagetwin.checker.model.litmus.Litmus;
 import dev.pagetwin.checker.model.litmus.OutcomeTable;
+import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.Program;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -278,6 +283,71 @@ class SweepTest {
                 .extracting(TestResult::text)
                 .containsExactly(
                         "INCONCLUSIVE: " + kind + " 1:vmstat.new=0 cannot be judged: the kernel reports no vmstat.new");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            setup; mmap           | require o:swap-count=1 o:saved-tags |
+            setup; mmap           | forbid o:saved-tags                 | FAIL
+            setup; mmap mte=yes   | require o:saved-tags                | FAIL
+            setup cpus=2; mmap    | forbid o:saved-tags                 | INCONCLUSIVE
+            setup; mmap           | forbid o:dirty                      |
+            setup swap=loop; mmap | forbid o:dirty                      |
+            """)
+    void aSwappedPageHasTheFactsOfItsSlot(String start, String claim, Verdict verdict) {
+        String test = start + "; store data=1; madvise.pageout; o: observe; " + claim;
+        assertThat(table(test, "frames 256 on mmap; unsaved-tags on mmap mte=yes", null)
+                        .brokenClaims())
+                .extracting(TestResult::verdict)
+                .isEqualTo(verdict == null ? List.of() : List.of(verdict));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            setup hugetlb=4; mmap map=shared | dirty
+            setup hugetlb=4; mmap; store     | exclusive
+            mmap map=shared; reclaim         | saved-tags
+            """)
+    void aFactThatWasNotReadIsNotFalse(String calls, String fact) {
+        assertThat(table(calls + "; o: observe; forbid o:" + fact, "", null).brokenClaims())
+                .extracting(TestResult::verdict)
+                .containsExactly(Verdict.INCONCLUSIVE);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            mmap                                | none             |
+            setup swap=zram; mmap               | none             | swap=zram had no effect: the device saw no I/O
+            mmap; madvise.pageout               | swpout_zero      | store data first
+            mmap; madvise.pageout               | pswpout          |
+            setup zswap=yes; mmap               | pswpout          | zswap stored no page
+            setup zswap=yes; mmap               | zswpout          |
+            setup limit=99; mmap                | none             | limit=99 had no effect
+            setup order=4; mmap                 | none             | order=4 had no effect
+            setup order=4; mmap                 | anon_fault_alloc |
+            setup order=4; fallocate            | anon_fault_alloc | the file got no such folio
+            for n in 1,2; setup cpus=$n; mmap   | none             | for n=2, cpus=2 had no effect
+            setup file=disk; mmap               | none             | no call uses the file
+            setup file=disk; mmap map=shared    | none             |
+            """)
+    void aSettingWithoutEffectIsNamed(String text, String event, String expected) {
+        Litmus test = parse(text);
+        List<String> statements = IdleSettings.of(
+                test, sweep(test, "", 1, /* exhaustive= */ false), new Runner(setup -> counting(event, setup)));
+        assertThat(statements).hasSize(expected == null ? 0 : 1).allMatch(line -> line.contains(expected));
+    }
+
+    /** A correct VM in whose counter files one event has happened. */
+    private static Vm counting(String event, Call setup) {
+        Vm vm = FakeKernel.CORRECT.boot(setup);
+        InvocationHandler handler = (proxy, method, arguments) -> {
+            if (!method.getName().equals("read")) {
+                return method.invoke(vm, arguments);
+            }
+            String path = (String) arguments[0];
+            return Traces.read(path.endsWith(event) ? "1\n" : "0\n" + event + " 1\npswpout 0\n");
+        };
+        return (Vm) Proxy.newProxyInstance(Vm.class.getClassLoader(), new Class<?>[] {Vm.class}, handler);
     }
 
     @Test

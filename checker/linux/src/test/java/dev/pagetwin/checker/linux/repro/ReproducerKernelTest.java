@@ -45,7 +45,7 @@ class ReproducerKernelTest {
             setup; mmap map=shared; fork child=B; store mm=B data=2; load | WRONG_DATA 0 0 2 0 | | 1
             setup; mmap; mprotect prot=ro; store | WRONG_FAULT 0 0 1 0 | | 1
             setup; mmap mte=yes; ptrace.poke tag=2; checked-load tag=1; checked-load tag=2 | WRONG_FAULT 0 0 3 0 | | 0
-            setup; mmap mte=yes; stg granule=3 tag=2; migrate node=1; migrate via=mbind; migrate node=1 via=migrate_pages; \
+            setup; mmap mte=yes; stg granule=3 tag=2; migrate node=1 move=exclusive; migrate via=mbind; migrate node=1 via=migrate_pages; \
             ptrace.peek granule=3 | LOST_TAGS 0 3 0 2 | | 0
             setup; mmap; munmap; vm.read | WRONG_FAULT 0 0 4 0 | | 1
             setup; mprotect error=ENOMEM | WRONG_RESULT 0 0 -12 0 | | 1

@@ -127,6 +127,11 @@ class ProgramsTest {
         assertThat(UserProgram.parse(UserProgram.SELFTESTS + "mm/a -n 1", TREE))
                 .contains(new UserProgram(Path.of(UserProgram.SELFTESTS + "mm/a.c"), List.of("-n", "1"), TREE));
         assertThat(UserProgram.parse("a.litmus", TREE)).isEmpty();
+        UserProgram tuned = UserProgram.parse("A=b.c=1 B= " + UserProgram.SELFTESTS + "mm/a n=1", TREE)
+                .orElseThrow();
+        assertThat(tuned.environment()).containsExactly("A=b.c=1", "B=");
+        assertThat(tuned.name()).isEqualTo("A=b.c=1 B= selftests/mm/a.c n=1");
+        assertThat(UserProgram.filesIn("A=1 a.c n=1")).containsExactly(Path.of("a.c"));
         assertThatThrownBy(() -> UserProgram.parse("missing.c", null)).hasMessageContaining("expected a C file");
         Path binary = Files.writeString(directory.resolve("a b"), "\177ELF" + " ".repeat(14) + ">");
         assertThatThrownBy(() -> UserProgram.parse(binary.toString(), null)).hasMessageContaining("another machine");

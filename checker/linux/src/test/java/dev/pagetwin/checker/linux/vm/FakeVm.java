@@ -154,7 +154,8 @@ public final class FakeVm implements Vm {
                     instructions,
                     0,
                     0,
-                    seen.pages().size());
+                    seen.pages().size(),
+                    0);
             complete(answer, calls, index, seen, profile);
         }
         if (pause != Protocol.NO_CALL) {

@@ -31,8 +31,6 @@ class SettingTest {
             /sys/kernel/mm/ksm//run=1 | below /sys or /proc/sys
             /sys/kernel/mm/ksm/./run=1 | below /sys or /proc/sys
             /sys/kernel/mm/ksm/run=1 | would not hold
-            /sys/kernel/mm/transparent_hugepage/enabled=never | would not hold
-            /sys/kernel/mm/transparent_hugepage/hugepages-64kB/shmem_enabled=never | would not hold
             /sys/module/zswap/parameters/enabled=1 | would not hold
             /sys/kernel/mm/lru_gen/enabled=y | would not hold
             /proc/sys/vm/nr_hugepages=1 | would not hold
@@ -53,5 +51,13 @@ class SettingTest {
         assertThatThrownBy(() -> Setting.parse(List.of(longest + "1"))).hasMessageContaining("too long");
         assertThatThrownBy(() -> Setting.parse(Collections.nCopies(Protocol.MAX_SETTINGS + 1, longest)))
                 .hasMessage("--set: found 65, expected at most 64");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"enabled,true", "hugepages-64kB/enabled,true", "hugepages-64kB/shmem_enabled,true", "defrag,false"})
+    void takesTheSwitchOfAThpSize(String file, boolean pins) {
+        assertThat(Setting.parse(List.of("/sys/kernel/mm/transparent_hugepage/" + file + "=always")))
+                .extracting(Setting::pinsThp)
+                .containsExactly(pins);
     }
 }

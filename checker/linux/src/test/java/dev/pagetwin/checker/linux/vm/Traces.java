@@ -58,4 +58,11 @@ public final class Traces {
         trace.add(Protocol.Message.STALL, 0, addresses);
         return trace;
     }
+
+    /** The answer to a read of a file. */
+    public static Trace read(String text) {
+        Trace trace = new Trace();
+        trace.add(Protocol.Message.TEXT, 0, StandardCharsets.ISO_8859_1.encode(text));
+        return trace;
+    }
 }

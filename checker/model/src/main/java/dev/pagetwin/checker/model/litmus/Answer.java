@@ -47,6 +47,9 @@ public record Answer(List<Map<String, List<String>>> calls) {
             mte-tagged resident mapcount node
             """.split("\\s+"));
 
+    /** The names of the facts of a page's swap slot. A kernel has them only if the test names one. */
+    public static final String SAVED_TAGS = "saved-tags", SWAP_COUNT = "swap-count";
+
     /** The facts that a call always has. */
     public static List<String> names(Call call) {
         List<String> names = new ArrayList<>(List.of(RESULT));
@@ -55,6 +58,7 @@ public record Answer(List<Map<String, List<String>>> calls) {
             fields(call).forEach(field -> names.add(Output.lower(field)));
         } else if (call.is(Arg.VIEW, "each") || call.type() == CallType.OBSERVE && !call.has(Arg.VIEW)) {
             names.addAll(PAGE_FACTS);
+            names.addAll(List.of(SAVED_TAGS, SWAP_COUNT));
         }
         if (call.is(Arg.VIEW, "each")) {
             names.add(ORDER);

@@ -17,13 +17,16 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public enum CallMeasure {
     FAULTS("faults"),
     TLBI("tlbi"),
+    LOCAL_TLBI("tlbi\\.local"),
+    BROADCAST_TLBI("tlbi\\.broadcast"),
     INSTRUCTIONS("instructions"),
     VMSTAT("vmstat\\.\\w+"),
     SMAPS("smaps\\.\\w+"),
     THP("hugepages-(\\d+kB|cont|pmd)\\.\\w+");
 
     /** All measures, for an error message. */
-    static final String NAMES = "faults, tlbi, instructions, vmstat.NAME, smaps.NAME, hugepages-SIZE.NAME";
+    static final String NAMES =
+            "faults, tlbi, tlbi.local, tlbi.broadcast, instructions, vmstat.NAME, smaps.NAME, hugepages-SIZE.NAME";
 
     /** The accesses that are instructions of the process. The kernel handles the faults of others without an abort. */
     private static final Set<CallType> ABORTING =

@@ -128,6 +128,9 @@ final class CaseBuilder {
         line.expect(call.type() != CallType.SETUP, "a call such as mmap");
         line.expect(memory.alive(call.mm()), "a process that exists; fork child=B creates B");
         line.expect(call.get(Arg.SHRINK) < call.len(), "shrink= below len=");
+        line.expect(
+                !call.has(Arg.MOVE) || !call.is(Arg.VIA, "migrate_pages"),
+                "via=move_pages or via=mbind, since migrate_pages() takes no flags");
         line.expect(pagesNeeded(call) <= memory.pages(), "pages within the setup's pages=" + memory.pages());
         line.expect(
                 call.get(Arg.GRANULE) + call.get(Arg.GRANULES) <= Content.GRANULES,

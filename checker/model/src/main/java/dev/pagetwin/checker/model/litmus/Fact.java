@@ -84,7 +84,7 @@ public record Fact(int call, String name) {
             case "data" -> Type.DATA;
             case "tag" -> Type.TAG;
             case "node" -> Type.NODE;
-            case "mapcount" -> Type.MAPCOUNT;
+            case "mapcount", Answer.SWAP_COUNT -> Type.MAPCOUNT;
             case Answer.ORDER -> Type.ORDER;
             default -> CallMeasure.named(name) == null ? Type.FLAG : Type.MEASURE;
         };
@@ -110,7 +110,9 @@ public record Fact(int call, String name) {
 
     /** Whether an outcome lacks this fact, or has the value that goes without saying. */
     boolean isUsualIn(Answer outcome) {
-        return isAlways(Answer.NOTHING, outcome) || isAlways(type().usual, outcome);
+        return isAlways(Answer.NOTHING, outcome)
+                || isAlways(Answer.UNKNOWN, outcome)
+                || isAlways(type().usual, outcome);
     }
 
     /** The fact as a claim would state it, such as {@code !cont} or {@code tag=1..4}. */

@@ -182,7 +182,7 @@ public record Litmus(
     }
 
     /** Names cases by their values, such as {@code to=33..47 n=1,15}. Empty if there is no variable. */
-    String describeValues(List<Case> chosen) {
+    public String describeValues(List<Case> chosen) {
         List<String> variables = List.copyOf(cases.get(0).values.keySet());
         return String.join(
                 "; ",

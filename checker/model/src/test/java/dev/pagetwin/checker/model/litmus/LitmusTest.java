@@ -58,6 +58,7 @@ class LitmusTest {
             setup order=cont+1; mmap                   | t:1:7: found cont+1, expected the size of a folio
             mmap len=2; mremap len=2 shrink=2          | t:2:1: found mremap len=2 shrink=2, expected shrink= below
             mmap; show                                 | t:2:5: found the end of the line, expected CALL:FACT
+            migrate via=migrate_pages move=exclusive   | t:1:1: found migrate via=migrate_pages move=exclusive, expected via=move_pages
             mmap; show 1:tlbi,                         | t:2:6: found 1:tlbi,, expected a fact of mmap
             mmap; show 1:faults                        | t:2:6: found 1:faults, expected a load or store of the process; vmstat.pgfault
             mmap race=1; load; show 2:tlbi             | t:3:6: found 2:tlbi, expected a call outside the race

@@ -465,6 +465,7 @@ final class ProgramGenerator {
             case NODE -> dice.oneIn(4) ? 0 : 1;
             case SMALLER -> memory.setup().get(arg);
             case VIA -> dice.weighted(24, 8, 1);
+            case MOVE, PFN -> arg.min();
             case SWAP ->
                 dice.oneIn(4)
                         ? dice.of(0, 1, 2, arg.parse("file"))
