@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.cli;
 
 import dev.pagetwin.checker.cli.options.Names;
+import dev.pagetwin.checker.cli.run.LitmusDesigns;
 import dev.pagetwin.checker.cli.run.Remote;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Output;
@@ -20,6 +21,7 @@ import dev.pagetwin.checker.model.twin.Design;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -38,8 +40,8 @@ final class DesignOptions {
             completionCandidates = Names.OfDesigns.class,
             description =
                     "Test a Java implementation of tag hooks, contpte or tag storage: a built-in one (see pagetwin "
-                            + "list designs) or your class. The class runs with your privileges.")
-    private @Nullable String name;
+                            + "list designs) or your class. The class runs with your privileges. Repeat it in run to compare designs.")
+    private List<String> names = new ArrayList<>();
 
     @Option(
             names = "--classpath",
@@ -81,7 +83,36 @@ final class DesignOptions {
     private @Nullable Design compiled;
 
     public boolean given() {
-        return name != null || isCompiled() || patch != null || !classpath.isEmpty();
+        return !names.isEmpty() || isCompiled() || patch != null || !classpath.isEmpty();
+    }
+
+    /** Whether {@code --design} or {@code --source} is given. */
+    boolean isNamed() {
+        return !names.isEmpty() || !sources.isEmpty();
+    }
+
+    /** The name of the only design; by default, of the reference. */
+    private String name() {
+        if (names.size() > 1) {
+            throw new BadInput(
+                    "--design: found " + names.size() + " designs, expected one; only litmus tests run on several");
+        }
+        return names.isEmpty() ? Designs.reference().name() : names.get(0);
+    }
+
+    /** Loads the designs of a litmus test. Throws as {@link #design} does. */
+    List<LitmusDesigns.Judged> columns() {
+        if (names.isEmpty()) {
+            return List.of(new LitmusDesigns.Judged(design().name(), design(), compare()));
+        }
+        List<LitmusDesigns.Judged> columns = new ArrayList<>();
+        for (String name : names) {
+            if (Collections.frequency(names, name) > 1) {
+                throw new BadInput("--design: found " + name + " twice, expected different designs");
+            }
+            columns.add(new LitmusDesigns.Judged(name, load(name), compare(name)));
+        }
+        return columns;
     }
 
     /** One of the options that were given, for an error message. */
@@ -89,7 +120,7 @@ final class DesignOptions {
         if (isCompiled()) {
             return sources.isEmpty() ? "--linux" : "--source";
         }
-        if (name != null) {
+        if (!names.isEmpty()) {
             return "--design";
         }
         return patch != null ? "--patch" : "--classpath";
@@ -97,8 +128,11 @@ final class DesignOptions {
 
     /** How the design is judged. The reference is always compared strictly. */
     Compare compare() {
-        boolean reference = !isCompiled()
-                && (name == null || name.equals(Designs.reference().name()));
+        return compare(name());
+    }
+
+    private Compare compare(String name) {
+        boolean reference = !isCompiled() && name.equals(Designs.reference().name());
         return strict || reference ? Compare.STATE : Compare.REFINEMENT;
     }
 
@@ -126,7 +160,7 @@ final class DesignOptions {
         List<String> paths = classpathEntries().stream()
                 .map(path -> path.toAbsolutePath().toString())
                 .toList();
-        return new DesignName(null, name == null ? Designs.reference().name() : name, paths, compare());
+        return new DesignName(null, name(), paths, compare());
     }
 
     /**
@@ -136,12 +170,15 @@ final class DesignOptions {
      * @throws Unsupported if the C source needs something that the stubs lack
      */
     public Design design() {
-        String wanted = name;
+        return load(name());
+    }
+
+    private Design load(String wanted) {
         if (!classpath.isEmpty()) {
-            if (wanted == null) {
+            if (names.isEmpty()) {
                 throw new BadInput("--classpath without --design: expected the name of a class on it");
             }
-            if (Designs.named(wanted) != null) {
+            if (names.stream().allMatch(name -> Designs.named(name) != null)) {
                 throw new BadInput("--classpath: found the built-in design " + wanted + ", expected --design CLASS");
             }
         }
@@ -151,9 +188,7 @@ final class DesignOptions {
         if (patch != null) {
             throw new BadInput("--patch: found neither --linux nor --source, expected what it changes");
         }
-        if (wanted == null) {
-            return Designs.reference();
-        }
+
         Design known = Designs.named(wanted);
         if (known != null) {
             return known;
@@ -178,7 +213,7 @@ final class DesignOptions {
     }
 
     private Design compiled() {
-        if (name != null) {
+        if (!names.isEmpty()) {
             throw new BadInput("--source or --linux with --design: expected one of them");
         }
         if (sources.isEmpty()) {

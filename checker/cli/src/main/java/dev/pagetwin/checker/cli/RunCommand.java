@@ -4,6 +4,7 @@ import dev.pagetwin.checker.cli.options.Command;
 import dev.pagetwin.checker.cli.options.Converters;
 import dev.pagetwin.checker.cli.options.ProgressReporter;
 import dev.pagetwin.checker.cli.options.Reports;
+import dev.pagetwin.checker.cli.run.LitmusDesigns;
 import dev.pagetwin.checker.cli.run.StepFileRunner;
 import dev.pagetwin.checker.cli.watch.Watch;
 import dev.pagetwin.checker.common.result.BadInput;
@@ -12,6 +13,7 @@ import dev.pagetwin.checker.common.result.Budget;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.linux.run.DebugRequest;
 import dev.pagetwin.checker.linux.run.UserTests;
+import dev.pagetwin.checker.model.cex.StepFile;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,16 +27,18 @@ import picocli.CommandLine.Parameters;
 /** {@code pagetwin run}. */
 @CommandLine.Command(
         name = "run",
-        header = "Run your own litmus tests and programs on a kernel.",
+        header = "Run litmus tests on a design or a kernel, or your programs.",
         description = "A litmus test is a file of calls (see pagetwin list calls). 'for NAME in 1,4..7' gives $NAME "
                 + "each value, fail-nth=* injects every failure, and delay=* tries every preemption point of a race. "
-                + "The result is a table of outcomes; with --patch or a second --kernel, on both kernels. All checks apply. "
+                + "A line 'any' stands for every call, and 'any 2' for up to two. Without a kernel, the test runs on the model. "
+                + "The result is a table of outcomes, with a column for each --design and --kernel, or for the base and --patch. All checks apply. "
                 + "A program is a C file, an arm64 binary or a selftest of the tree; quote it with its other C files and arguments. "
                 + "Without a kernel, a .steps file of model steps runs on the reference, --design or --source.",
         footer = {
             "",
             "Examples:",
-            "  pagetwin run --kernel 6.12 mremap.litmus",
+            "  pagetwin run mremap.litmus",
+            "  pagetwin run --design adi --kernel 6.12 mremap.litmus",
             "  pagetwin run --kernel 6.12 --kernel 7.3 refault.litmus",
             "  pagetwin run --watch --linux . mremap.litmus",
             "  pagetwin run --linux linux --patch series.mbox counterexamples/litmus",
@@ -80,7 +84,7 @@ final class RunCommand extends Command {
     @Mixin
     private Reports reports = new Reports();
 
-    /** @throws BadInput if the options conflict, a litmus test has no kernel, or a kernel is given model steps */
+    /** @throws BadInput if the options conflict, a program has no kernel, or a kernel is given model steps */
     @Override
     public Integer call() {
         if (watch) {
@@ -91,6 +95,8 @@ final class RunCommand extends Command {
             StepFileRunner.rejectOnKernel(files);
         } else if (files.stream().allMatch(StepFileRunner::accepts)) {
             return runSteps();
+        } else {
+            return runOnDesigns();
         }
         try (KeptKernel kernel = new KeptKernel(context -> target.openForTests(this, context))) {
             return watch ? watch(kernel) : runOnce(kernel);
@@ -99,6 +105,9 @@ final class RunCommand extends Command {
 
     private int runOnce(KeptKernel kernel) {
         UserTests read = target.tests(files, exhaustive);
+        if (read.litmus().isEmpty()) {
+            reject("without a litmus test", "--design", "--source");
+        }
         UserTests tests = trace ? read.traced() : read;
         validateKernelOptions();
         return run(tests, kernel);
@@ -119,11 +128,7 @@ final class RunCommand extends Command {
     }
 
     private void validateKernelOptions() {
-        if (!target.wholeKernel()) {
-            reject("in run, which needs a kernel", "--design", "--classpath", "--source");
-            reject("without a kernel", "--patch", "--modules");
-            throw new BadInput("run: found no kernel, expected --kernel, or --linux without --source");
-        }
+
         target.validate(this);
         target.acceptAnyCoverage(this);
     }
@@ -136,6 +141,36 @@ final class RunCommand extends Command {
                 threads,
                 out,
                 context -> kernel.forRun(context).run(target.compile(tests, this, context), context));
+    }
+
+    private int runOnDesigns() {
+        target.validate(this);
+        reject("without a kernel", "--exhaustive", "--trace", "--threads");
+        if (!watch) {
+            return runOnDesigns(files);
+        }
+        // No save can correct an option, so a wrong design ends the command.
+        target.design().columns();
+        return new Watch(this, this::runOnDesigns, () -> {}).follow(target.watched(files));
+    }
+
+    private int runOnDesigns(List<Path> testFiles) {
+        for (Path file : testFiles) {
+            if (file.toString().endsWith(StepFile.ENDING)) {
+                throw new BadInput(file + ": found model steps among litmus tests, expected a command for each kind");
+            }
+        }
+        UserTests tests = target.tests(testFiles, /* exhaustive= */ false);
+        if (!tests.programs().isEmpty()) {
+            throw new BadInput("run: found no kernel for a program, expected --kernel, or --linux without --source");
+        }
+        return reports.run(
+                this,
+                Budget.DEFAULT,
+                0,
+                null,
+                out,
+                context -> new LitmusDesigns(target.design().columns(), context).run(tests.litmus()));
     }
 
     private int runSteps() {

@@ -8,6 +8,7 @@ import dev.pagetwin.checker.cli.options.Rerun;
 import dev.pagetwin.checker.cli.run.ContpteInModel;
 import dev.pagetwin.checker.cli.run.DesignTarget;
 import dev.pagetwin.checker.cli.run.Explorer;
+import dev.pagetwin.checker.cli.run.LitmusDesigns;
 import dev.pagetwin.checker.cli.run.RandomCheck;
 import dev.pagetwin.checker.cli.run.Remote;
 import dev.pagetwin.checker.cli.watch.Watch;
@@ -56,7 +57,11 @@ final class TargetOptions {
 
     /** Rejects the options that the selected target would ignore. */
     void validate(Command command, String... inProcessOnly) {
-        if (kernel.given()) {
+        if (kernel.given() && command instanceof RunCommand && design.isNamed()) {
+            if (design.tree() != null) {
+                command.reject("with --kernel", "--linux");
+            }
+        } else if (kernel.given()) {
             command.reject("with --kernel", DesignOptions.OPTIONS);
             command.reject("with --kernel", inProcessOnly);
         } else if (design.tree() != null) {
@@ -113,10 +118,11 @@ final class TargetOptions {
         return image(kernel, command, context, search, regressions, settings.verbose());
     }
 
-    /** The kernel of {@code run}, or the kernels that it compares. */
+    /** The kernel of {@code run}, or the kernels and designs that it compares. */
     OpenKernel openForTests(Command command, RunContext context) {
+        List<LitmusDesigns.Judged> designs = design.isNamed() ? design.columns() : List.of();
         Map<String, KernelOptions> named = kernel.byKernel();
-        if (named.size() == 1) {
+        if (named.size() == 1 && designs.isEmpty()) {
             return openKernel(command, context, RandomCheck.Settings.DEFAULT, null)
                     .open();
         }
@@ -124,7 +130,11 @@ final class TargetOptions {
         Map<String, KernelTarget> targets = new LinkedHashMap<>();
         named.forEach((name, options) ->
                 targets.put(name, image(options, command, context, search, List.of(), /* verbose= */ false)));
-        return new KernelComparison(targets);
+        return new KernelComparison(
+                targets,
+                designs.isEmpty()
+                        ? null
+                        : (tables, tests, run) -> new LitmusDesigns(designs, run).runBeside(tests, tables));
     }
 
     private SearchSettings searchSettings(Command command, RandomCheck.Settings settings, @Nullable Cluster cluster) {

@@ -227,7 +227,7 @@ class ExampleTest {
     void replayIsSkippedWithoutTheDefaultDirectory() {
         assertThatThrownBy(new Correct()::fixedCounterexamplesPass)
                 .isInstanceOf(TestAbortedException.class)
-                .hasMessageContaining("nothing to replay");
+                .hasMessageContaining("nothing to run");
     }
 
     @Test
@@ -248,6 +248,35 @@ class ExampleTest {
                 .hasMessageContaining(directory + ": found no .cex file");
         Files.copy(ROOT.resolve("counterexamples/mte/unuse-forgets-restore.cex"), directory.resolve("unuse.cex"));
         test.fixedCounterexamplesPass();
+    }
+
+    @Test
+    void litmusTestsFailOnAClaimAndOnADivergence(@TempDir Path temp) throws IOException {
+        class WithTests extends Correct {
+            @Override
+            protected Path litmusTests() {
+                return temp;
+            }
+
+            @Override
+            protected Path reports() {
+                return temp;
+            }
+        }
+        LockstepContract forgetful = new WithTests() {
+            @Override
+            protected Class<? extends ArchHooks> design() {
+                return ForgetfulDesign.class;
+            }
+        };
+        Path test = Files.writeString(temp.resolve("a.litmus"), "compact\n");
+        assertThatThrownBy(new WithTests()::litmusTestsPass).isInstanceOf(TestAbortedException.class);
+        String calls = "mmap mte=yes\nstore data=1\nstg tag=7\nmadvise.pageout\nswapoff\nr: ldg\n";
+        Files.writeString(test, calls + "require r:tag=7\n");
+        new WithTests().litmusTestsPass();
+        assertThatThrownBy(forgetful::litmusTestsPass).hasMessageContainingAll("FAILED", "litmusTestsPass.cex");
+        Files.writeString(test, calls + "forbid r:tag=7\n");
+        assertThatThrownBy(new WithTests()::litmusTestsPass).hasMessageContaining("forbid r:tag=7 does not hold");
     }
 
     @Test

@@ -183,4 +183,11 @@ class RunLitmusTest {
                 .doesNotContain("mlock mm=A", "First difference", "n=6");
         assertThat(html.toFile().list()).containsExactly("index.html");
     }
+
+    @Test
+    void anyDoesNotGiveAwayTheCallWithABugOfTheBase() {
+        assertThat(run(ExitCode.INCONCLUSIVE, "", "mmap len=7; any; r: load; exists r:signal=SIGSEGV"))
+                .contains("so the outcomes are in")
+                .doesNotContain("mlock", "witness", "checked for leaks");
+    }
 }

@@ -69,7 +69,7 @@ class RunStepsTest {
         expect(
                 ExitCode.BAD_INPUT,
                 "found no kernel",
-                CliRun.of("run", Files.writeString(directory.resolve("a.litmus"), "mmap\n")));
+                CliRun.of("run", Files.writeString(directory.resolve("a.c"), "int main;\n")));
         expect(
                 ExitCode.BAD_INPUT,
                 "'cex 2'",

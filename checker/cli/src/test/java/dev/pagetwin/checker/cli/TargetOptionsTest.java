@@ -32,7 +32,7 @@ class TargetOptionsTest {
             "check",
             List.of("--steps 1", "--steps 1 --design mte"),
             "run",
-            List.of("counterexamples/litmus"),
+            List.of(Counterexamples.directory().resolve("litmus/adi/zap.litmus").toString()),
             "replay",
             List.of(UNUSE),
             "show",

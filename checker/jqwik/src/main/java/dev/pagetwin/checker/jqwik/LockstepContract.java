@@ -1,5 +1,10 @@
 package dev.pagetwin.checker.jqwik;
 
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Progress;
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.model.cex.Counterexample;
@@ -8,6 +13,8 @@ import dev.pagetwin.checker.model.cex.TargetReplay;
 import dev.pagetwin.checker.model.design.DesignPresets;
 import dev.pagetwin.checker.model.design.PresetSelection;
 import dev.pagetwin.checker.model.engine.Options;
+import dev.pagetwin.checker.model.litmus.Litmus;
+import dev.pagetwin.checker.model.litmus.design.DesignColumn;
 import dev.pagetwin.checker.model.search.Hunt;
 import dev.pagetwin.checker.model.search.pair.Exploration;
 import dev.pagetwin.checker.model.search.pair.ExplorationResult;
@@ -22,6 +29,7 @@ import dev.pagetwin.spec.preset.Preset;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import net.jqwik.api.Arbitrary;
@@ -42,6 +50,8 @@ import org.opentest4j.TestAbortedException;
 @API(status = API.Status.MAINTAINED, since = "1.0")
 public abstract class LockstepContract {
     private static final Path DEFAULT_COUNTEREXAMPLES = Path.of("src", "test", "counterexamples");
+
+    private static final Path DEFAULT_LITMUS_TESTS = Path.of("src", "test", "litmus");
 
     /** Small presets in which swap, tag storage and contpte each meet fork, mremap, mprotect, zap and migration. */
     private static final List<String> DEFAULT_EXHAUSTED = List.of(
@@ -77,6 +87,11 @@ public abstract class LockstepContract {
      */
     protected Path counterexamples() {
         return DEFAULT_COUNTEREXAMPLES;
+    }
+
+    /** The directory with litmus tests. A missing or empty one is treated as that of {@link #counterexamples} is. */
+    protected Path litmusTests() {
+        return DEFAULT_LITMUS_TESTS;
     }
 
     /** The output directory for counterexample files and HTML reports. */
@@ -165,7 +180,7 @@ public abstract class LockstepContract {
     @Example
     public void fixedCounterexamplesPass() throws IOException, CexException {
         Design design = LockstepChains.load(design());
-        for (Path file : counterexampleFiles(counterexamples())) {
+        for (Path file : files(counterexamples(), DEFAULT_COUNTEREXAMPLES, Counterexamples.ENDING)) {
             Counterexample cex = Counterexamples.load(file);
             Divergence divergence =
                     TargetReplay.of(cex, design, chains().compare()).divergence();
@@ -175,19 +190,63 @@ public abstract class LockstepContract {
         }
     }
 
-    private static List<Path> counterexampleFiles(Path directory) throws IOException {
+    /**
+     * The design passes the litmus tests, and their claims hold. A test that the model cannot run is printed as SKIP.
+     *
+     * @throws AssertionError if a test fails or is inconclusive, or the chosen directory has none
+     * @throws TestAbortedException if the default directory does not exist, or all tests are skipped
+     * @throws IOException if the directory cannot be read
+     * @throws BadInput if a test cannot be read, or has a mistake
+     */
+    @Example
+    public void litmusTestsPass() throws IOException {
+        List<Path> files = files(litmusTests(), DEFAULT_LITMUS_TESTS, Litmus.ENDING);
+        Design design = LockstepChains.load(design());
+        boolean passedOne = false;
+        for (Path file : files) {
+            passedOne |= passes(Litmus.read(file), design);
+        }
+        if (!passedOne) {
+            throw new TestAbortedException(litmusTests() + ": every test was skipped");
+        }
+    }
+
+    /** Returns false for a test that is skipped. */
+    private boolean passes(Litmus test, Design design) {
+        Compare compare = chains().compare();
+        DesignColumn column =
+                DesignColumn.run(test, design, compare, Progress.NONE, Heartbeat.start("running " + test.fileName()));
+        List<TestResult> claims = column.brokenClaims(testCase -> false);
+        TestResult result = column.verdict(claims);
+        List<String> lines = new ArrayList<>(List.of(test.name() + ": " + result.text()));
+        lines.addAll(column.lines());
+        claims.forEach(claim -> lines.add(claim.name() + ": " + claim.text()));
+        if (!column.failures().isEmpty()) {
+            Counterexample cex = column.failures().get(0).shrunk(design, compare, Stop.NEVER);
+            lines.add(String.valueOf(
+                    FailureReport.write(cex, design, reports(), getClass().getName() + ".litmusTestsPass")
+                            .getMessage()));
+        }
+        String report = String.join(System.lineSeparator(), lines);
+        if (result.verdict() != Verdict.PASS && result.verdict() != Verdict.SKIP) {
+            throw new AssertionError(report);
+        }
+        System.out.println("pagetwin: " + report);
+        return result.verdict() == Verdict.PASS;
+    }
+
+    private static List<Path> files(Path directory, Path defaultDirectory, String ending) throws IOException {
         if (!Files.isDirectory(directory)) {
-            if (directory.equals(DEFAULT_COUNTEREXAMPLES)) {
-                throw new TestAbortedException(directory + ": no such directory, nothing to replay");
+            if (directory.equals(defaultDirectory)) {
+                throw new TestAbortedException(directory + ": no such directory, nothing to run");
             }
-            throw new AssertionError(directory + ": found no directory, expected one with counterexamples");
+            throw new AssertionError(directory + ": found no directory, expected one with " + ending + " files");
         }
         try (Stream<Path> paths = Files.walk(directory)) {
-            List<Path> files = paths.filter(f -> f.toString().endsWith(Counterexamples.ENDING))
-                    .sorted()
-                    .toList();
+            List<Path> files =
+                    paths.filter(f -> f.toString().endsWith(ending)).sorted().toList();
             if (files.isEmpty()) {
-                throw new AssertionError(directory + ": found no .cex file, expected at least one");
+                throw new AssertionError(directory + ": found no " + ending + " file, expected at least one");
             }
             return files;
         }

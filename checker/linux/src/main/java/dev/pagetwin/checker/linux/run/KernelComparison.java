@@ -2,22 +2,32 @@ package dev.pagetwin.checker.linux.run;
 
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
-import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.model.litmus.JointTable;
+import dev.pagetwin.checker.model.litmus.Litmus;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs the user's tests on several kernels, and prints one table for each litmus test. No kernel is another's base: each
+ * Runs the user's tests on several kernels, or beside designs, and prints one table for each litmus test. No kernel is another's base: each
  * may be a release, so each is judged alone, and keeps its possible security bugs private.
  */
 public final class KernelComparison implements OpenKernel {
+    /** The designs that get columns beside the kernels. */
+    public interface DesignColumns {
+        /** Runs tests, and adds their outcomes to the tables, which are keyed by the tests' names. */
+        RunResult addTo(Map<String, JointTable> tables, List<Litmus> tests, RunContext context);
+    }
+
     private final Map<String, KernelTarget> kernels;
+    private final @Nullable DesignColumns designs;
     private final Guests guests = new Guests();
 
     /** {@code kernels} are in the order of the columns, by their headings. */
-    public KernelComparison(Map<String, KernelTarget> kernels) {
+    public KernelComparison(Map<String, KernelTarget> kernels, @Nullable DesignColumns designs) {
+        this.designs = designs;
         this.kernels = kernels;
     }
 
@@ -43,8 +53,24 @@ public final class KernelComparison implements OpenKernel {
             }
             summary.addKernel(name, own);
         }
-        tables.forEach((test, table) -> summary.show(TestResult.of("outcomes of " + test, Verdict.PASS, table.summary())
-                .withDetail(String.join("\n", table.lines()))));
+        if (designs != null && !context.stop().requested()) {
+            RunResult ofDesigns = designs.addTo(tables, tests.litmus(), context);
+            ofDesigns.tests().forEach(summary::show);
+            if (!ofDesigns.summary().isEmpty()) {
+                summary.line(Topic.NOTE, String.join(" ", ofDesigns.summary()));
+            }
+            if (ofDesigns.tests().stream().anyMatch(test -> test.verdict() == Verdict.SKIP)) {
+                summary.caveat("the model skipped a test or a claim");
+            }
+        }
+        for (JointTable table : tables.values()) {
+            if (table.hasGaps()) {
+                summary.caveat("pagetwin's model has a gap");
+            }
+            if (!table.isEmpty()) {
+                summary.show(table.result(summary.tests()));
+            }
+        }
         return summary.report(summary.tests(), context, UserTests.PASSED).brief();
     }
 

@@ -2,15 +2,12 @@ package dev.pagetwin.checker.linux.run;
 
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.result.BadInput;
-import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.linux.coverage.PatchCoverage;
 import dev.pagetwin.checker.linux.kbuild.ProgramBuilder;
 import dev.pagetwin.checker.linux.kbuild.UserProgram;
 import dev.pagetwin.checker.linux.patch.Series;
-import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.input.CexFiles;
 import dev.pagetwin.checker.model.litmus.Litmus;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -67,7 +64,7 @@ public record UserTests(
                 litmusFiles.addAll(litmusFiles(CexFiles.named(argument)));
             }
         }
-        List<Litmus> litmus = litmusFiles.stream().map(UserTests::readLitmus).toList();
+        List<Litmus> litmus = litmusFiles.stream().map(Litmus::read).toList();
         if (exhaustive && litmus.stream().noneMatch(Litmus::sweepsDelay)) {
             throw new BadInput("--exhaustive: has no effect without a litmus test that has delay=*");
         }
@@ -113,18 +110,6 @@ public record UserTests(
 
     private static List<Path> litmusFiles(Path path) {
         return Files.isDirectory(path) ? CexFiles.below(path, Litmus.ENDING) : List.of(path);
-    }
-
-    private static Litmus readLitmus(Path file) {
-        if (!Files.exists(file) && !file.toString().equals("-")) {
-            throw new BadInput(file + ": found no such file, expected a test");
-        }
-        CexFiles.Input input = CexFiles.input(file);
-        if (input.bytes().length > Counterexamples.MAX_BYTES) {
-            throw new BadInput(input.name() + ": found more than " + Phrases.count(Counterexamples.MAX_BYTES, "byte")
-                    + ", expected a litmus test");
-        }
-        return Litmus.parse(input.name(), new String(input.bytes(), StandardCharsets.UTF_8));
     }
 
     boolean isEmpty() {

@@ -2,8 +2,10 @@ package dev.pagetwin.checker.linux.litmus;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.linux.calls.Capabilities;
 import dev.pagetwin.checker.linux.cex.KernelCex;
 import dev.pagetwin.checker.linux.oracle.Failure;
@@ -17,9 +19,12 @@ import dev.pagetwin.checker.linux.vm.FakeKernel;
 import dev.pagetwin.checker.linux.vm.FakeVm;
 import dev.pagetwin.checker.linux.vm.Traces;
 import dev.pagetwin.checker.linux.vm.Vm;
+import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.litmus.JointTable;
 import dev.pagetwin.checker.model.litmus.Litmus;
 import dev.pagetwin.checker.model.litmus.OutcomeTable;
+import dev.pagetwin.checker.model.litmus.design.DesignColumn;
+import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.Program;
 import java.lang.reflect.InvocationHandler;
@@ -409,5 +414,29 @@ class SweepTest {
 
     private static Litmus parse(String text) {
         return Litmus.parse("t", text.replace("; ", "\n"));
+    }
+
+    @Test
+    void anOutcomeThatTheReferenceForbidsIsOurGap() {
+        String text = "for n in 1,2; mmap len=$n; o: observe; show o:valid; exists n=2 o:valid";
+        DesignColumn reference =
+                DesignColumn.run(parse(text), Designs.reference(), Compare.STATE, Progress.NONE, Stop.NEVER);
+        JointTable joint = new JointTable();
+        joint.add("linux", table(text, "small-folios on mmap len=2", null));
+        assertThat(reference.brokenClaims(joint::hasGap))
+                .extracting(TestResult::verdict)
+                .containsExactly(Verdict.FAIL);
+
+        joint.markGaps(DesignColumn.PAGE_SIZE, reference::allowed);
+        joint.add("mte", reference.table());
+        assertThat(joint.lines())
+                .endsWith(
+                        "     mte   linux  outcome",
+                        "       1       1  o:!valid for n=1",
+                        "       1       0  o:!valid for n=2",
+                        "       0       1  o:valid for n=2 (a gap in pagetwin's model)");
+        assertThat(reference.brokenClaims(joint::hasGap))
+                .extracting(TestResult::verdict)
+                .containsExactly(Verdict.INCONCLUSIVE);
     }
 }

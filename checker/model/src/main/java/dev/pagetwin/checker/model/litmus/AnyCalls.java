@@ -19,7 +19,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** The calls that {@code any} tries: each type of call, in each process of a test, on the test's pages. */
-final class AnyCalls {
+public final class AnyCalls {
     /** The calls that do not act on the pages under test. */
     static final Set<CallType> UNRELATED = EnumSet.of(
             CallType.SETUP,
@@ -129,7 +129,7 @@ final class AnyCalls {
     }
 
     /** The longest stretches of mapped pages, of all processes. */
-    static List<Range> mappedRanges(Memory memory) {
+    private static List<Range> mappedRanges(Memory memory) {
         List<Range> ranges = new ArrayList<>();
         for (int mm = 0; mm < Memory.PROCESSES; mm++) {
             int start = 0;
@@ -145,7 +145,15 @@ final class AnyCalls {
         return ranges;
     }
 
-    static Call on(Range range, Call call) {
+    /** A call on each stretch of mapped pages, of all processes, where it is defined. */
+    public static List<Call> onAllPages(Memory memory, Call call) {
+        return mappedRanges(memory).stream()
+                .map(range -> on(range, call))
+                .filter(memory::defines)
+                .toList();
+    }
+
+    private static Call on(Range range, Call call) {
         return call.with(Arg.MM, range.mm()).with(Arg.VA, range.va()).with(Arg.LEN, range.len());
     }
 

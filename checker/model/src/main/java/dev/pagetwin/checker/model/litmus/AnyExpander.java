@@ -136,7 +136,8 @@ final class AnyExpander {
                 calls.set(place, calls.get(place).with(Arg.RACE, racingCalls));
             }
         }
-        calls.addAll(readBack(whole.memory));
+        // The test cannot read all pages back itself, since it does not know where a chosen call has put them.
+        calls.addAll(AnyCalls.onAllPages(whole.memory, Call.of(CallType.READ)));
         Program program = new Program(written.program().setup(), calls);
         // A race that the specification leaves open would run unchecked, which the user has not asked for.
         if (!program.uses(Arg.RACE) || isAsDefinedAsWritten(program)) {
@@ -155,14 +156,6 @@ final class AnyExpander {
         Program runnable = Variant.runnable(program);
         return runnable != null
                 && (runnable.equals(program) || !written.program().defined().equals(written.program()));
-    }
-
-    /** Reads every page. The test cannot do so itself, since it does not know where a chosen call has moved or copied them. */
-    private static List<Call> readBack(Memory memory) {
-        return AnyCalls.mappedRanges(memory).stream()
-                .map(range -> AnyCalls.on(range, Call.of(CallType.READ)))
-                .filter(memory::defines)
-                .toList();
     }
 
     private static <T> List<T> append(List<T> list, T last) {

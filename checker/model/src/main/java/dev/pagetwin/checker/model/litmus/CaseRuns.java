@@ -42,7 +42,7 @@ public final class CaseRuns {
         return failure;
     }
 
-    boolean hasRun() {
+    public boolean hasRun() {
         return !tallies.isEmpty() || failed > 0 || incomplete;
     }
 

@@ -3,6 +3,7 @@ package dev.pagetwin.checker.model.litmus;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -134,11 +135,12 @@ record ClaimCheck(
         }
         for (Litmus.Case testCase : coveredCases()) {
             if (isWitness(testCase, column)) {
-                Answer outcome = column.runsOf(testCase).outcomes().stream()
-                        .filter(seen -> claim.holds(testCase, List.of(seen)))
-                        .findFirst()
+                String run = column.runsOf(testCase).outcomes().stream()
+                        .filter(outcome -> claim.holds(testCase, List.of(outcome)))
+                        .map(outcome -> column.describeRun(testCase, outcome))
+                        .min(Comparator.comparingInt(text -> text.split(" ").length))
                         .orElseThrow();
-                String witness = Stream.of(test.describe(List.of(testCase)), column.describeRun(testCase, outcome))
+                String witness = Stream.of(test.describe(List.of(testCase)), run)
                         .filter(part -> !part.isEmpty())
                         .collect(Collectors.joining("; "));
                 return "shortest witness of " + claim.text() + ": "

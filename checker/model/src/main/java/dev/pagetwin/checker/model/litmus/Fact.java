@@ -109,14 +109,14 @@ public record Fact(int call, String name) {
     }
 
     /** Whether an outcome lacks this fact, or has the value that goes without saying. */
-    boolean isUsualIn(Answer outcome) {
+    public boolean isUsualIn(Answer outcome) {
         return isAlways(Answer.NOTHING, outcome)
                 || isAlways(Answer.UNKNOWN, outcome)
                 || isAlways(type().usual, outcome);
     }
 
     /** The fact as a claim would state it, such as {@code !cont} or {@code tag=1..4}. */
-    String textIn(Answer outcome) {
+    public String textIn(Answer outcome) {
         if (isAlways(Answer.YES, outcome)) {
             return name;
         }

@@ -65,8 +65,14 @@ public final class JointTable {
         return gaps.containsKey(testCase.key());
     }
 
+    public boolean hasGaps() {
+        return !gaps.isEmpty();
+    }
+
     /** The table as a result. Each column has a verdict of its own, so differences do not fail this one. */
-    public TestResult result(Verdict verdict) {
+    public TestResult result(List<TestResult> ofColumns) {
+        Verdict verdict =
+                ofColumns.stream().allMatch(result -> result.verdict() == Verdict.SKIP) ? Verdict.SKIP : Verdict.PASS;
         return TestResult.of("outcomes of " + test().name(), verdict, summary()).withDetail(String.join("\n", lines()));
     }
 

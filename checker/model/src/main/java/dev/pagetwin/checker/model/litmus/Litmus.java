@@ -2,11 +2,16 @@ package dev.pagetwin.checker.model.litmus;
 
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
+import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.checker.model.input.CexFiles;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Program;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -61,6 +66,15 @@ public record Litmus(
             this(values, program, injected, preempted, facts, AnyChoice.NONE);
         }
 
+        /** The program without the last reads of all pages, which {@code any} adds. */
+        public Program withoutReadBack() {
+            int written = (int)
+                    choice.places().stream().filter(place -> place != NO_CALL).count();
+            return choice.places().isEmpty()
+                    ? program
+                    : program.first(written + choice.calls().size());
+        }
+
         /** Identifies the case within its test, with any page size. */
         public Object key() {
             return List.of(values, choice);
@@ -71,6 +85,11 @@ public record Litmus(
             return facts.named().stream()
                     .map(fact -> new Fact(choice.writtenAt(fact.call()), fact.name()))
                     .toList();
+        }
+
+        /** This case with calls added or removed at its end. */
+        public Case withProgram(Program changed) {
+            return new Case(values, changed, injected, preempted, facts, choice);
         }
 
         Case withFacts(NamedFacts named) {
@@ -96,6 +115,23 @@ public record Litmus(
             return limits.entrySet().stream()
                     .allMatch(limit -> limit.getValue().contains(values.getOrDefault(limit.getKey(), "")));
         }
+    }
+
+    /**
+     * Reads a file, or standard input for {@code -}.
+     *
+     * @throws BadInput if it cannot be read, or at its first mistake
+     */
+    public static Litmus read(Path file) {
+        if (!Files.exists(file) && !file.toString().equals("-")) {
+            throw new BadInput(file + ": found no such file, expected a test");
+        }
+        CexFiles.Input input = CexFiles.input(file);
+        if (input.bytes().length > Counterexamples.MAX_BYTES) {
+            throw new BadInput(input.name() + ": found more than " + Phrases.count(Counterexamples.MAX_BYTES, "byte")
+                    + ", expected a litmus test");
+        }
+        return parse(input.name(), new String(input.bytes(), StandardCharsets.UTF_8));
     }
 
     /**

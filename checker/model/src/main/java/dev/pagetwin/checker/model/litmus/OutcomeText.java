@@ -109,8 +109,8 @@ final class OutcomeText {
     }
 
     private List<String> rowLines(OutcomeTable.Row row, List<Litmus.Case> cases) {
-        StringJoiner facts =
-                new StringJoiner(" ").setEmptyValue(sharedFacts.isEmpty() ? "every call succeeds" : "as above");
+        String nothingToShow = test.hasAny() ? "every check passes" : "every call succeeds";
+        StringJoiner facts = new StringJoiner(" ").setEmptyValue(sharedFacts.isEmpty() ? nothingToShow : "as above");
         for (int call = 0; call < test.calls().size(); call++) {
             String label = test.labels().get(call);
             if (row.outcome().calls().get(call).isEmpty()

@@ -34,8 +34,13 @@ public record Variant(Program program, List<Integer> numbers, int preempted) {
 
     /** A program as the file has it, with no delay to sweep. */
     public static Variant asWritten(Program program) {
+        return exactly(Objects.requireNonNullElse(runnable(program), program));
+    }
+
+    /** A program with nothing added or moved. */
+    public static Variant exactly(Program program) {
         return new Variant(
-                Objects.requireNonNullElse(runnable(program), program),
+                program,
                 IntStream.rangeClosed(1, program.calls().size()).boxed().toList(),
                 Litmus.NO_CALL);
     }

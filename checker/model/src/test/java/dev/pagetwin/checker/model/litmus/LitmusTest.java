@@ -1,17 +1,11 @@
 package dev.pagetwin.checker.model.litmus;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.pagetwin.checker.common.result.BadInput;
-import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.List;
-import net.jqwik.api.Arbitraries;
-import net.jqwik.api.Arbitrary;
-import net.jqwik.api.ForAll;
-import net.jqwik.api.Property;
-import net.jqwik.api.Provide;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -27,6 +21,9 @@ class LitmusTest {
             mmap; mremp                                | t:2:1: found 'mremp', expected a call; did you mean mremap?
             mmap len=2 mte=true                        | t:1:12: found mte=true, expected no, yes
             hibernate                                  | t:1:1: found hibernate, expected it with setup ram=large
+            mmap; any 0                                | t:2:1: found any 0, expected any alone
+            mmap; any 5                                | t:2:1: found any 5, expected at most 1,000,000 cases
+            mmap; any; forbid 2:result=0               | t:3:8: found 2:result=0, expected a call other than any
             mmap; setup                                | t:2:1: found setup, expected only one
             mmap len=$n                                | t:1:10: found $n, expected a variable
             for n in 1,2; mmap                         | t:1:5: found n, expected a variable that a call uses
@@ -156,5 +153,34 @@ class LitmusTest {
                 .forPageSize(pageSize);
 
         assertThat(test.claims().get(0).limits().get("n")).containsExactly(chosen);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            mmap; any; load                       | mmap; exit
+            mmap; any                             | mmap; mremap to=1; read va=1
+            mmap; any 2                           | mmap; fork child=B; munmap; read mm=B
+            mmap; store data=1; any               | mmap; store data=1; store data=2; read
+            mmap; any; madvise.dontneed           | mmap; mlock; madvise.dontneed error=EINVAL; read
+            setup order=2; mmap len=4; any        | mmap len=4; mremap len=4 to=5; read va=5 len=4
+            mmap off=2 map=shared; any            | mmap off=2 map=shared; punch off=2; read
+            mmap; load race=1 delay=*; any        | mmap; load race=1 delay=1; swapoff; read
+            """)
+    void anyGivesDefinedProgramsThatReadAllPagesBack(String test, String expected) {
+        List<Program> programs =
+                parse(test).cases().stream().map(Litmus.Case::program).toList();
+        assertThat(programs)
+                .allMatch(program -> program.equals(program.defined()))
+                .extracting(Program::calls)
+                .contains(Program.parse("setup; " + expected).calls());
+    }
+
+    @Test
+    void anyMakesNoUndefinedCallEvenInAnUncheckedTest() {
+        assertThat(parse("setup unchecked=yes; mmap; any").cases())
+                .flatExtracting(testCase -> testCase.choice().calls())
+                .extracting(Call::type)
+                .contains(CallType.MUNMAP)
+                .doesNotContain(CallType.HWPOISON);
     }
 }

@@ -26,6 +26,7 @@ import java.util.List;
  */
 record CaseEnding(CaseSteps steps, CallPlans plans, Choosing choosing) {
     void run() throws ModelLacks {
+        steps.startEnding();
         List<MmId> processes = steps.machine().mms().keys();
         for (MmId mm : processes) {
             make(call(CallType.UNPIN, mm));

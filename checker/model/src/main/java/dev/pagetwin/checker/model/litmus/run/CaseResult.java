@@ -14,6 +14,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param skipReason the call, argument or setting that the model or the design lacks; null if the case has run
  * @param outcomes the number of runs with each outcome. A run that has failed has no outcome
+ * @param witnesses the fewest steps that lead to each outcome; empty if there is only one outcome
  * @param failures the first run with each kind of divergence
  * @param failedRuns the number of all runs that have diverged
  * @param lackingFacts the names of the facts that the test asks for, and that are {@link Answer#UNKNOWN} in an outcome
@@ -23,6 +24,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public record CaseResult(
         @Nullable String skipReason,
         Map<Answer, Integer> outcomes,
+        Map<Answer, List<Op>> witnesses,
         List<FailedRun> failures,
         int failedRuns,
         Set<String> lackingFacts,
@@ -32,6 +34,6 @@ public record CaseResult(
     public record FailedRun(Bounds bounds, List<Op> ops, Divergence divergence) {}
 
     static CaseResult skipped(String reason) {
-        return new CaseResult(reason, Map.of(), List.of(), 0, Set.of(), List.of(), null);
+        return new CaseResult(reason, Map.of(), Map.of(), List.of(), 0, Set.of(), List.of(), null);
     }
 }

@@ -11,6 +11,8 @@ import dev.pagetwin.checker.model.twin.Observer;
 import dev.pagetwin.checker.model.twin.Thrown;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.op.Op;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -61,6 +63,7 @@ public final class CaseRunner {
     private CaseResult explore(Litmus.Case testCase, Bounds bounds) throws ModelLacks {
         Map<Answer, Integer> outcomes = new LinkedHashMap<>();
         Map<String, CaseResult.FailedRun> failures = new LinkedHashMap<>();
+        Map<Answer, List<Op>> witnesses = new HashMap<>();
         int failedRuns = 0;
         Decisions decisions = new Decisions();
         SetupEffects effects = new SetupEffects(testCase.program());
@@ -82,6 +85,7 @@ public final class CaseRunner {
                 failures.putIfAbsent(failure.divergence().brief(), failure);
             } else {
                 outcomes.merge(outcome, 1, Integer::sum);
+                witnesses.merge(outcome, steps.ofCalls(), (first, next) -> next.size() < first.size() ? next : first);
             }
             work += (1L + steps.count()) * (BASE_WORK + ModelSize.entries(bounds));
         }
@@ -89,6 +93,7 @@ public final class CaseRunner {
         return new CaseResult(
                 null,
                 outcomes,
+                outcomes.size() > 1 ? witnesses : Map.of(),
                 List.copyOf(failures.values()),
                 failedRuns,
                 lackingFacts(testCase, outcomes.keySet()),

@@ -20,6 +20,7 @@ final class CaseSteps {
     private final boolean brief;
     private final List<Op> ops = new ArrayList<>();
     private @Nullable Divergence divergence;
+    private int stepsOfCalls;
 
     CaseSteps(Twin twin) {
         this.twin = twin;
@@ -40,6 +41,15 @@ final class CaseSteps {
 
     boolean hasTaken(Class<? extends Op> type) {
         return ops.stream().anyMatch(type::isInstance);
+    }
+
+    void startEnding() {
+        stepsOfCalls = ops.size();
+    }
+
+    /** The steps before the ending of the run. */
+    List<Op> ofCalls() {
+        return List.copyOf(ops.subList(0, stepsOfCalls));
     }
 
     boolean hasDiverged() {

@@ -1,0 +1,89 @@
+package dev.pagetwin.checker.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.checker.common.result.ExitCode;
+import dev.pagetwin.checker.common.result.Output;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** {@code run} with a litmus test and no kernel. */
+class RunOnDesignsTest {
+    private static final Path EXAMPLES = Path.of(System.getProperty("pagetwin.root"), "checker", "example");
+
+    @TempDir
+    private Path directory;
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            madvise.pageout                                      | 0 | at the end, observe mm=A va=0 -> non-present swapped
+            madvise.pageout; r: ldg; require r:tag=7             | 0 | 1 claim holds
+            r: ldg; forbid r:tag=7                               | 1 | forbid r:tag=7 does not hold
+            r: ldg; assume r:tag=1; forbid r:tag=7               | 3 | assume r:tag=1 does not hold
+            compact                                              | 3 | SKIP: 1 case skipped: the model lacks the call compact
+            any; compact                                         | 3 | SKIP: 1 case skipped: the model lacks the call compact
+            r: ldg; forbid r:instructions=0                      | 3 | SKIP: the model lacks the fact instructions
+            madvise.dontneed race=1 delay=*; r: ldg; require r:tag=7 | 1 | does not hold
+            madvise.dontneed race=1 delay=*; r: ldg; assume r:!tag=0; require r:tag=7 | 0 | assume left out
+            madvise.dontneed race=1 delay=*; r: ldg; exists r:tag=0 | 0 | witness of exists r:tag=0: the steps mmap
+            any; r: ldg; exists r:signal=SIGSEGV                 | 0 | witness of exists r:signal=SIGSEGV: any: munmap
+            any; r: ldg; exists r:tag=9                          | 1 | exists r:tag=9 does not hold
+            any; r: ldg; require r:signal=none                   | 1 | does not hold for any: munmap,
+            any; r: ldg; require r:!tag=9                        | 0 | (call r is not made) for any: exit
+            any; o: observe; r: ldg; assume o:swapped; require r:tag=7 | 0 | 2 claims hold
+            any; r: ldg; assume r:tag=9                          | 3 | assume r:tag=9 does not hold
+            """)
+    void answersAQuestionAboutATaggedPage(String lines, int code, String expected) throws IOException {
+        String text = ("mmap mte=yes; store data=1; stg tag=7; " + lines).replace("; ", "\n");
+        CliRun result = CliRun.of("run", Files.writeString(directory.resolve("t.litmus"), text), "--out", directory);
+        assertThat(result.words()).as("%s", result).contains(expected);
+        assertThat(result.code()).as("%s", result).isEqualTo(code);
+    }
+
+    @Test
+    void oneTestShowsWhereAdiLosesAndLeaksTags() {
+        CliRun result = CliRun.of(
+                "run", EXAMPLES.resolve("swapped.litmus"), "--design=adi", "--design=adi-repaired", "--out", directory);
+        assertThat(result.code()).isEqualTo(ExitCode.FAIL);
+        assertThat(result.words()).contains("on adi: FAIL", "on adi-repaired: PASS");
+        assertThat(result.words().split(" 0 FAILED: ", 2)[1])
+                .contains("munmap", "madvise.dontneed", "exit", "mremap", "fork", "swapoff")
+                .doesNotContain("no call");
+        assertThat(CliRun.of("replay", directory, "--design=adi").code()).isEqualTo(ExitCode.FAIL);
+    }
+
+    @Test
+    void theModelSaysWhichCallsUnfoldABlock() {
+        assertThat(CliRun.of("run", EXAMPLES.resolve("unfold.litmus"), EXAMPLES.resolve("move.litmus"))
+                        .words())
+                .contains(
+                        "after:!cont for call=madvise.dontneed,munmap,madvise.pageout",
+                        "after:cont for call=mlock",
+                        "after:cont for to=2*cont ",
+                        "after:!cont for to=2*cont+1");
+    }
+
+    @Test
+    void onlyLitmusTestsTakeSeveralDesigns() {
+        assertThat(CliRun.of("check", "--design=adi", "--design=mte").err()).contains("found 2 designs, expected one");
+    }
+
+    @Test
+    void watchAnswersEachSave() throws Exception {
+        Path test = Files.writeString(directory.resolve("t.litmus"), "mmap\n");
+        Watching watching = new Watching(List.of("run", directory.toString()));
+        try {
+            assertThat(watching.next()).contains("PASS");
+            Output.write(test, "mmap\nforbid 1:result=0\n");
+            assertThat(watching.next()).contains("does not hold");
+        } finally {
+            assertThat(watching.interrupt()).isEqualTo(ExitCode.FAIL);
+        }
+    }
+}

@@ -1,0 +1,56 @@
+package dev.pagetwin.checker.model.litmus.design;
+
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.design.ReferenceBug;
+import dev.pagetwin.checker.model.litmus.Litmus;
+import dev.pagetwin.checker.model.litmus.run.CaseResult;
+import dev.pagetwin.checker.model.search.Hunt;
+import dev.pagetwin.checker.model.search.RandomSearch;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.spec.op.OpKind;
+import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.preset.Preset;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** A run of a litmus test in which a design diverges from the specification. */
+public record DesignFailure(Litmus test, Litmus.Case testCase, CaseResult.FailedRun run) {
+    /** The promises that a run breaks or, if it has got to break none, what differs. */
+    static String reasonOf(CaseResult.FailedRun run) {
+        Divergence divergence = run.divergence();
+        if (!divergence.broken().isEmpty() || divergence.differences().isEmpty()) {
+            return divergence.brief();
+        }
+        return divergence.brief() + " in "
+                + divergence.differences().get(0).path().replaceAll("[0-9]+", "n");
+    }
+
+    /** Names the test and the case. */
+    public String origin() {
+        String values = test.describe(List.of(testCase));
+        return "found by " + Output.oneLine(test.name()) + (values.isEmpty() ? "" : " for " + values);
+    }
+
+    /**
+     * Shrinks the run.
+     *
+     * @throws ReferenceBug if the reference implementation fails the same steps
+     */
+    public Counterexample shrunk(Design design, Compare compare, Stop stop) {
+        Preset preset = new Preset(test.fileName(), test.name(), run.bounds(), Preset.MORE, Set.of());
+        // With operations that the case does not use, shrinking could end at another bug.
+        Set<OpKind> kinds = run.ops().stream().map(op -> Ops.kindOf(op)).collect(Collectors.toSet());
+        return new Hunt(0, stop)
+                .chain(
+                        design,
+                        compare,
+                        new RandomSearch.Found(preset, run.ops(), run.divergence()),
+                        op -> kinds.contains(Ops.kindOf(op)))
+                .withSource("a litmus test");
+    }
+}
