@@ -64,7 +64,7 @@ static void observe_pages(struct thread *self, int va, int len)
 	result = sys(move_pages, 0, SAMPLES, pointers, NULL, nodes);
 	for (int i = 0; i < SAMPLES; i++) {
 		u64 entry = read_entry(pagemap, address_of(pages[i]) / page_size);
-		u64 pfn = entry >> PAGEMAP_PRESENT_BIT ? entry & PAGEMAP_PFN : self->call.pfn;
+		u64 pfn = entry >> PAGEMAP_PRESENT_BIT ? entry & PAGEMAP_PFN : (u64)self->call.pfn;
 		u8 resident = 0;
 
 		states[i].pagemap = entry;

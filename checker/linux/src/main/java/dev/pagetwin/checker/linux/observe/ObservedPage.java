@@ -6,13 +6,16 @@ import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Program;
+import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * One page of an {@code observe}, and its facts. A fact that was not read is unknown, and never false.
  *
+ * @param program the calls up to the {@code observe}
  * @param descriptor the page's last-level descriptor
  * @param frameOrSwapEntry as pagemap encodes it
  * @param order of the page's folio; negative if the kernel has no pagemap and kpageflags
@@ -23,20 +26,32 @@ public record ObservedPage(Program program, PageState state, long descriptor, lo
     /** Higher swap types than the guest's devices have are markers, migration entries and the like. */
     private static final int SWAP_DEVICES = 16;
 
+    private static final Set<CallType> NEVER_SWAP_IN = EnumSet.of(
+            CallType.PAGEOUT,
+            CallType.RECLAIM,
+            CallType.SLEEP,
+            CallType.OBSERVE,
+            CallType.FORK,
+            CallType.EXIT,
+            CallType.MREMAP,
+            CallType.MUNMAP,
+            CallType.DONTNEED);
+
     /** The pages that a call, counted from 1, has reported. Each occurs once. */
     public static List<ObservedPage> of(Program program, Trace trace, int number) {
         long[] descriptors = trace.pageTables(number);
-        if (descriptors == null) {
+        if (descriptors == null || trace.pageStates(number) == null) {
             return List.of();
         }
         List<PageState> states = PageState.of(program, trace, number);
+        Program soFar = program.first(number);
         Map<Integer, ObservedPage> pages = new LinkedHashMap<>();
         for (int i = 0; i < states.size(); i++) {
             PageState state = states.get(i);
             pages.putIfAbsent(
                     state.page(),
                     new ObservedPage(
-                            program,
+                            soFar,
                             state,
                             descriptors[state.page() << program.setup().get(Arg.HUGETLB)],
                             PageState.frameOrSwapEntry(trace, number, i),
@@ -71,11 +86,21 @@ public record ObservedPage(Program program, PageState state, long descriptor, lo
 
     /**
      * Whether the swap cache or the page cache may have a frame that pagemap does not name. mincore(2) misses a frame that
-     * is not up to date: after fallocate(2), or during a read from a device other than zram.
+     * is not up to date: after fallocate(2), or during a read from swap.
      */
     public boolean mayHaveUnmappedFrame() {
-        boolean mayBeUnderRead = hasSwapEntry() && !program.setup().is(Arg.SWAP, "zram");
+        boolean mayBeUnderRead = hasSwapEntry() && mayBeReadingSwap();
         return !state.has("present") && (state.has("resident") || mayBeUnderRead || mayBeOnlyInFile());
+    }
+
+    /** Whether a call may have swapped a page out, and a later one may have begun a read that it did not wait for. */
+    private boolean mayBeReadingSwap() {
+        boolean reclaimsAnyTime = program.uses(Arg.LIMIT) || program.uses(Arg.RAM);
+        return !program.setup().is(Arg.SWAP, "zram")
+                && program.calls().stream()
+                        .map(Call::type)
+                        .dropWhile(type -> !reclaimsAnyTime && (!type.invisible() || type == CallType.OBSERVE))
+                        .anyMatch(type -> !NEVER_SWAP_IN.contains(type));
     }
 
     /** The facts that this reading has by itself. */

@@ -297,7 +297,7 @@ class SweepTest {
             setup; mmap mte=yes   | require o:saved-tags                | FAIL
             setup cpus=2; mmap    | forbid o:saved-tags                 | INCONCLUSIVE
             setup; mmap           | forbid o:dirty                      |
-            setup swap=loop; mmap | forbid o:dirty                      |
+            setup swap=loop limit=99; mmap | forbid o:dirty             |
             """)
     void aSwappedPageHasTheFactsOfItsSlot(String start, String claim, Verdict verdict) {
         String test = start + "; store data=1; madvise.pageout; o: observe; " + claim;

@@ -25,6 +25,7 @@ final class OutcomeText {
     private final Function<Litmus.Case, List<CaseRuns>> runsOf;
     private final Map<OutcomeTable.Row, List<Litmus.Case>> rows;
     private final List<Answer> outcomes;
+    private final Set<Fact> named = new HashSet<>();
     private final List<Fact> sharedFacts = new ArrayList<>();
     private final List<Fact> varyingFacts = new ArrayList<>();
 
@@ -39,7 +40,7 @@ final class OutcomeText {
         this.runsOf = runsOf;
         this.rows = rows;
         this.outcomes = rows.keySet().stream().map(OutcomeTable.Row::outcome).toList();
-        Set<Fact> named = new HashSet<>();
+
         test.cases().forEach(testCase -> named.addAll(testCase.writtenFacts()));
         for (Fact fact : Fact.of(outcomes)) {
             List<Answer> withCall = outcomesWith(fact.call(), outcomes);
@@ -119,7 +120,9 @@ final class OutcomeText {
                 continue;
             }
             for (Fact fact : varyingFacts) {
-                if (fact.call() == call) {
+                boolean unread =
+                        !named.contains(fact) && fact.valuesIn(row.outcome()).equals(List.of(Answer.UNKNOWN));
+                if (fact.call() == call && !unread) {
                     facts.add(label + ":" + fact.textIn(row.outcome()));
                 }
             }
