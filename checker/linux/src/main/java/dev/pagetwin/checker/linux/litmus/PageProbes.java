@@ -33,6 +33,9 @@ final class PageProbes {
     /** The pages that one run probes, with at most two calls each. */
     private static final int PAGES_PER_RUN = 512;
 
+    /** The plugin reads nothing while a thread such as kswapd can run. */
+    private static final Call AWAIT_DAEMONS = Call.parse("sleep wait=200000");
+
     private final Worker worker;
     private final Program program;
     private final int savedAfter;
@@ -148,11 +151,19 @@ final class PageProbes {
     }
 
     private void readSlots(List<ObservedPage> pages, Runner runner) {
-        Outcome outcome = run(runner, pages.stream().map(PageProbes::observe).toList());
+        List<Call> probes =
+                new ArrayList<>(pages.stream().map(PageProbes::observe).toList());
+        Outcome outcome = run(runner, probes);
+        int first = number;
+        if (!outcome.trace().states().containsKey(first)) {
+            probes.add(0, AWAIT_DAEMONS.with(Arg.MM, pages.get(0).state().mm()));
+            outcome = run(runner, probes);
+            first++;
+        }
         List<ObservedPage> again = pagesOf(outcome);
         for (int i = 0; i < again.size(); i++) {
             ObservedPage page = again.get(i);
-            GuestState state = outcome.trace().states().get(number + i);
+            GuestState state = outcome.trace().states().get(first + i);
             AbstractPage found = state == null
                     ? null
                     : GuestPages.find(

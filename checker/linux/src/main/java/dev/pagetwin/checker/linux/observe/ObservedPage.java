@@ -135,6 +135,14 @@ public record ObservedPage(Program program, PageState state, long descriptor, lo
         return facts;
     }
 
+    /** The order of the folio that the page maps, as the value of a fact. */
+    public String mappedOrder() {
+        if (order < 0) {
+            return Answer.UNKNOWN;
+        }
+        return state.has("present") ? Long.toString(order) : Answer.NOTHING;
+    }
+
     /** The NUMA node of a page that has a frame, as the value of a fact. */
     public String node() {
         if (state.node() >= 0) {

@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.linux.timeline;
 
 import dev.pagetwin.checker.linux.conform.GuestPages;
+import dev.pagetwin.checker.linux.observe.ObservedPage;
 import dev.pagetwin.checker.linux.observe.PageState;
 import dev.pagetwin.checker.linux.vm.GuestException;
 import dev.pagetwin.checker.linux.vm.GuestState;
@@ -50,7 +51,7 @@ final class PageWords {
         long descriptor = descriptors[basePage];
         GuestState read = trace.states().get(index);
         AbstractPage complete = read == null ? null : GuestPages.find(read, procfs, descriptor, pageSize);
-        this.order = PageState.folioOrders(call, trace, index).get(0);
+        this.order = ObservedPage.of(program, trace, index).get(0).mappedOrder();
         this.frameOrEntry = PageState.frameOrSwapEntry(trace, index);
         this.page = complete == null ? GuestPages.fromProcfs(procfs, descriptor) : complete;
         this.state = complete == null ? null : read;
