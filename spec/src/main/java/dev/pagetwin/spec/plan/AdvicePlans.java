@@ -24,10 +24,12 @@ import dev.pagetwin.spec.op.Ksm;
 import dev.pagetwin.spec.op.LazyFree;
 import dev.pagetwin.spec.op.Pmd;
 import dev.pagetwin.spec.op.Willneed;
+import dev.pagetwin.spec.state.IdMap;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Page;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Va;
+import dev.pagetwin.spec.state.Vma;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
@@ -46,6 +48,20 @@ final class AdvicePlans {
                 splitPartlyCovered(at),
                 at.eachFolio(folio -> usuallyIf(
                         m -> !Rmap.of(m, folio).isShared(m) && at.mapsWhole(m, folio), ReclaimPlans.reclaim(folio))));
+    }
+
+    /** The executor gives process_madvise(2) the upper half of the range first. */
+    static Plan pageoutHalves(Span at) {
+        int half = at.len() / 2;
+        Plan halves = sequence(
+                new Span(at.mm(), at.va().plus(half), at.len() - half).whereMapped(AdvicePlans::pageout),
+                half == 0 ? DONE : new Span(at.mm(), at.va(), half).whereMapped(AdvicePlans::pageout));
+        return given(m -> {
+            IdMap<Va, Vma> vmas = m.mm(at.mm()).vmas();
+            boolean succeeds = at.pages().stream()
+                    .allMatch(va -> vmas.has(va) && !vmas.at(va).locked());
+            return succeeds ? halves : lacks("process-madvise on a hole or a locked VMA");
+        });
     }
 
     static Plan cold(Span at) {
@@ -90,17 +106,28 @@ final class AdvicePlans {
     }
 
     /** If a folio stays, the result of move_pages(2) depends on the reason and on its batches. */
-    static Plan migrate(Span at, int node) {
+    static Plan migrate(Span at, int node, boolean onlyExclusive) {
         int count = Math.min(at.len(), MOVED_ADDRESSES);
         List<Span> addresses = IntStream.range(0, count)
                 .mapToObj(i -> new Span(at.mm(), at.va().plus(i * at.len() / count), 1))
                 .toList();
         Function<Pfn, Plan> move = folio -> usuallyIf(
-                m -> Allocation.nodeOf(m, folio) != node,
+                m -> Allocation.nodeOf(m, folio) != node
+                        && !(onlyExclusive && Rmap.of(m, folio).isShared(m)),
                 MigrationPlans.migrate(folio, node, show(Remark.Kind.RESULT, Remark.UNKNOWN)));
         return sequence(
+                onlyExclusive ? at.eachFolio(AdvicePlans::needsExactSharing) : DONE,
                 at.eachFolio(folio -> prefer(DONE, MigrationPlans.split(folio, 0))),
                 count == at.len() ? at.eachFolio(move) : forEach(m -> addresses, address -> address.eachFolio(move)));
+    }
+
+    /** Linux 7.3 tracks two processes for each large folio. After a third, it may take the folio for shared when it is not. */
+    private static Plan needsExactSharing(Pfn folio) {
+        return when(
+                m -> m.bounds().mms() > 2
+                        && m.pagesOf(folio).size() > 1
+                        && !Rmap.of(m, folio).isShared(m),
+                lacks("the history of a large folio among three processes"));
     }
 
     /** Collapses each aligned range of a PMD's size. The model does not tell Linux's reasons for a refusal apart. */

@@ -14,12 +14,14 @@ import dev.pagetwin.spec.id.ForkAdvice;
 import dev.pagetwin.spec.op.Mlock;
 import dev.pagetwin.spec.op.Munlock;
 import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.state.Vma;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The table of calls. A call gets only the operations of its own kernel path, on its own pages, so a load cannot be
@@ -30,6 +32,9 @@ import java.util.Set;
 public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
     /** The number of data values that a page of the model can have. */
     public static final int DATA_VALUES = 16;
+
+    /** The most pages of the model's file. */
+    public static final int MOST_OFFSETS = 1024;
 
     /** The arguments that the table follows with every value. Races and failures are for whoever runs the plans. */
     private static final Set<Arg> FOLLOWED = EnumSet.of(
@@ -50,6 +55,7 @@ public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
             Arg.TAG,
             Arg.VARY,
             Arg.NODE,
+            Arg.MOVE,
             Arg.WAIT,
             Arg.SWAP,
             Arg.ORDER,
@@ -69,6 +75,16 @@ public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
 
     /** The plan of a call. If the model lacks the call or one of its arguments, the first move says so. */
     public Plan of(Call call) {
+        MmId mm = MmId.of(call.mm());
+        return when(m -> m.alive(mm) && !m.beingForked(mm), row(call), WAIT);
+    }
+
+    /** What the model lacks of a call in every state, such as {@code mmap map=private}; null if nothing. */
+    public static @Nullable String lacking(Call call) {
+        return new CallPlans(FolioSizes.SMALL, List.of()).row(call) instanceof Plans.Lack lack ? lack.feature() : null;
+    }
+
+    private Plan row(Call call) {
         for (Arg arg : call.type().args()) {
             if (call.has(arg) && !FOLLOWED.contains(arg)) {
                 String written = arg.text() + "=" + call.word(arg);
@@ -77,11 +93,15 @@ public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
                 }
             }
         }
+        if (call.type().takes(Arg.VA)
+                && Math.max(call.range().end(), call.destination().end()) > Va.MAX) {
+            return lacks("addresses from page " + Va.MAX + " on");
+        }
+        if (call.get(Arg.OFF) >= MOST_OFFSETS) {
+            return lacks("file offsets from page " + MOST_OFFSETS + " on");
+        }
         Span at = Span.of(call);
-        return when(
-                m -> m.alive(at.mm()) && !m.beingForked(at.mm()),
-                access(call, at, new AccessPlans(call, at, sizes)),
-                WAIT);
+        return access(call, at, new AccessPlans(call, at, sizes));
     }
 
     private Plan access(Call call, Span at, AccessPlans pages) {
@@ -139,10 +159,11 @@ public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
             case FREE -> at.advise(vma -> vma.locked() || vma.shared(), AdvicePlans::free);
             case COLD -> at.advise(Vma::locked, AdvicePlans::cold);
             case PAGEOUT -> at.advise(Vma::locked, AdvicePlans::pageout);
+            case PROCESS_MADVISE -> AdvicePlans.pageoutHalves(at);
             case WILLNEED -> at.advise(vma -> false, AdvicePlans::willneed);
             case RECLAIM -> ReclaimPlans.reclaimAll(call.len(), call.has(Arg.WAIT));
             case SWAPOFF -> ReclaimPlans.swapoff();
-            case MIGRATE -> AdvicePlans.migrate(at, call.get(Arg.NODE));
+            case MIGRATE -> AdvicePlans.migrate(at, call.get(Arg.NODE), call.has(Arg.MOVE));
             case SOFT_OFFLINE -> pages.softOffline();
             case SPLIT -> AdvicePlans.split(at, call.get(Arg.ORDER));
             case COLLAPSE -> AdvicePlans.collapse(at, sizes);

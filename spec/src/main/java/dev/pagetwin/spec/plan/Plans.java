@@ -36,6 +36,14 @@ final class Plans {
         }
     }
 
+    /** See {@link #lacks}. */
+    record Lack(String feature) implements Plan {
+        @Override
+        public List<Move> next(Machine m, Choosing choosing) {
+            return List.of(new Move(List.of(new Remark(Remark.Kind.LACKS, feature)), null, End.RETURN));
+        }
+    }
+
     private Plans() {}
 
     // ---- operations
@@ -155,6 +163,6 @@ final class Plans {
 
     /** Ends the whole call, because the model cannot express what Linux does here. */
     static Plan lacks(String feature) {
-        return sequence(show(Remark.Kind.LACKS, feature), End.RETURN);
+        return new Lack(feature);
     }
 }

@@ -19,6 +19,7 @@ import static dev.pagetwin.spec.plan.Plans.usuallyIf;
 import static dev.pagetwin.spec.plan.Plans.when;
 
 import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.id.FolioLock;
 import dev.pagetwin.spec.op.Batch;
 import dev.pagetwin.spec.op.FreeSwap;
 import dev.pagetwin.spec.op.Large;
@@ -31,7 +32,6 @@ import dev.pagetwin.spec.op.Shmem;
 import dev.pagetwin.spec.op.Swapoff;
 import dev.pagetwin.spec.op.Swapon;
 import dev.pagetwin.spec.op.Unuse;
-import dev.pagetwin.spec.state.Folio;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Offset;
 import dev.pagetwin.spec.state.Pfn;
@@ -63,7 +63,7 @@ public final class ReclaimPlans {
         Plan pass = forEach(folios, folio -> usuallyIf(m -> !Rmap.of(m, folio).isMlocked(m), reclaim(folio)));
         return sequence(
                 usuallyIf(
-                        m -> m.folios().sum(Folio::pages) > pages,
+                        m -> m.folios().sum(folio -> folio.lock() == FolioLock.OFFLINE ? 0 : folio.pages()) > pages,
                         lacks("the order of the LRU lists, for a reclaim of only some pages")),
                 forEach(folios, folio -> usuallyIf(m -> isPartlyMapped(m, folio), MigrationPlans.split(folio, 0))),
                 pass,

@@ -6,6 +6,7 @@ import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Ops;
 import java.util.HashSet;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -49,10 +50,14 @@ public enum LinuxRelease {
     private final String text;
     private final Set<String> never;
 
+    /** The names of the operations in {@link #never}, which spare most steps a look at their arguments. */
+    private final Set<String> restricted;
+
     /** @param never the disabled operations, in the format of {@link Preset#frozen} */
     LinuxRelease(String text, String... never) {
         this.text = text;
         this.never = Set.of(never);
+        this.restricted = Stream.of(never).map(row -> row.split(" ")[0]).collect(Collectors.toSet());
     }
 
     LinuxRelease(String text, LinuxRelease later, String... alsoNever) {
@@ -80,6 +85,9 @@ public enum LinuxRelease {
     /** Whether this release has the operation. */
     public boolean takes(Op op) {
         OpKind kind = Ops.kindOf(op);
+        if (!restricted.contains(kind.name())) {
+            return true;
+        }
         return !never.contains(kind.name())
                 && kind.args().stream().noneMatch(arg -> never.contains(Preset.text(kind, arg, op)));
     }

@@ -264,9 +264,11 @@ final class Abstraction {
     /** The specification's state with the tags that each allocated page really has. */
     Machine withActualTags(Machine spec) {
         Machine out = spec;
-        for (Pfn id : spec.bounds().pfns()) {
-            if (!spec.free(id) && !agreesOnFrame(id, spec)) {
-                out = out.withPage(id, Refinement.withTagsOf(content(id.index()), spec.page(id)));
+        for (Pfn head : spec.folios().keys()) {
+            for (Pfn id : spec.pagesOf(head)) {
+                if (!agreesOnFrame(id, spec)) {
+                    out = out.withPage(id, Refinement.withTagsOf(content(id.index()), spec.page(id)));
+                }
             }
         }
         return out;

@@ -6,7 +6,6 @@ import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.plan.CallPlans;
 import dev.pagetwin.spec.plan.FolioSizes;
 import dev.pagetwin.spec.state.Pfn;
-import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.Content;
@@ -22,8 +21,6 @@ final class CaseBounds {
 
     /** Data pages for each page of tag storage. The real ratio would put every small test into one block. */
     private static final int STORAGE_RATIO = 2;
-
-    private static final int MOST_OFFSETS = 1024;
 
     private CaseBounds() {}
 
@@ -66,14 +63,16 @@ final class CaseBounds {
                 default -> {}
             }
         }
+        // As in a real page, the number of granules is a power of two.
+        granules = Integer.highestOneBit(2 * granules - 1);
         if (offsets > 0 && program.uses(Arg.GROW)) {
             offsets = program.setup().get(Arg.PAGES);
         }
         // A large folio stays whole while any page of it is in use, beside the pages that have replaced the others.
         int copies = order == 0 || order == Bounds.MAX_ORDER ? processes : processes + 1;
         int perNode = (((mapped + (1 << order) - 1) >> order) * copies + spare) << order;
-        if (2 * perNode > Pfn.MAX || vas > Va.MAX || offsets > MOST_OFFSETS) {
-            throw new ModelLacks("room for " + Math.max(Math.max(vas, offsets), mapped * processes) + " pages");
+        if (2 * perNode > Pfn.MAX || offsets > CallPlans.MOST_OFFSETS) {
+            throw new ModelLacks("room for " + Math.max(offsets, mapped * processes) + " pages");
         }
         int slots = program.setup().is(Arg.SWAP, "one-slot") ? 1 : perNode;
         return new Bounds(

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.model.litmus.run;
 
 import dev.pagetwin.checker.model.litmus.Litmus;
 import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.plan.CallPlans;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
@@ -31,6 +32,10 @@ final class CaseLimits {
         require(setup.get(Arg.ORDER) <= Bounds.MAX_ORDER, setup, Arg.ORDER, "");
         for (int i = 0; i < program.calls().size(); i++) {
             Call call = program.calls().get(i);
+            String lacking = CallPlans.lacking(call);
+            if (lacking != null) {
+                throw new ModelLacks(lacking);
+            }
             require(call.get(Arg.ORDER) <= Bounds.MAX_ORDER, call, Arg.ORDER, "");
             require(!call.has(Arg.FAIL_NTH) || i == testCase.injected(), call, Arg.FAIL_NTH, "; write fail-nth=*");
             require(!call.has(Arg.DELAY) || i == testCase.preempted(), call, Arg.DELAY, "; write delay=*");

@@ -78,7 +78,16 @@ public final class CaseRunner {
                 return CaseResult.skipped("the design does not boot on a machine for this test, " + Thrown.describe(e));
             }
             CaseSteps steps = new CaseSteps(twin);
-            Answer outcome = new CaseRun(testCase, steps, decisions, effects, data).run();
+            Answer outcome;
+            try {
+                outcome = new CaseRun(testCase, steps, decisions, effects, data).run();
+            } catch (ModelLacks lack) {
+                if (failures.isEmpty()) {
+                    throw lack;
+                }
+                // A SKIP would hide the failures of earlier runs.
+                break;
+            }
             CaseResult.FailedRun failure = steps.failure();
             if (failure != null) {
                 failedRuns++;

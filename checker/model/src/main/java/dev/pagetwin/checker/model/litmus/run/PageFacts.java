@@ -26,7 +26,7 @@ final class PageFacts {
     private static final Map<String, Integer> PTE_BITS =
             Map.of("valid", 0, "user", 6, "read-only", 7, "write", 51, "cont", 52, "sw-dirty", 55, "special", 56);
 
-    /** The facts that only calls and settings make true which the model lacks, or that arm64 does not have. */
+    /** The model lacks every call and setting that would make one of these facts true. */
     private static final List<String> NEVER = List.of("guard", "uffd-wp", "soft-dirty", "huge", "hwpoison");
 
     private static final List<String> FRAME_FLAGS = List.of(
@@ -79,8 +79,9 @@ final class PageFacts {
         } else {
             addFrame(facts, page, offset == null);
         }
-        facts.put("saved-tags", flag(slot != null && m.slot(slot).expected().tagged()));
-        facts.put("swap-count", Integer.toString(slot == null ? 0 : m.users(slot)));
+        facts.put(
+                Answer.SAVED_TAGS, flag(slot != null && m.slot(slot).expected().tagged()));
+        facts.put(Answer.SWAP_COUNT, Integer.toString(slot == null ? 0 : m.users(slot)));
         return facts;
     }
 

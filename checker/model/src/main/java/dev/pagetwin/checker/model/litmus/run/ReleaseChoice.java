@@ -39,8 +39,12 @@ final class ReleaseChoice implements Choosing {
 
     @Override
     public boolean takes(Op op) {
-        return chosen == null && RELEASES.stream().allMatch(release -> release.takes(op))
-                || release().takes(op);
+        for (LinuxRelease release : RELEASES) {
+            if (!release.takes(op)) {
+                return release().takes(op);
+            }
+        }
+        return true;
     }
 
     @Override

@@ -41,6 +41,9 @@ final class SetupEffects {
         if (setup.has(Arg.ORDER) && !hasLargeFolio) {
             notes.add("setup order=" + setup.word(Arg.ORDER) + " had no effect: no large folio was allocated");
         }
+        if (setup.has(Arg.CPUS) && !program.uses(Arg.RACE)) {
+            notes.add("setup cpus=2 had no effect: no call has race=");
+        }
         if (injected >= 0 && !hasInjected) {
             notes.add("fail-nth=* had no effect: no allocation of "
                     + program.calls().get(injected).type().text() + " can fail in the model");

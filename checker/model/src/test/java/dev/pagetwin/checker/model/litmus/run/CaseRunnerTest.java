@@ -1,0 +1,144 @@
+package dev.pagetwin.checker.model.litmus.run;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.design.TagStorageDesign;
+import dev.pagetwin.checker.model.litmus.Answer;
+import dev.pagetwin.checker.model.litmus.Litmus;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.Twin;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class CaseRunnerTest {
+    private static Litmus.Case parse(String lines) {
+        String text = lines.replace("SWAPPED", "TAGGED; madvise.pageout")
+                .replace("TAGGED", "mmap mte=yes; store data=1; stg tag=7")
+                .replace("BLOCK", "setup order=4; mmap len=16; store len=16 data=1");
+        return Litmus.parse("test", text.replace("; ", "\n")).cases().get(0);
+    }
+
+    private static CaseResult run(Design design, String lines) {
+        return new CaseRunner(design, Designs.compare(design)).run(parse(lines));
+    }
+
+    private static CaseResult run(String lines) {
+        return run(Designs.reference(), lines);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            SWAPPED; a: observe | saved-tags | yes
+            SWAPPED; a: observe | swapcache | no
+            setup swap=loop; SWAPPED; a: observe | swapcache | yes
+            SWAPPED; fork child=B; a: observe | swap-count | 2
+            SWAPPED; a: load | vmstat.pswpin | 1
+            SWAPPED; a: load | tlbi | unknown
+            TAGGED; a: observe | young | unknown
+            TAGGED; fork child=B; madvise.pageout; a: observe | swapped | no
+            TAGGED; process-madvise; a: observe | swapped | yes
+            TAGGED; fork child=B; migrate node=1 move=exclusive; a: observe | node | 0
+            TAGGED; mremap to=1 dontunmap=yes; a: read len=2 | tag | 0,7
+            TAGGED; stg granule=9 tag=2; a: read | data | 1,0
+            TAGGED; store granule=9 data=2; a: load | data | unknown
+            mmap len=2; store data=1; store va=1 data=16; a: read len=2 | data | 1,16
+            mmap; store data=1; store data=16; a: load | data | unknown
+            mmap len=2; store len=2 data=1; ksm len=2; a: observe | mapcount | 2
+            mmap map=shared; store data=1; truncate; a: file.read | data | 0
+            mmap prot=ro; a: store len=2 | signal | SIGSEGV
+            mmap; a: vm.read va=1 | signal | error
+            mmap; mlock; a: madvise.pageout | result | EINVAL
+            mmap; a: madvise.cold len=2 | result | ENOMEM
+            mmap len=2; a: mremap grow=1 | result | ENOMEM
+            mmap; a: madvise.populate-write fail-nth=* | result | 0 ENOMEM
+            SWAPPED; fork child=B fail-nth=*; a: ldg mm=B | tag | 7
+            SWAPPED; mremap to=1 fail-nth=*; a: ldg va=1 | tag | 7
+            setup order=2; mmap len=4; store fail-nth=*; a: observe | order | 0 2
+            setup order=4 smaller=yes; mmap len=8; store; a: observe | order | 3
+            BLOCK; fork child=B; exit mm=B; store; a: observe | order | 0 4
+            BLOCK; fork child=B; exit mm=B; madvise.pageout len=16; a: store len=16 | faults | 1 16
+            TAGGED; madvise.dontneed race=1 delay=*; a: ldg | tag | 0 7
+            TAGGED; munmap race=1 delay=*; a: ldg | signal | SIGSEGV none
+            TAGGED; mmap race=1 delay=*; a: load | signal | none
+            TAGGED; migrate node=1 race=1 delay=*; a: ldg | tag | 7
+            """)
+    void givesEveryValueOfAFact(String lines, String fact, String values) {
+        CaseResult result = run(lines + "; show a:" + fact);
+
+        assertThat(result.failures()).isEmpty();
+        assertThat(result.outcomes().keySet())
+                .extracting(outcome ->
+                        String.join(",", outcome.values(outcome.calls().size() - 1, fact)))
+                .containsOnly(values.split(" "));
+        assertThat(result.lackingFacts().contains(fact)).isEqualTo(values.equals(Answer.UNKNOWN));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            mmap; uffd.register | uffd.register
+            mmap map=private | mmap map=private
+            mmap va=5000 | addresses from page 4096
+            mmap len=4000 | room for 4000 pages
+            setup zswap=yes; mmap | setup zswap=yes
+            mmap; store fail-nth=2 | store fail-nth=2
+            setup order=4; mmap len=16 map=shared; store | large shmem folios
+            swapoff swap=loop; SWAPPED | a change of the swap device
+            setup order=2; mmap len=4; madvise.nohugepage; store | madvise.nohugepage
+            """)
+    void namesWhatTheModelLacks(String lines, String name) {
+        assertThat(run(lines).skipReason()).contains(name);
+    }
+
+    @Test
+    void reportsASetupWithoutEffect() {
+        assertThat(run("setup swap=loop; SWAPPED").notes()).isEmpty();
+        assertThat(run("BLOCK").notes()).isEmpty();
+        assertThat(run("mmap mte=yes; stg tag=1; madvise.pageout").notes())
+                .singleElement()
+                .asString()
+                .contains("zero data");
+        assertThat(run("setup order=4; TAGGED").notes())
+                .singleElement()
+                .asString()
+                .contains("no large folio");
+    }
+
+    @Test
+    void makesEachInterleavingOnceOrSaysThatItHasNot() {
+        String race = "mmap len=4; store len=4; store len=2 race=1 delay=*; store va=2 len=2";
+        CaseResult complete = run(race);
+
+        assertThat(complete.outcomes().values()).containsExactly(6);
+        assertThat(complete.incomplete()).isNull();
+        assertThat(new CaseRunner(Designs.reference(), Compare.STATE, 1)
+                        .run(parse(race))
+                        .incomplete())
+                .contains("left out");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"SWAPPED; swapoff", "SWAPPED; fork child=B", "SWAPPED; mremap to=1", "SWAPPED; munmap"})
+    void aFailureShowsWithoutAReadAndReplays(String lines) {
+        Design adi = Designs.named("adi");
+        CaseResult.FailedRun failure = run(adi, lines).failures().get(0);
+
+        assertThat(Twin.run(failure.bounds(), adi, Compare.REFINEMENT, failure.ops())
+                        .divergence())
+                .isEqualTo(failure.divergence());
+        assertThat(run(Designs.named("adi-repaired"), lines).outcomes()).hasSize(1);
+    }
+
+    @Test
+    void aTagStorageDesignGetsTagStorage() {
+        String lines = "mmap; store data=1; mprotect mte=yes; a: stg tag=1; show a:vmstat.pgmigrate_success";
+
+        assertThat(run(TagStorageDesign.V2, lines).failures()).isNotEmpty();
+        assertThat(run(TagStorageDesign.V3, lines).outcomes().keySet())
+                .extracting(outcome -> outcome.values(3, "vmstat.pgmigrate_success"))
+                .containsExactly(List.of("1"));
+    }
+}
