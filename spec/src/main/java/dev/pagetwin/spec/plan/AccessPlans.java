@@ -165,7 +165,17 @@ record AccessPlans(Call call, Span at, FolioSizes sizes) {
     /** {@code MADV_POPULATE_READ} and {@code MADV_POPULATE_WRITE}. */
     Plan populate(boolean write) {
         return at.untilHole(part -> part.eachPage(va -> new FaultPlans(at.mm(), va, write, sizes, returns("ENOMEM"))
-                .then(DONE, name -> returns(name.equals("SIGBUS") ? "EFAULT" : "EINVAL"))));
+                .then(write ? makeDirty(va) : DONE, name -> returns(name.equals("SIGBUS") ? "EFAULT" : "EINVAL"))));
+    }
+
+    /** A write fault leaves a dirty PTE. The model's swap-in does not, so the same data is stored again. */
+    private Plan makeDirty(Va va) {
+        return given(m -> {
+            Pte.Present pte = m.mm(at.mm()).presentAt(va);
+            return pte.dirty()
+                    ? DONE
+                    : take(new Store(at.mm(), va, m.page(pte.page()).data()));
+        });
     }
 
     /** {@code mm_populate}, if the call asks for it: write faults where they break COW, and otherwise read faults. */
@@ -197,7 +207,10 @@ record AccessPlans(Call call, Span at, FolioSizes sizes) {
                     ? take(new Pin(at.mm(), at.va(), /* write= */ true))
                     : sequence(take(new Migrate.Isolate(page)), MigrationPlans.evacuate(page), pin());
         });
-        return sequence(unpin(), faults(at.va(), true).then(pin, name -> returns("EFAULT")));
+        return sequence(
+                unpin(),
+                faults(at.va(), true).then(makeDirty(at.va()), name -> returns("EFAULT")),
+                faults(at.va(), true).then(pin, name -> returns("EFAULT")));
     }
 
     Plan unpin() {

@@ -27,14 +27,21 @@ class CallPlansTest {
 
     private Machine machine = Machine.boot(new Bounds(3, 4, 8, 2, 2, 16, 16, Profile.DEFAULT).withOffsets(2));
 
+    private Move firstMove(Plan plan) {
+        return plan.next(machine, EVERY_POLICY).stream()
+                .filter(move -> !move.leavesModel())
+                .findFirst()
+                .orElseThrow();
+    }
+
     /** Makes a call with the first of all choices, and returns its operations. */
     private List<Op> make(String call) {
         List<Op> ops = new ArrayList<>();
-        Move move = PLANS.of(Call.parse(call)).next(machine, EVERY_POLICY).get(0);
+        Move move = firstMove(PLANS.of(Call.parse(call)));
         while (move.op() != null) {
             ops.add(move.op());
             machine = move.op().step(machine).machine();
-            move = move.rest().next(machine, EVERY_POLICY).get(0);
+            move = firstMove(move.rest());
         }
         return ops;
     }

@@ -116,6 +116,7 @@ final class ActionSteps {
         action(Mprotect.class, Mprotect.ClearTags.class, Mprotect.ChangePte.class, Batch.Protect.class);
         action(Mremap.class, Mremap.Clear.class, Mremap.MovePte.class, Batch.Move.class, Zap.class, Batch.Zap.class);
         action(Munlock.class);
+        action(MadviseFork.class);
         action(Munmap.class, Zap.class, Batch.Zap.class);
         action(
                 Pageout.Isolate.class,
@@ -203,7 +204,6 @@ final class ActionSteps {
                 Storage.Pin.class,
                 TaggedAlloc.Small.class,
                 TaggedAlloc.Large.class);
-        impossible("replay does not translate it to calls", MadviseFork.class);
     }
 
     private ActionSteps() {}

@@ -35,7 +35,7 @@ class TranslatorTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"4096, 132", "16384, 111", "65536, 111"})
+    @CsvSource({"4096, 135", "16384, 114", "65536, 114"})
     void committedCounterexamplesStayTranslatable(int pageSize, int expected) throws Exception {
         int translated = 0;
         for (String directory : List.of("adi", "contpte", "mte", "tagstorage")) {

@@ -31,7 +31,7 @@ final class CallFacts {
     static final String ZEROES_SWAPPED = "vmstat.swpout_zero";
     private static final String PAGES_READ = "vmstat.pswpin";
     private static final String PAGES_MIGRATED = "vmstat.pgmigrate_success";
-    private static final String FAULTS = "faults";
+    static final String FAULTS = "faults";
     private static final Set<String> COUNTERS =
             Set.of(PAGES_WRITTEN, ZEROES_SWAPPED, PAGES_READ, PAGES_MIGRATED, FAULTS);
 

@@ -7,6 +7,7 @@ import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.op.Mmap;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.Shmem;
+import dev.pagetwin.spec.op.Storage;
 import dev.pagetwin.spec.plan.Move;
 import dev.pagetwin.spec.plan.Plan;
 import dev.pagetwin.spec.plan.Remark;
@@ -47,6 +48,7 @@ final class CaseRun {
     private final ReleaseChoice choosing;
     private final GuestSettings settings;
     private final List<CallFacts> facts = new ArrayList<>();
+    private final DirtyBits dirtyBits = new DirtyBits();
     private boolean hasInjected;
 
     CaseRun(Litmus.Case testCase, CaseSteps steps, Decisions decisions, SetupEffects effects, DataValues data) {
@@ -136,6 +138,8 @@ final class CaseRun {
         if (op != null) {
             Machine before = steps.machine();
             settings.check(op, before);
+            dirtyBits.beforeStep(calls.get(task.call), op, before, shown.hasCounted(CallFacts.FAULTS));
+            askForTagStorage(op);
             steps.take(op);
             if (steps.twin().result().equals(Result.OK)) {
                 shown.count(op, before, steps.machine());
@@ -146,11 +150,20 @@ final class CaseRun {
         steps.endCall();
         Call call = calls.get(task.call);
         if (call.type() == CallType.OBSERVE && !steps.hasDiverged()) {
-            shown.observe(new PageFacts(steps, MmId.of(call.mm())));
+            shown.observe(new PageFacts(steps, MmId.of(call.mm()), dirtyBits));
         }
         settings.update(call);
         effects.add(shown, steps.machine(), hasInjected);
         task.call++;
         task.rest = null;
+    }
+
+    /** A fault first asks whether the page has tag storage. Plans have no rejected steps, but a design may wrongly say yes. */
+    private void askForTagStorage(Op next) throws ModelLacks {
+        if (next instanceof Storage.Reserve reserve) {
+            steps.take(new Storage.Map(reserve.mm(), reserve.va()));
+        } else if (next instanceof Storage.Evacuate evacuate) {
+            steps.take(new Storage.Map(evacuate.mm(), evacuate.va()));
+        }
     }
 }

@@ -45,11 +45,13 @@ final class PageFacts {
 
     private final Machine m;
     private final MmId mm;
+    private final DirtyBits dirtyBits;
     private final Map<String, Long> words;
     private final boolean hasCollapsed;
     private final boolean hasMlocked;
 
-    PageFacts(CaseSteps steps, MmId mm) {
+    PageFacts(CaseSteps steps, MmId mm, DirtyBits dirtyBits) {
+        this.dirtyBits = dirtyBits;
         this.m = steps.machine();
         this.mm = mm;
         this.words = steps.twin().checker().words(m);
@@ -82,6 +84,7 @@ final class PageFacts {
         facts.put(
                 Answer.SAVED_TAGS, flag(slot != null && m.slot(slot).expected().tagged()));
         facts.put(Answer.SWAP_COUNT, Integer.toString(slot == null ? 0 : m.users(slot)));
+        dirtyBits.removeUnknown(facts, m, pte);
         return facts;
     }
 

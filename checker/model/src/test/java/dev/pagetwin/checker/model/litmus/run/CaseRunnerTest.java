@@ -39,6 +39,10 @@ class CaseRunnerTest {
             SWAPPED; a: load | vmstat.pswpin | 1
             SWAPPED; a: load | tlbi | unknown
             TAGGED; a: observe | young | unknown
+            SWAPPED; madvise.populate-write; a: observe | sw-dirty | yes
+            SWAPPED; load; store; a: observe | sw-dirty | unknown
+            BLOCK; madvise.free len=16; store; a: observe | sw-dirty | no
+            mmap; vm.write; a: observe | dirty | unknown
             TAGGED; fork child=B; madvise.pageout; a: observe | swapped | no
             TAGGED; process-madvise; a: observe | swapped | yes
             TAGGED; fork child=B; migrate node=1 move=exclusive; a: observe | node | 0
