@@ -97,7 +97,7 @@ final class AdvicePlans {
     static Plan willneed(Span at) {
         return at.eachPage(va -> given(m -> m.mm(at.mm()).mapped(va) != null
                 ? DONE
-                : first(Allocation.folio(0, page -> new Willneed(at.mm(), va, page)), DONE)));
+                : first(Allocation.forSwapRead(0, page -> new Willneed(at.mm(), va, page)), DONE)));
     }
 
     static Plan split(Span at, int order) {

@@ -19,7 +19,7 @@ import java.util.function.BiPredicate;
 import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Chooses frames and swap slots: the lowest that fit. The lower half of the frames is NUMA node 0, and the upper half node 1. */
+/** Chooses frames and swap slots, as a rule the lowest that fit. The lower half of the frames is NUMA node 0, and the upper half node 1. */
 public final class Allocation {
     /** The rejections after which another frame or slot may do. */
     private static final Set<Rejection> UNSUITABLE =
@@ -37,9 +37,14 @@ public final class Allocation {
     }
 
     static Plan folio(int order, BiPredicate<Machine, Pfn> wanted, Function<Pfn, Op> operation) {
-        return given(m -> {
-            for (int frame = 0; frame + (1 << order) <= m.bounds().pages(); frame += 1 << order) {
-                Pfn page = Pfn.of(frame);
+        return search(order, /* fromTop= */ false, wanted, operation);
+}
+
+private static Plan search(int order, boolean fromTop, BiPredicate<Machine, Pfn> wanted, Function<Pfn, Op> operation) {
+return given(m -> {
+int folios = m.bounds().pages() >> order;
+for (int i = 0; i < folios; i++) {
+Pfn page = Pfn.of((fromTop ? folios - 1 - i : i) << order);
                 if (m.free(page) && wanted.test(m, page) && isSuitable(operation.apply(page), m)) {
                     return take(operation.apply(page));
                 }
@@ -48,7 +53,15 @@ public final class Allocation {
         });
     }
 
-    /** Takes an operation that allocates one page. If that fails by injection, {@code afterFailure} follows. */
+    /**
+ * As {@link #folio(int, Function)}, for a read from swap, which takes the highest frames. The lowest are those that the page
+ * has just left, and their stale tags would pass for restored ones.
+ */
+static Plan forSwapRead(int order, Function<Pfn, Op> operation) {
+return search(order, /* fromTop= */ true, (m, page) -> nodeOf(m, page) == 0, operation);
+}
+
+/** Takes an operation that allocates one page. If that fails by injection, {@code afterFailure} follows. */
     static Plan page(Function<@Nullable Pfn, Op> operation, Plan afterFailure) {
         return orFailing(folio(0, operation::apply), sequence(take(operation.apply(null)), afterFailure));
     }

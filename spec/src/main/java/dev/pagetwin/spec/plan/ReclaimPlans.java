@@ -172,7 +172,7 @@ public final class ReclaimPlans {
 
     private static Plan readForSwapoff(SlotId slot) {
         Plan read = orFailing(
-                Allocation.folio(0, page -> new Readahead(slot, page)),
+                Allocation.forSwapRead(0, page -> new Readahead(slot, page)),
                 sequence(take(new Swapoff.Interrupt()), returns("ENOMEM")));
         return when(m -> m.cachedAt(slot) == null, read, NEVER);
     }

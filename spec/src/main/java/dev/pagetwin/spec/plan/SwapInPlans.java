@@ -54,13 +54,13 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMe
     }
 
     private Plan readPage(boolean bypass) {
-        return Allocation.folio(0, page -> new SwapIn.Read(mm, page, bypass));
+        return Allocation.forSwapRead(0, page -> new SwapIn.Read(mm, page, bypass));
     }
 
     private Plan readLarge(boolean bypass) {
         return sizes.largest(order -> when(
                 m -> m.bounds().profile().device() == Profile.Device.SYNC && hasConsecutiveEntries(m, order),
-                Allocation.folio(order, page -> new LargeSwapIn.Read(mm, page, order, bypass)),
+                Allocation.forSwapRead(order, page -> new LargeSwapIn.Read(mm, page, order, bypass)),
                 NEVER));
     }
 

@@ -134,7 +134,7 @@ record KernelReport(
     private String reason() {
         List<String> titles = tests.stream()
                 .filter(TestResult::isNewFailure)
-                .map(test -> Signature.parse(test.signature()).title())
+                .map(test -> Signature.parse(test.signature()).title().strip())
                 .distinct()
                 .toList();
         return switch (verdict()) {

@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
 
 /** A run of a litmus test in which a design diverges from the specification. */
 public record DesignFailure(Litmus test, Litmus.Case testCase, CaseResult.FailedRun run) {
-    /** The promises that a run breaks or, if it has got to break none, what differs. */
+    /** The promises that a run breaks or, if there are none, what differs. */
     static String reasonOf(CaseResult.FailedRun run) {
         Divergence divergence = run.divergence();
         if (!divergence.broken().isEmpty() || divergence.differences().isEmpty()) {
