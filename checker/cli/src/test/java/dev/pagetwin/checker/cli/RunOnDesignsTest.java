@@ -52,9 +52,7 @@ class RunOnDesignsTest {
                 "run", EXAMPLES.resolve("swapped.litmus"), "--design=adi", "--design=adi-repaired", "--out", directory);
         assertThat(result.code()).isEqualTo(ExitCode.FAIL);
         assertThat(result.words()).contains("on adi: FAIL", "on adi-repaired: PASS");
-        assertThat(result.words().split(" 0 FAILED: ", 2)[1])
-                .contains("munmap", "madvise.dontneed", "exit", "mremap", "fork", "swapoff")
-                .doesNotContain("no call");
+        assertThat(result.words()).contains("0 FAILED: breaks NoLeakedTagStorage for any: mmap, mmap mte=yes, munmap,", "0 FAILED: breaks NoLostTags for any: mremap to=1, mremap to=1 dontunmap=yes, fork child=B", "0 FAILED: breaks ProgramReadsItsTags, NoLeakedTagStorage for any: swapoff");
         assertThat(CliRun.of("replay", directory, "--design=adi").code()).isEqualTo(ExitCode.FAIL);
     }
 
