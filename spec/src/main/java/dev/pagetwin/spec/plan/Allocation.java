@@ -38,13 +38,14 @@ public final class Allocation {
 
     static Plan folio(int order, BiPredicate<Machine, Pfn> wanted, Function<Pfn, Op> operation) {
         return search(order, /* fromTop= */ false, wanted, operation);
-}
+    }
 
-private static Plan search(int order, boolean fromTop, BiPredicate<Machine, Pfn> wanted, Function<Pfn, Op> operation) {
-return given(m -> {
-int folios = m.bounds().pages() >> order;
-for (int i = 0; i < folios; i++) {
-Pfn page = Pfn.of((fromTop ? folios - 1 - i : i) << order);
+    private static Plan search(
+            int order, boolean fromTop, BiPredicate<Machine, Pfn> wanted, Function<Pfn, Op> operation) {
+        return given(m -> {
+            int folios = m.bounds().pages() >> order;
+            for (int i = 0; i < folios; i++) {
+                Pfn page = Pfn.of((fromTop ? folios - 1 - i : i) << order);
                 if (m.free(page) && wanted.test(m, page) && isSuitable(operation.apply(page), m)) {
                     return take(operation.apply(page));
                 }
@@ -54,14 +55,14 @@ Pfn page = Pfn.of((fromTop ? folios - 1 - i : i) << order);
     }
 
     /**
- * As {@link #folio(int, Function)}, for a read from swap, which takes the highest frames. The lowest are those that the page
- * has just left, and their stale tags would pass for restored ones.
- */
-static Plan forSwapRead(int order, Function<Pfn, Op> operation) {
-return search(order, /* fromTop= */ true, (m, page) -> nodeOf(m, page) == 0, operation);
-}
+     * As {@link #folio(int, Function)}, for a read from swap, which takes the highest frames. The lowest are those that the page
+     * has just left, and their stale tags would pass for restored ones.
+     */
+    static Plan forSwapRead(int order, Function<Pfn, Op> operation) {
+        return search(order, /* fromTop= */ true, (m, page) -> nodeOf(m, page) == 0, operation);
+    }
 
-/** Takes an operation that allocates one page. If that fails by injection, {@code afterFailure} follows. */
+    /** Takes an operation that allocates one page. If that fails by injection, {@code afterFailure} follows. */
     static Plan page(Function<@Nullable Pfn, Op> operation, Plan afterFailure) {
         return orFailing(folio(0, operation::apply), sequence(take(operation.apply(null)), afterFailure));
     }

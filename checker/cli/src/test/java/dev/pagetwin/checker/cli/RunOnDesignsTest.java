@@ -26,8 +26,8 @@ class RunOnDesignsTest {
             madvise.pageout; r: ldg; require r:tag=7             | 0 | 1 claim holds
             r: ldg; forbid r:tag=7                               | 1 | forbid r:tag=7 does not hold
             r: ldg; assume r:tag=1; forbid r:tag=7               | 3 | assume r:tag=1 does not hold
-            compact                                              | 3 | SKIP: 1 case skipped: the model lacks the call compact
-            any; compact                                         | 3 | SKIP: 1 case skipped: the model lacks the call compact
+            compact                                              | 3 | SKIP: 1 case skipped: the model lacks compact
+            any; compact                                         | 3 | SKIP: 1 case skipped: the model lacks compact
             r: ldg; forbid r:instructions=0                      | 3 | SKIP: the model lacks the fact instructions
             madvise.dontneed race=1 delay=*; r: ldg; require r:tag=7 | 1 | does not hold
             madvise.dontneed race=1 delay=*; r: ldg; assume r:!tag=0; require r:tag=7 | 0 | assume left out
@@ -36,7 +36,7 @@ class RunOnDesignsTest {
             any; r: ldg; exists r:tag=9                          | 1 | exists r:tag=9 does not hold
             any; r: ldg; require r:signal=none                   | 1 | does not hold for any: munmap,
             any; r: ldg; require r:!tag=9                        | 0 | (call r is not made) for any: exit
-            any; o: observe; r: ldg; assume o:swapped; require r:tag=7 | 0 | 2 claims hold
+            any; o: observe; r: ldg; assume o:swapped; require r:tag=7 | 0 | as above for any: madvise.pageout
             any; r: ldg; assume r:tag=9                          | 3 | assume r:tag=9 does not hold
             """)
     void answersAQuestionAboutATaggedPage(String lines, int code, String expected) throws IOException {
@@ -52,7 +52,11 @@ class RunOnDesignsTest {
                 "run", EXAMPLES.resolve("swapped.litmus"), "--design=adi", "--design=adi-repaired", "--out", directory);
         assertThat(result.code()).isEqualTo(ExitCode.FAIL);
         assertThat(result.words()).contains("on adi: FAIL", "on adi-repaired: PASS");
-        assertThat(result.words()).contains("0 FAILED: breaks NoLeakedTagStorage for any: mmap, mmap mte=yes, munmap,", "0 FAILED: breaks NoLostTags for any: mremap to=1, mremap to=1 dontunmap=yes, fork child=B", "0 FAILED: breaks ProgramReadsItsTags, NoLeakedTagStorage for any: swapoff");
+        assertThat(result.words())
+                .contains(
+                        "0 FAILED: breaks NoLeakedTagStorage for any: mmap, mmap mte=yes, munmap,",
+                        "0 FAILED: breaks NoLostTags for any: mremap to=1, mremap to=1 dontunmap=yes, fork child=B",
+                        "0 FAILED: breaks ProgramReadsItsTags, NoLeakedTagStorage for any: swapoff");
         assertThat(CliRun.of("replay", directory, "--design=adi").code()).isEqualTo(ExitCode.FAIL);
     }
 

@@ -174,7 +174,9 @@ record ClaimCheck(
 
     private boolean meetsAssumptions(Litmus.Case testCase, List<Answer> outcomes) {
         return test.claims().stream()
-                .filter(other -> other.kind() == Claim.Kind.ASSUME && other.covers(testCase))
-                .allMatch(assumption -> assumption.isKnownIn(outcomes) && assumption.holds(testCase, outcomes));
+                .filter(other -> other.kind() == Claim.Kind.ASSUME && testCase.isWithin(other.limits()))
+                .allMatch(assumption -> assumption.covers(testCase)
+                        && assumption.isKnownIn(outcomes)
+                        && assumption.holds(testCase, outcomes));
     }
 }

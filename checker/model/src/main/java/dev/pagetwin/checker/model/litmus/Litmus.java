@@ -175,11 +175,12 @@ public record Litmus(
         return !cases.isEmpty() && !cases.get(0).choice.places().isEmpty();
     }
 
-    /** Whether an outcome of a case is known to break an {@code assume} line. */
+    /** Whether an outcome of a case is known to break an {@code assume} line, or lacks a call that the line names. */
     public boolean rulesOut(Case testCase, Answer outcome) {
         return claims.stream()
-                .filter(claim -> claim.kind() == Claim.Kind.ASSUME && claim.covers(testCase))
-                .anyMatch(claim -> claim.isKnownIn(List.of(outcome)) && !claim.holds(testCase, List.of(outcome)));
+                .filter(claim -> claim.kind() == Claim.Kind.ASSUME && testCase.isWithin(claim.limits()))
+                .anyMatch(claim -> !claim.covers(testCase)
+                        || claim.isKnownIn(List.of(outcome)) && !claim.holds(testCase, List.of(outcome)));
     }
 
     /** The question as the first lines of a result. Empty if there is none. */

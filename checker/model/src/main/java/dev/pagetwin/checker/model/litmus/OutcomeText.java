@@ -157,6 +157,6 @@ final class OutcomeText {
     }
 
     private String forCases(List<Litmus.Case> cases) {
-        return cases.size() < test.cases().size() ? " for " + test.describe(cases) : "";
+        return test.hasAny() || cases.size() < test.cases().size() ? " for " + test.describe(cases) : "";
     }
 }
