@@ -47,7 +47,7 @@ final class LitmusParser {
             }
         }
         new LitmusWord(name, lines.size() + 1, 1, "the end of the file")
-                .expect(!calls.isEmpty(), "a call such as mmap");
+                .expect(calls.size() > anyLines.size(), "a call such as mmap");
 
         List<Litmus.Case> cases = buildCases();
         ClaimParser claimParser = new ClaimParser(variables, labels, anyLines.keySet(), cases, sizes);

@@ -29,6 +29,7 @@ class LitmusTest {
             mmap; mremp                                | t:2:1: found 'mremp', expected a call; did you mean mremap?
             mmap len=2 mte=true                        | t:1:12: found mte=true, expected no, yes
             hibernate                                  | t:1:1: found hibernate, expected it with setup ram=large
+            any                                        | t:2:1: found the end of the file, expected a call
             mmap; any 0                                | t:2:1: found any 0, expected any alone
             mmap; any 5                                | t:2:1: found any 5, expected at most 1,000,000 cases
             mmap; any; forbid 2:result=0               | t:3:8: found 2:result=0, expected a call other than any
