@@ -79,18 +79,18 @@ public record Preset(String name, String theme, Bounds bounds, Set<String> paths
     }
 
     /** This preset without the argument {@code race=}. */
-public Preset withoutRaces() {
-Set<String> disabled = new HashSet<>(frozen);
-disabled.add(Raced.ARGUMENT);
-return new Preset(name, theme, bounds, paths, disabled);
-}
+    public Preset withoutRaces() {
+        Set<String> disabled = new HashSet<>(frozen);
+        disabled.add(Raced.ARGUMENT);
+        return new Preset(name, theme, bounds, paths, disabled);
+    }
 
-/** Whether an exhaustive search lets another CPU race with the steps. */
-public boolean hasRaces() {
-return bounds.cont() > 1 && !frozen.contains(Raced.ARGUMENT);
-}
+    /** Whether an exhaustive search lets another CPU race with the steps. */
+    public boolean hasRaces() {
+        return bounds.cont() > 1 && !frozen.contains(Raced.ARGUMENT);
+    }
 
-/** Whether the CPU matters, and the name leaves it open. */
+    /** Whether the CPU matters, and the name leaves it open. */
     public boolean runsOnAnyCpu() {
         return bounds.cont() > 1 && !name.contains("@" + bounds.profile().cpu().text());
     }

@@ -129,8 +129,9 @@ class PresetTest {
             }
             if (preset.paths().contains("batch") && !names.contains("fault")) {
                 assertThat(names).as("entries that stay present").contains("large.fault", "load");
-// With blocks of 16, the only stores are those that race.
-assertThat(names.contains("store") || preset.bounds().cont() == 16).isTrue();
+                // With blocks of 16, the only stores are those that race.
+                assertThat(names.contains("store") || preset.bounds().cont() == 16)
+                        .isTrue();
                 return;
             }
             if (preset.paths().contains("split") && !names.contains("fault")) {

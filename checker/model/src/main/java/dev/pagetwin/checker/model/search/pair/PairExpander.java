@@ -54,7 +54,7 @@ final class PairExpander extends MachineExpander {
     private final int bootDesignWords;
     private final int recordWords;
     private final boolean refines;
-private final boolean hasRaces;
+    private final boolean hasRaces;
 
     /** A preset without aging has no load that sets the access flag, whether it races or not. */
     private final boolean loadsSetFlags;
@@ -91,7 +91,7 @@ private final boolean hasRaces;
         this.bootDesignWords = kernel.designState().save().length;
         this.recordWords = 1 + (bounds.granules() + 15) / 16;
         this.snapshot = boot;
-this.hasRaces = question.preset().hasRaces();
+        this.hasRaces = question.preset().hasRaces();
         this.loadsSetFlags = question.preset().isOn("age");
         this.refines = question.compare() == Compare.REFINEMENT || question.compare() == Compare.PROGRESS;
     }

@@ -45,8 +45,8 @@ public final class Proof {
     public Question question(boolean symmetry) {
         int fewer = Math.max(1, cex.steps().size() - 1);
         // A race can stand for a step of its own, and would make the run shorter but no simpler.
-boolean races = cex.ops().stream().anyMatch(Raced.class::isInstance);
-return Question.all(races ? preset() : preset().withoutRaces(), design, symmetry)
+        boolean races = cex.ops().stream().anyMatch(Raced.class::isInstance);
+        return Question.all(races ? preset() : preset().withoutRaces(), design, symmetry)
                 .comparing(cex.compare())
                 .onlyMatching(keep::keeps)
                 .within(fewer);

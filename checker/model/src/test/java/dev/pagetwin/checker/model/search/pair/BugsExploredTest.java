@@ -48,7 +48,10 @@ class BugsExploredTest {
     static List<Op> found(SeededBug bug) throws IOException {
         int steps = bug.shortest();
         boolean races = Files.readString(bug.file()).contains(" race=");
-Question question = Question.all(races ? preset(bug) : preset(bug).withoutRaces(), bug.design(), bug.design().savesTagsBySlot())
+        Question question = Question.all(
+                        races ? preset(bug) : preset(bug).withoutRaces(),
+                        bug.design(),
+                        bug.design().savesTagsBySlot())
                 .onlyMatching(bug::shownBy)
                 .within(steps);
         List<Op> failing = Exploration.of(question, Options.defaults()).failing();
