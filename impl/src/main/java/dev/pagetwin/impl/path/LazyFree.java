@@ -83,8 +83,8 @@ public class LazyFree extends KernelPath {
      */
     public long discard(int mm, @VpnNo int va, boolean busy) {
         Rejection rejection = canDiscard(mm, va);
-        if (rejection == null && k.frames.large(PteCodec.pfn(k.mms.pte(mm, va)))) {
-            rejection = Rejection.LARGE;
+        if (rejection == null && k.mms.leaf(mm, va)) {
+            rejection = Rejection.PMD_MAPPED;
         }
         if (rejection != null) {
             return ResultCode.rejected(rejection);
@@ -130,7 +130,7 @@ public class LazyFree extends KernelPath {
 
     /** Whether the page has references other than its PTEs. */
     protected boolean hasExtraReference(@PfnNo int pfn, boolean busy) {
-        return busy || k.frames.refcount(pfn) != k.frames.mapcount(pfn);
+        return busy || k.frames.refcount(pfn) != k.pmd.mappings(pfn);
     }
 
     /** Whether a data or tag store dirtied the page after {@code MADV_FREE}. */

@@ -77,6 +77,9 @@ public final class LazyFree {
      * was redirtied or has an extra reference, fails with EBUSY and makes it swap-backed again. Locks: folio lock and
      * page table lock.
      *
+     * <p>Only this PTE's dirty bit counts. So a large folio loses the clean pages before its first dirty one, and is not
+     * split.
+     *
      * @param busy whether another task holds a transient reference
      */
     @Operation(kernel = "try_to_unmap_one", text = "reclaim discards {va} of {mm}")
@@ -84,7 +87,7 @@ public final class LazyFree {
         @Override
         public @Nullable Rejection guard(Machine m) {
             Rejection rejection = canDiscard(m, mm, va);
-            return rejection == null && m.folio(m.mm(mm).presentAt(va).page()).large() ? LARGE : rejection;
+            return rejection == null && m.mm(mm).pmdMapped(va) ? PMD_MAPPED : rejection;
         }
 
         @Override
@@ -93,14 +96,14 @@ public final class LazyFree {
             Pfn page = entry.page();
             Folio folio = m.folio(page);
             boolean dirty = folio.dirty() || entry.dirty();
-            if (busy || dirty || m.references(page) > m.mappings(page)) {
+            if (busy || dirty || m.references(page) > Folios.mappings(m, page)) {
                 Folio kept = folio.withDirty(dirty).withLazyFree(false);
                 return Outcome.failed(Errno.EBUSY, m.withFolio(page, kept));
             }
             ZapReason reason = m.mm(mm).vmas().has(va) ? ZapReason.DONTNEED : ZapReason.MUNMAP;
             Machine out = m.withMm(
                     mm, Zap.resetExpectedContent(m, m.mm(mm), va, reason).withoutPte(va));
-            return Outcome.ok(Release.put(out, page));
+            return Outcome.ok(Release.putAfterUnmap(out, page));
         }
     }
 

@@ -120,6 +120,18 @@ class BatchTest extends PathTest {
     }
 
     @Test
+    void withoutABatchTheCleanPagesBeforeADirtyOneAreDiscarded() {
+        Machine m = freed().store(A, V1, 2)
+                .then(new LazyFree.Discard(A, V0, /* busy= */ false))
+                .fails(new LazyFree.Discard(A, V1, /* busy= */ false), Errno.EBUSY)
+                .reads(A, V1, 2)
+                .machine();
+        assertThat(m.mm(A).ptes().keys()).containsExactly(V1);
+        assertThat(m.folio(P0).large()).isTrue();
+        assertThat(m.folio(P0).lazyFree()).isFalse();
+    }
+
+    @Test
     void aLazyFreeFolioIsDiscardedWholeOrNotAtAll() {
         Scenario discarded = freed().then(DISCARD);
         assertThat(discarded.machine().free(P0)).isTrue();
@@ -199,7 +211,7 @@ class BatchTest extends PathTest {
                 row(DISCARD, "not lazyfree", owner(), Rejection.NOT_LAZY_FREE),
                 row(DISCARD, "locked since", freed().then(new Mlock(A, V0, 2)), Rejection.MLOCKED),
                 row(new Batch.Discard(A, V1, /* busy= */ false), "not the first page", freed(), Rejection.NOT_LARGE),
-                row(new LazyFree.Discard(A, V0, /* busy= */ false), "a large folio", freed(), Rejection.LARGE),
+                
                 row(new Smmu.Store(B, V0, 1), "no process B", owner(), Rejection.NO_SUCH_MM),
                 row(store, "nothing there", boot(), Rejection.NOT_PRESENT),
                 row(store, "its tags are being cleared", clearing, Rejection.PTE_LOCKED),

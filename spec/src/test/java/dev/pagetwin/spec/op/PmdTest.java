@@ -381,6 +381,7 @@ class PmdTest extends PathTest {
                 row(new ZeroPage.Remap(A, V1), "a huge migration entry", MIGRATING, Rejection.PMD_MAPPED),
                 row(new Split(P1, /* busy= */ true), "a huge migration entry", MIGRATING, Rejection.PMD_MAPPED),
                 row(new Cow.Reuse(A, V1), "writable", HUGE_PAGE, Rejection.PMD_MAPPED),
+                row(new LazyFree.Discard(A, V0, /* busy= */ false), "a lazyfree THP", LAZY_FREED, Rejection.PMD_MAPPED),
                 row(new Cow.Copy(A, V1, P2, /* busy= */ false), "shared", SHARED, Rejection.PMD_MAPPED),
                 row(new Unshare.Reuse(A, V1), "shared", SHARED, Rejection.PMD_MAPPED),
                 row(new Unshare.Copy(A, V1, P2, /* busy= */ true), "shared", SHARED, Rejection.PMD_MAPPED),
