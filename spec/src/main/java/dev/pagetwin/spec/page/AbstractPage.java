@@ -18,7 +18,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The state of one virtual page of one process: its PTE, and the folio and swap slot that the PTE leads to. It leaves
- * out the numbers of frames and slots, data and tag values, and dirty and young bits.
+ * out the numbers of frames and slots, data and tag values, and young bits. {@code PTE_CONT} and the dirty bits are
+ * there only if the caller adds them.
  *
  * @param mapcount the PTEs of all processes that map the same page; 0 unless this PTE maps a normal page
  * @param swapCount the swap entries of all processes for the page's slot; 0 if it has no slot
@@ -73,7 +74,12 @@ public record AbstractPage(Entry pte, Backing folio, Set<Flag> flags, int mapcou
         /** The mapped folio is in the swap cache. */
         SWAP_CACHE("swap-cache"),
         /** Tags are saved for the page's slot. */
-        SAVED_TAGS("saved-tags");
+        SAVED_TAGS("saved-tags"),
+        /** The PTE is part of a contpte block. Only an implementation can tell. */
+        CONT("PTE_CONT"),
+        /** {@code pte_dirty}, which holds for a whole contpte block if it holds for one of its PTEs. */
+        DIRTY_PTE("dirty-pte"),
+        DIRTY_FOLIO("PG_dirty");
 
         private final String text;
 

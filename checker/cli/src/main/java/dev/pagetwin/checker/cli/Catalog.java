@@ -120,18 +120,18 @@ record Catalog(List<String> lines, List<? extends Object> json) {
         return of(List.copyOf(properties.values()), Property::lines, PropertyJson::of);
     }
 
-    /** The operations, with the number of values that each argument has within the bounds. */
-    public static Catalog ops(Bounds bounds) {
-        Table table = new Table("operation", "by", ">in all", "arguments and how many values");
-        for (OpKind kind : Ops.KINDS) {
-            String args = kind.args().stream()
-                    .map(arg -> arg.name() + ":" + arg.domain(bounds).size())
-                    .collect(Collectors.joining(" "));
-            table.row(kind.name(), Output.lower(kind.actor()), kind.count(bounds), args);
+    /**
+     * The operations that have {@code word} in their name, with the values of each argument within the bounds.
+     *
+     * @throws BadInput if no operation has the word in its name
+     */
+    public static Catalog ops(Bounds bounds, String word) {
+        List<OpKind> kinds =
+                Ops.KINDS.stream().filter(kind -> kind.name().contains(word)).toList();
+        if (kinds.isEmpty()) {
+            throw new BadInput("list ops: found '" + word + "', expected a part of an operation's name");
         }
-        return new Catalog(
-                table.lines(Colours.PLAIN),
-                Ops.KINDS.stream().map(kind -> OperationJson.of(kind, bounds)).toList());
+        return of(kinds, kind -> OpHelp.lines(kind, bounds), kind -> OperationJson.of(kind, bounds));
     }
 
     /**
@@ -342,12 +342,12 @@ record Catalog(List<String> lines, List<? extends Object> json) {
         }
     }
 
-    private record OperationJson(String name, String by, long inAll, Map<String, Integer> arguments) {
+    private record OperationJson(String name, String meaning, String by, long inAll, Map<String, Integer> arguments) {
         static OperationJson of(OpKind kind, Bounds bounds) {
             Map<String, Integer> arguments = new LinkedHashMap<>();
             kind.args()
                     .forEach(arg -> arguments.put(arg.name(), arg.domain(bounds).size()));
-            return new OperationJson(kind.name(), Output.lower(kind.actor()), kind.count(bounds), arguments);
+            return new OperationJson(kind.name(), OpHelp.meaning(kind), Output.lower(kind.actor()), kind.count(bounds), arguments);
         }
     }
 

@@ -50,14 +50,14 @@ final class ListCommand extends Command {
             arity = "0..1",
             paramLabel = "WORD",
             description =
-                    "For calls: only those with this in their name. For features and presets: one to show in full.")
+                    "For calls and ops: only those with this in their name. For features and presets: one to show in full.")
     private String word = "";
 
     @Option(
             names = "--preset",
             paramLabel = "NAME",
             completionCandidates = Names.OfPresets.class,
-            description = "For ops: count argument values in this preset. Default: small-mix.")
+            description = "For ops: show the argument values of this preset. Default: small-mix.")
     private String preset = "small-mix";
 
     @Mixin
@@ -75,7 +75,7 @@ final class ListCommand extends Command {
      */
     @Override
     public Integer call() {
-        if (!List.of("calls", "features", "presets").contains(list) && !word.isEmpty()) {
+        if (!List.of("calls", "ops", "features", "presets").contains(list) && !word.isEmpty()) {
             throw new BadInput(word + ": has no effect with list " + list);
         }
         if (!list.equals("ops")) {
@@ -100,7 +100,7 @@ final class ListCommand extends Command {
                                         ? PresetSelection.of("list presets", List.of(word))
                                         : Presets.members(word));
             case "bugs" -> Catalog.bugs();
-            case "ops" -> Catalog.ops(PresetSelection.one("--preset", preset).bounds());
+            case "ops" -> Catalog.ops(PresetSelection.one("--preset", preset).bounds(), word);
             case "calls" -> Catalog.calls(word);
             case "states" -> kernel.given() ? observedStates() : StateList.constraints();
             case "invariants" -> Catalog.invariants();

@@ -38,8 +38,31 @@ class RunStepsTest {
             preset tiny-storage-swap;mmap          | 0 | regions=
             profile device=sync;mmap               | 0 | device=sync
             mmap;fault;load = 1                    | 1 | line 3: load gives 0
-            mmap;;load                             | 2 | :3: load mm=A va=v0 is not possible: the PTE
-            mmap;load                              | 2 | :2: possible here: munmap
+            mmap;;cow.reuse                        | 2 | :3: cow.reuse mm=A va=v0 is not possible: the PTE
+            mmap;cow.reuse                         | 2 | :2: possible here: munmap
+            mmap va=1 mte=yes;stg va=1 tag=10;ldg va=v1 = a | 0 | fault mm=A va=v1
+            mmap mte=yes;stg tag=10;ldg = 10       | 0 | granule=0 = a
+            mmap;store data=1;fork;load mm=B = 1   | 0 | # B v0: read-only anon mapcount=2
+            mmap;fault;fork.begin                  | 0 | still in progress: A forking
+            mmap;fault;3 fork                      | 0 | still in progress: A forking
+            mmap;fault;munmap;load = 0;zap         | 0 | 5 zap
+            mmap;fault;munmap;load = 0             | 2 | make it in a .litmus file
+            mmap len=2;store va=1 data=1;mremap len=2 to=2;load va=3 = 1 | 0 | size=2
+            mmap;fault;fork;pin                    | 0 | cow.copy
+            mmap;fault;swapoff                     | 0 | swapon
+            mmap len=2;fault;collapse              | 2 | or collapse.begin
+            mmap;madvise.pageout                   | 2 | make that call in a .litmus file
+            mmap;split va=0                        | 2 | for va=, make the call in a .litmus file
+            mmap;fault;madvise advice=pageout      | 3 | line 3: madvise changes nothing
+            mmap;fault;fork;lazy-free.mark         | 3 | line 4: lazy-free.mark changes nothing
+            mmap;fault;madvise advice=pageout = ok | 0 | every step agrees
+            mmap;fault;lazy-free.mark;store data=1;lazy-free.discard | 0 | line 5: lazy-free.discard failed EBUSY
+            bounds order=2;mmap len=4 mte=yes;large.fault;stg tag=5;batch.free;stg va=1 tag=6;lazy-free.discard;ldg = 0;ldg va=1 = 6 | 0 | # A v0: no-pte
+            preset fork+split@linux-6.12;mmap len=2;large.fault;fork;exit mm=B;large-reuse | 2 | linux-6.12 has no such step
+            preset fork+split@linux-7.3;mmap len=2;large.fault;fork;exit mm=B;large-reuse | 0 | large-reuse
+            preset swap@linux-7.3;profile slotcache=on;mmap | 2 | has no swap slot cache
+            bounds order=4 cont=16;mmap len=16;large.fault | 0 | v0..v15: writable anon large exclusive PTE_CONT
+            bounds cont=16;mmap len=17;fault va=16;large.fault | 0 | order=4 page=p16
             mmap;stg                               | 2 | expected tag=
             mmap len=1 len=2                       | 2 | a second len=
             mmpa                                   | 2 | expected an operation

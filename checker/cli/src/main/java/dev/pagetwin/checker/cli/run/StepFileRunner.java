@@ -119,7 +119,8 @@ public final class StepFileRunner {
             return TestResult.of(
                     name, Verdict.SKIP, "the design does not boot within the file's bounds, " + Thrown.describe(e));
         }
-        Run run = file.run(twin);
+        StepRun steps = file.runOn(twin);
+Run run = steps.run();
         Divergence divergence = run.divergence();
         if (divergence != null) {
             Preset preset = new Preset(String.valueOf(path.getFileName()), name, bounds, Preset.MORE, Set.of());
@@ -136,11 +137,6 @@ public final class StepFileRunner {
             return Failures.found(cex, RecordedRun.of(cex, design), SourceNotes.description(design, cex), context);
         }
         DesignOutput.show(bounds, design, compare, run.ops());
-        String unfinished = twin.machine().mms().any(mm -> mm.call() != null) ? "; a call is still in progress" : "";
-        String wrongResult = file.wrongResult(run);
-        TestResult result = wrongResult == null
-                ? TestResult.of(name, Verdict.PASS, "every step agrees with the specification" + unfinished)
-                : TestResult.of(name, Verdict.FAIL, wrongResult);
-        return result.withDetail(StepFile.transcript(bounds, run).indent(4));
+        return steps.result();
     }
 }

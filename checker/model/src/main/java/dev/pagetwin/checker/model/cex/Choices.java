@@ -27,6 +27,20 @@ final class Choices {
         return values.get(index);
     }
 
+    /** Parses a value of a hand-written step, which may be a decimal number as in a call: {@code va=1}, {@code tag=10}. */
+    @Nullable
+    Object readHandWritten(Word word) throws CexException {
+        if (word.text().matches("0|[1-9][0-9]{0,8}") && arg.type() != MmId.class) {
+            int number = Integer.parseInt(word.text());
+            for (Object value : values) {
+                if (value instanceof Id id ? id.index() == number : Objects.equals(value, number)) {
+                    return value;
+                }
+            }
+        }
+        return read(word);
+    }
+
     /** Whether the value is legal. */
     boolean has(@Nullable Object value) {
         return indexOf(OpText.value(arg, value)) >= 0;

@@ -40,13 +40,19 @@ final class InferredBounds {
         for (WrittenStep step : steps) {
             inferred.includeGiven(step);
         }
+        inferred.includeSetting(settings, "cont", 1024);
+        if (inferred.sizes.containsKey("order")) {
+            // A smaller folio would fill no contpte block.
+            int blockOrder = Integer.numberOfTrailingZeros(inferred.sizes.getOrDefault("cont", 1));
+            inferred.atLeast("order", Math.min(blockOrder, Bounds.MAX_ORDER));
+        }
         inferred.includeSetting(settings, "order", Bounds.MAX_ORDER);
         inferred.includeSetting(settings, "devices", MAX_DEVICES);
-        inferred.includeSetting(settings, "cont", 1024);
         for (WrittenStep step : steps) {
             inferred.includeOmitted(step);
         }
-        int block = Math.max(inferred.folioPages(), inferred.sizes.getOrDefault("cont", 1));
+        inferred.leaveRoomForCalls(steps);
+int block = Math.max(inferred.folioPages(), inferred.sizes.getOrDefault("cont", 1));
         int devices = inferred.sizes.getOrDefault("devices", 1);
         inferred.roundUp("mms", 1, LARGEST.mms());
         inferred.roundUp("vas", block, LARGEST.vas());
@@ -99,6 +105,15 @@ final class InferredBounds {
         }
     }
 
+    /** A whole call may fault pages in, and allocates only from the lower half of the frames, which is its NUMA node. */
+    private void leaveRoomForCalls(List<WrittenStep> steps) {
+        if (steps.stream().anyMatch(WrittenStep::isCall)) {
+            int addresses = sizes.getOrDefault("mms", 1) * sizes.getOrDefault("vas", 1);
+            int mapped = Math.min(addresses, steps.size() * folioPages());
+            atLeast("pages", 2 * (mapped + 2 * folioPages()));
+        }
+    }
+
     /** The size that limits an argument; empty if none does. */
     private static String sizeOf(OpKind.Arg arg) {
         return switch (arg.name()) {
@@ -138,7 +153,7 @@ final class InferredBounds {
         Bounds limits = arg.type() == SwapDeviceId.class
                 ? new Bounds(1, 1, 1, MAX_DEVICES, 1, 1, 1, Profile.DEFAULT).withDevices(MAX_DEVICES)
                 : LARGEST;
-        Object value = new Choices(arg, limits).read(given);
+        Object value = new Choices(arg, limits).readHandWritten(given);
         if (value instanceof Id id) {
             return id.index();
         }

@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
 /** Parses the argument {@code race=}, which any step may have. */
 final class RaceReader {
     private static final Pattern FORMAT =
-            Pattern.compile("(load|store|gup):([A-Z]):v(0|[1-9][0-9]{0,5}):(read|write)([1-9][0-9]{0,6})");
+            Pattern.compile("(load|store|gup):([A-Z]):v?(0|[1-9][0-9]{0,5}):(read|write)([1-9][0-9]{0,6})");
 
     private RaceReader() {}
 

@@ -21,7 +21,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /** Completes the arguments of a hand-written step, and lists the steps that a state allows. */
 final class StepCandidates {
     /** The arguments that default to their first value, whether or not the step is then possible. */
-    private static final Set<String> FIXED = Set.of("mm", "va", "granule", "tag", "data", "mte", "busy", "races");
+    private static final Set<String> FIXED = Set.of("mm", "va", "len", "granule", "tag", "data", "mte", "busy", "races");
 
     /** The rejections that usually say only that another page, slot or child should have been chosen. */
     private static final Set<Rejection> WRONG_CHOICE = Set.of(
@@ -37,12 +37,18 @@ final class StepCandidates {
     /** The values to try for each argument, in order of preference. */
     private final List<List<@Nullable Object>> domains;
 
+    /** The positions of the arguments, by how fast they vary among the candidates. */
+    private final List<Integer> fastestFirst = new ArrayList<>();
+
     private final @Nullable PteRace race;
 
     private StepCandidates(OpKind kind, List<List<@Nullable Object>> domains, @Nullable PteRace race) {
         this.race = race;
         this.kind = kind;
         this.domains = domains;
+        for (int arg = 0; arg < domains.size(); arg++) {
+            fastestFirst.add(kind.args().get(arg).name().equals("order") ? arg : 0, arg);
+        }
     }
 
     static StepCandidates of(WrittenStep step, Bounds bounds, String file) throws CexException {
@@ -50,10 +56,13 @@ final class StepCandidates {
         for (OpKind.Arg arg : step.kind().args()) {
             Word given = step.arguments().get(arg.name());
             List<@Nullable Object> values = new ArrayList<>();
-            if (given == null) {
+            if (given == null && step.kind().type() == Pin.class && arg.name().equals("write")) {
+// The call of that name always pins for writing.
+values.add(true);
+} else if (given == null) {
                 values.addAll(defaults(arg, bounds));
             } else {
-                values.add(new Choices(arg, bounds).read(given));
+                values.add(new Choices(arg, bounds).readHandWritten(given));
             }
             if (values.isEmpty()) {
                 throw new CexException(file, step.line(), 1, "no value for " + arg.name() + "=", "larger bounds");
@@ -73,39 +82,42 @@ final class StepCandidates {
         }
         if (arg.type() == Prot.class) {
             values.removeIf(value -> value != Prot.RW);
-        } else if (arg.name().equals("write")) {
+        } else if (arg.name().equals("write") || arg.name().equals("order")) {
             Collections.reverse(values);
         }
         return values;
     }
 
     /** The first candidate that is rejected as expected, else the first possible one, else the nearest miss. */
-    Op choose(Machine machine, @Nullable Result expected) {
+    Op choose(Machine machine, @Nullable Result expected, Predicate<Op> release) {
         Op chosen = null;
         if (expected instanceof Result.Rejected rejected) {
-            chosen = first(op -> op.guard(machine) == rejected.reason());
+            chosen = first(release.and(op -> op.guard(machine) == rejected.reason()));
         }
         if (chosen == null) {
-            chosen = first(op -> op.guard(machine) == null);
+            chosen = first(release.and(op -> op.guard(machine) == null));
         }
         if (chosen == null) {
-            chosen = first(op -> {
+            chosen = first(release.and(op -> {
                 Rejection reason = op.guard(machine);
                 return reason != null && !WRONG_CHOICE.contains(reason);
-            });
+            }));
+        }
+        if (chosen == null) {
+            chosen = first(release);
         }
         return chosen == null ? candidate(0) : chosen;
     }
 
     /** One possible step of each operation, without the arguments that may be omitted or freely chosen. */
-    static List<String> possible(Machine machine) {
+    static List<String> possible(Machine machine, Predicate<Op> release) {
         List<String> steps = new ArrayList<>();
         for (OpKind kind : Ops.KINDS) {
             List<List<@Nullable Object>> domains = new ArrayList<>();
             for (OpKind.Arg arg : kind.args()) {
                 domains.add(isLocation(arg) ? arg.domain(machine.bounds()) : defaults(arg, machine.bounds()));
             }
-            Op op = new StepCandidates(kind, domains, null).first(candidate -> candidate.guard(machine) == null);
+            Op op = new StepCandidates(kind, domains, null).first(release.and(candidate -> candidate.guard(machine) == null));
             if (op != null) {
                 steps.add(abbreviated(op));
             }
@@ -142,13 +154,13 @@ final class StepCandidates {
         return null;
     }
 
-    /** The candidate of this number. The last argument varies fastest. */
+    /** The candidate of this number. The last argument varies fastest, but a smaller folio is tried only after all frames. */
     private Op candidate(int index) {
-        List<@Nullable Object> values = new ArrayList<>();
+        List<@Nullable Object> values = new ArrayList<>(Collections.<@Nullable Object>nCopies(domains.size(), null));
         int remaining = index;
-        for (int arg = domains.size() - 1; arg >= 0; arg--) {
+        for (int arg : fastestFirst) {
             List<@Nullable Object> domain = domains.get(arg);
-            values.add(0, domain.get(remaining % domain.size()));
+            values.set(arg, domain.get(remaining % domain.size()));
             remaining /= domain.size();
         }
         Op op = kind.make(values);

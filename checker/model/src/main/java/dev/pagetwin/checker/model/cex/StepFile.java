@@ -44,7 +44,7 @@ public final class StepFile {
         boolean hasStep = false;
         for (Line line : lines("", bytes)) {
             String keyword = keyword(line.words()).text();
-            if (Ops.named(keyword) != null) {
+            if (WrittenStep.named(keyword) != null) {
                 hasStep = true;
             } else if (!StepSettings.KEYWORDS.contains(keyword)) {
                 return false;
@@ -64,7 +64,8 @@ public final class StepFile {
             Words words = line.words();
             Word keyword = keyword(words);
             if (!StepSettings.KEYWORDS.contains(keyword.text())) {
-                steps.add(WrittenStep.parse(line.pieces().get(0).number(), keyword, words));
+                boolean numbered = !line.words().next().equals(keyword);
+steps.add(WrittenStep.parse(line.pieces().get(0).number(), numbered, keyword, words));
             } else if (steps.isEmpty()) {
                 settings.read(keyword, words);
             } else {
@@ -112,70 +113,13 @@ public final class StepFile {
     }
 
     /**
-     * Runs the steps on a twin that has just booted, up to the first divergence or {@link #wrongResult}.
+     * Runs the steps on a twin that has just booted, up to the first divergence or wrong result.
      *
      * @throws BadInput if a step is not possible, and the file does not expect that rejection
      */
-    public Run run(Twin twin) {
-        List<Op> ops = new ArrayList<>();
-        List<Result> results = new ArrayList<>();
-        for (WrittenStep step : steps) {
-            Result expected = step.expected();
-            Op op = candidates.get(ops.size()).choose(twin.machine(), expected);
-            Rejection reason = op.guard(twin.machine());
-            if (reason != null && !Objects.equals(new Result.Rejected(reason), expected)) {
-                throw impossible(step, op, reason, twin.machine());
-            }
-            if (op instanceof Raced raced && !raced.race().isPossible(twin.machine())) {
-                throw new BadInput(
-                        name + ":" + step.line()
-                                + ": found a race that cannot happen, expected a PTE of a running process, and for a load or store a CPU that manages the dirty bit");
-            }
-            Divergence divergence = twin.step(op);
-            ops.add(op);
-            results.add(twin.result());
-            if (divergence != null || (expected != null && !expected.equals(twin.result()))) {
-                return new Run(ops, results, divergence);
-            }
-        }
-        return new Run(ops, results, null);
-    }
-
-    private BadInput impossible(WrittenStep step, Op op, Rejection reason, Machine machine) {
-        String place = name + ":" + step.line() + ": ";
-        return new BadInput(List.of(
-                place + OpText.of(op) + " is not possible: " + reason.description() + " (rejected " + reason.text()
-                        + ")",
-                place + "possible here: " + String.join(", ", StepCandidates.possible(machine))));
-    }
-
-    /** How the result of the run's last step differs from the one in the file, or null if it does not. */
-    public @Nullable String wrongResult(Run run) {
-        int last = run.ops().size() - 1;
-        WrittenStep step = steps.get(last);
-        Result expected = step.expected();
-        Result found = run.results().get(last);
-        if (expected == null || expected.equals(found)) {
-            return null;
-        }
-        return "line " + step.line() + ": " + step.kind() + " gives " + found.text()
-                + " in the specification and the design, expected " + expected.text();
-    }
-
-    /** The settings, and each step with all its arguments and its result. The text is itself a file of steps. */
-    public static String transcript(Bounds bounds, Run run) {
-        StringBuilder text = new StringBuilder();
-        text.append("bounds ").append(Printer.bounds(bounds)).append('\n');
-        text.append("profile ").append(Printer.profile(bounds.profile())).append('\n');
-        for (int i = 0; i < run.ops().size(); i++) {
-            String op = OpText.of(run.ops().get(i));
-            text.append(String.format(
-                    Locale.ROOT,
-                    "%-3d %-50s = %s\n",
-                    i + 1,
-                    op,
-                    run.results().get(i).text()));
-        }
-        return text.toString();
+    public StepRun runOn(Twin twin) {
+        StepRun run = new StepRun(name, steps, candidates, settings.release(), twin);
+        run.runLines();
+        return run;
     }
 }

@@ -61,7 +61,24 @@ final class StepSettings {
         if (claim != null && bounds.regions().isEmpty()) {
             throw claim.unexpected("claim= without tag storage", "ratio= and regions= in the bounds");
         }
+        LinuxRelease release = release();
+        Word slotCache = profile.get("slotcache");
+        if (release != null && slotCache != null && parsed.slotCache() && !release.takes(new FlushSlot(SlotId.of(0)))) {
+            throw slotCache.unexpected("off, since " + release.text() + " has no swap slot cache");
+        }
         return bounds;
+    }
+
+    /** The release that the preset names, or null. */
+    @Nullable
+    LinuxRelease release() {
+        Preset base = preset;
+        for (LinuxRelease release : LinuxRelease.values()) {
+            if (base != null && List.of(base.name().split("@")).contains(release.text())) {
+                return release;
+            }
+        }
+        return null;
     }
 
     /** The given profile settings that this profile does not have. */

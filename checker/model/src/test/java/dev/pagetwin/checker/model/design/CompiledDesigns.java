@@ -54,7 +54,7 @@ public final class CompiledDesigns {
     public static Counterexample run(Design design, Compare compare, String steps) throws CexException {
         StepFile file = StepFile.parse("test.steps", steps.replace("; ", "\n").getBytes(StandardCharsets.UTF_8));
         Bounds bounds = file.bounds(design);
-        Run run = file.run(new Twin(bounds, design, compare, Observer.NONE));
+        Run run = file.runOn(new Twin(bounds, design, compare, Observer.NONE)).run();
         Minimal unshrunk = new Minimal(run.ops().size(), null, Minimal.Claim.UNFINISHED);
         return run.divergence() == null
                 ? null
