@@ -182,6 +182,15 @@ public record AbstractPage(Entry pte, Backing folio, Set<Flag> flags, int mapcou
         return new AbstractPage(pte, folio, changed, mapcount, swapCount);
     }
 
+    /** This page with some flags cleared. */
+    public AbstractPage without(Set<Flag> cleared) {
+        AbstractPage page = this;
+        for (Flag flag : cleared) {
+            page = page.with(flag, false);
+        }
+        return page;
+    }
+
     public boolean has(Flag flag) {
         return flags.contains(flag);
     }

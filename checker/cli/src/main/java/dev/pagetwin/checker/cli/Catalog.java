@@ -1,9 +1,8 @@
 package dev.pagetwin.checker.cli;
 
+import dev.pagetwin.checker.cli.site.OpHelp;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.host.SetupException;
-import dev.pagetwin.checker.common.report.Colours;
-import dev.pagetwin.checker.common.report.Table;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.text.Wrap;

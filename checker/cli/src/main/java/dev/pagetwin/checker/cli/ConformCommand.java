@@ -12,17 +12,22 @@ import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.linux.conform.CallSpace;
 import dev.pagetwin.checker.linux.conform.Conformance;
 import dev.pagetwin.checker.linux.conform.ConformanceReport;
+import dev.pagetwin.checker.linux.conform.LitmusSpaces;
 import dev.pagetwin.checker.linux.conform.ModelLimit;
 import dev.pagetwin.checker.linux.conform.ObservedKernel;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.setup.Setup;
 import dev.pagetwin.checker.linux.vm.GuestException;
+import dev.pagetwin.spec.plan.UsualChoices;
 import dev.pagetwin.spec.preset.LinuxRelease;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
 
 /** {@code pagetwin conform}. */
 @CommandLine.Command(
@@ -33,7 +38,13 @@ import picocli.CommandLine.Option;
                 + "every change of state that Linux shows. This tests pagetwin, not the kernel.",
         footer = {"", "Example:", "  pagetwin conform --kernel 6.12"})
 final class ConformCommand extends Command {
-    @Mixin
+    /** The name of the spaces that CI runs. */
+    private static final String RECORDED = "recorded";
+
+    @Parameters(paramLabel = "SPACE", description = "A space, a litmus test such as adi/fork, or 'recorded' for the spaces whose arrows are recorded. Default: all.")
+    private List<String> names = new ArrayList<>();
+
+@Mixin
     private KernelCacheOptions cache = new KernelCacheOptions();
 
     @Mixin
@@ -56,11 +67,15 @@ final class ConformCommand extends Command {
     public Integer call() {
         reject("with conform", "--fail-fast", "--strategy");
         Output.checkFile("--record", recording);
-        Setup.Prepared prepared;
+        if (recording != null && !names.isEmpty() && !names.contains(RECORDED)) {
+            throw new BadInput("--record: found only " + String.join(", ", names) + ", expected also " + RECORDED);
+        }
+        List<CallSpace> spaces = spaces();
+Setup.Prepared prepared;
         ConformanceReport report;
         try (ProgressReporter progress = progressReporter("conform")) {
             prepared = kernel.prepare(cache.cache(), this, progress);
-            report = compare(prepared, progress);
+            report = compare(spaces, prepared, progress);
         } catch (GuestException | Runner.Crash e) {
             throw new Unsupported(String.valueOf(e.getMessage()));
         }
@@ -79,7 +94,23 @@ final class ConformCommand extends Command {
         return report.verdict().exitCode();
     }
 
-    private ConformanceReport compare(Setup.Prepared prepared, Progress progress) {
+    private List<CallSpace> spaces() {
+        List<CallSpace> spaces = new ArrayList<>(CallSpace.standard());
+        spaces.removeIf(space -> !isChosen(space.name()) && !(space.recorded() && isChosen(RECORDED)));
+        spaces.addAll(LitmusSpaces.committed(this::isChosen));
+        for (String name : names) {
+            if (!name.equals(RECORDED) && spaces.stream().noneMatch(space -> space.name().equals(name))) {
+                throw new BadInput("conform: found '" + name + "', expected a space such as zram, or a litmus test such as adi/fork");
+            }
+        }
+        return spaces;
+    }
+
+    private boolean isChosen(String name) {
+        return names.isEmpty() || names.contains(name);
+    }
+
+private ConformanceReport compare(List<CallSpace> spaces, Setup.Prepared prepared, Progress progress) {
         LinuxRelease release = LinuxRelease.ofKernel(prepared.image().release());
         if (release == null) {
             throw new BadInput("--kernel: found " + prepared.image().release()
@@ -87,11 +118,12 @@ final class ConformCommand extends Command {
         }
         progress.at("reading the kernel's layout", 0, 0);
         try (ObservedKernel linux = ObservedKernel.boot(prepared.vm())) {
-            Conformance conformance = new Conformance(linux, release::takes, progress);
-            for (CallSpace space : CallSpace.standard()) {
+            Conformance conformance = new Conformance(linux, UsualChoices.of(release), progress);
+            for (CallSpace space : spaces) {
                 conformance.search(space);
             }
-            return new ConformanceReport(conformance, ModelLimit.of(release));
+            ConformanceReport report = new ConformanceReport(conformance, ModelLimit.of(release));
+return names.isEmpty() ? report : report.withoutUnseenLimits();
         }
     }
 }

@@ -92,7 +92,7 @@ class DesignErrorsTest {
     private Divergence divergence() throws Exception {
         Design design = UserDesign.load("Own", List.of(temp));
         StepFile file = StepFile.parse("steps", Files.readAllBytes(STEPS));
-        return file.run(new Twin(file.bounds(design), design, Compare.REFINEMENT, Observer.NONE))
+        return file.runOn(new Twin(file.bounds(design), design, Compare.REFINEMENT, Observer.NONE)).run()
                 .divergence();
     }
 

@@ -9,6 +9,7 @@ import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.StepFile;
+import dev.pagetwin.checker.model.cex.StepRun;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.input.CexFiles;
 import dev.pagetwin.checker.model.report.RecordedRun;

@@ -1,3 +1,12 @@
+package dev.pagetwin.checker.cli.site;
+
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.model.cex.OpText;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.op.OpKind;
+import java.util.List;
+import java.util.stream.Collectors;
+
 /** What {@code pagetwin list ops} says about an operation. */
 public final class OpHelp {
     private OpHelp() {}

@@ -17,7 +17,19 @@ import java.util.TreeMap;
 
 /** The result of a {@link Conformance} search. It fails on a difference that is no limit, and on a limit that is no difference. */
 public record ConformanceReport(Conformance search, List<ModelLimit> limits) {
-    private List<String> listed() {
+    /** This report for a search of only some spaces, which need not show every limit. */
+    public ConformanceReport withoutUnseenLimits() {
+        List<ModelLimit> seen = new ArrayList<>();
+        for (ModelLimit limit : limits) {
+            List<String> titles = limit.titles().stream().filter(title -> !mismatches(title).isEmpty()).toList();
+            if (!titles.isEmpty()) {
+                seen.add(new ModelLimit(limit.reason(), titles));
+            }
+        }
+        return new ConformanceReport(search, seen);
+    }
+
+private List<String> listed() {
         return limits.stream().flatMap(limit -> limit.titles().stream()).toList();
     }
 
@@ -46,7 +58,7 @@ public record ConformanceReport(Conformance search, List<ModelLimit> limits) {
                     + Phrases.count(stale().size(), "stale limit") + ".";
         }
         int calls =
-                search.searched.stream().mapToInt(Conformance.Searched::calls).sum();
+                search.searched.values().stream().mapToInt(Conformance.Searched::calls).sum();
         int differing = search.mismatches.values().stream().mapToInt(List::size).sum();
         return "PASS: the model follows Linux " + kernel + " in " + Phrases.count(calls - differing, "call")
                 + ". It differs in " + differing + ", by " + Phrases.count(limits.size(), "known limit") + ".";
@@ -68,7 +80,7 @@ public record ConformanceReport(Conformance search, List<ModelLimit> limits) {
     /** What was searched, how much each side has shown, and each difference. */
     public List<String> lines(Colours colours) {
         Table spaces = new Table("space", ">states", ">calls", ">depth", "exhausted");
-        for (Conformance.Searched space : search.searched) {
+        for (Conformance.Searched space : search.searched.values()) {
             spaces.row(space.space(), space.states(), space.calls(), space.depth(), space.exhausted() ? "yes" : "no");
         }
         Table sides = new Table("of one page", ">Linux", ">model", ">only Linux", ">only model");
@@ -76,7 +88,15 @@ public record ConformanceReport(Conformance search, List<ModelLimit> limits) {
         addCounts(sides, "changes", search.inLinux.changes(), search.inModel.changes());
 
         List<List<String>> paragraphs = new ArrayList<>(List.of(spaces.lines(colours), sides.lines(colours)));
-        limits.forEach(limit -> paragraphs.add(describe(limit)));
+        if (!search.lacking.isEmpty()) {
+            paragraphs.add(Wrap.words("not modelled: ", String.join("; ", search.lacking)));
+        }
+        if (!search.cutShort.isEmpty()) {
+            List<String> ends = new ArrayList<>();
+            search.cutShort.forEach((space, call) -> ends.add(space + " at " + call.type().text()));
+            paragraphs.add(Wrap.words("cut short: ", String.join("; ", ends)));
+        }
+limits.forEach(limit -> paragraphs.add(describe(limit)));
         unlisted().forEach(title -> paragraphs.add(describe(mismatches(title))));
         List<String> lines = new ArrayList<>();
         for (List<String> paragraph : paragraphs) {

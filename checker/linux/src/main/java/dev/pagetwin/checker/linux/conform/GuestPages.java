@@ -9,6 +9,7 @@ import dev.pagetwin.spec.page.AbstractPage;
 import dev.pagetwin.spec.page.AbstractPage.Backing;
 import dev.pagetwin.spec.page.AbstractPage.Entry;
 import dev.pagetwin.spec.page.AbstractPage.Flag;
+import java.util.Arrays;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Turns what the plugin and the executor have read in an {@code observe} call into an {@link AbstractPage}. */
@@ -16,7 +17,23 @@ public final class GuestPages {
     /** The page size of a conformance run. The bits of a descriptor that matter here are the same for every size. */
     static final int PAGE_SIZE = 4096;
 
+    private static final int CONT_PTES = 16;
+    private static final long PTE_RDONLY = 1L << 7;
+    private static final long PTE_WRITE = 1L << 51;
+    private static final long PTE_DIRTY = 1L << 55;
+
     private GuestPages() {}
+
+    /** Adds the dirty bits of a mapped page. As {@code ptep_get} does, this gathers the PTE's from its whole contpte block. */
+    static AbstractPage withDirtyBits(AbstractPage page, PageState procfs, long[] descriptors) {
+        if (page.mapcount() == 0) {
+            return page;
+        }
+        int block = procfs.has("cont") ? CONT_PTES : 1;
+        int first = procfs.page() / block * block;
+        boolean dirty = Arrays.stream(descriptors, first, first + block).anyMatch(pte -> (pte & PTE_DIRTY) != 0 || (pte & (PTE_WRITE | PTE_RDONLY)) == PTE_WRITE);
+        return page.with(Flag.DIRTY_PTE, dirty).with(Flag.DIRTY_FOLIO, procfs.has("dirty"));
+    }
 
     /**
      * As {@link #find}, for a stock kernel with 4K pages.

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.linux.conform;
 
 import dev.pagetwin.spec.page.AbstractPage;
-import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.page.AbstractPage.Flag;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
@@ -24,24 +24,32 @@ record Mismatch(
         AbstractPage before,
         AbstractPage linux,
         @Nullable AbstractPage model) {
-    /** Compares the pages of Linux with each result of the model. None of those may be equal to them. */
+    /** The flags that count only if nothing else differs. After a difference in these, the search goes on without them. */
+    static final Set<Flag> MINOR = Set.of(Flag.CONT, Flag.DIRTY_PTE, Flag.DIRTY_FOLIO);
+
+/** Compares the pages of Linux with each result of the model. None of those may be equal to them. */
     static Mismatch closest(
-            Program program, List<AbstractPage> before, List<AbstractPage> linux, Set<List<AbstractPage>> results) {
+            Program program, List<String> addresses, List<AbstractPage> before, List<AbstractPage> linux, Set<List<AbstractPage>> results) {
         if (results.isEmpty()) {
-            return new Mismatch(program, address(0, linux), before.get(0), linux.get(0), null);
+            return new Mismatch(program, addresses.get(0), before.get(0), linux.get(0), null);
         }
-        List<AbstractPage> closest =
-                Collections.min(results, Comparator.comparingInt(result -> distance(linux, result)));
+        Comparator<List<AbstractPage>> byMajorWords = Comparator.comparingInt(result -> distance(major(linux), major(result)));
+        List<AbstractPage> closest = Collections.min(results, byMajorWords.thenComparingInt(result -> distance(linux, result)));
+        Set<Flag> hidden = major(linux).equals(major(closest)) ? Set.of() : MINOR;
         int page = 0;
-        while (linux.get(page).equals(closest.get(page))) {
+        while (linux.get(page).without(hidden).equals(closest.get(page).without(hidden))) {
             page++;
         }
-        return new Mismatch(program, address(page, linux), before.get(page), linux.get(page), closest.get(page));
+        return new Mismatch(program, addresses.get(page), before.get(page), linux.get(page).without(hidden), closest.get(page).without(hidden));
     }
 
-    private static String address(int index, List<AbstractPage> pages) {
-        int perProcess = pages.size() / CallSpace.PROCESSES;
-        return Arg.MM.text(index / perProcess) + index % perProcess;
+    private static List<AbstractPage> major(List<AbstractPage> pages) {
+        return pages.stream().map(page -> page.without(MINOR)).toList();
+    }
+
+    /** Whether the two sides differ in this flag. */
+    boolean concerns(Flag flag) {
+        return model != null && model.has(flag) != linux.has(flag);
     }
 
     private static int distance(List<AbstractPage> linux, List<AbstractPage> model) {

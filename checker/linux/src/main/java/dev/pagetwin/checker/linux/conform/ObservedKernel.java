@@ -10,13 +10,19 @@ import dev.pagetwin.checker.linux.vm.GuestState;
 import dev.pagetwin.checker.linux.vm.Trace;
 import dev.pagetwin.checker.linux.vm.VmConfig;
 import dev.pagetwin.spec.page.AbstractPage;
+import dev.pagetwin.spec.page.AbstractPage.Flag;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Memory;
 import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.spec.syscall.Step;
 import java.util.ArrayList;
-import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.IntStream;
 
 /** A stock kernel under QEMU. After each call it finishes its I/O and drains its LRU batches, which the model lacks. */
 public final class ObservedKernel implements PageSource, AutoCloseable {
@@ -49,9 +55,10 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
         // Many calls follow the same earlier ones, whose result the runner keeps as a snapshot.
         passed(runner.pauseAfter(null, program(space, calls.subList(0, calls.size() - 1))), calls);
         Program program = program(space, calls);
-        Program observing = program.then(observations(space, processes(calls)));
+        List<Call> observations = observations(space, memoryAfter(Memory.initial(space.start().setup()), calls));
+        Program observing = program.then(observations);
         Trace trace = passed(runner.resume(observing, false), calls);
-        List<AbstractPage> pages = new ArrayList<>();
+        Map<String, AbstractPage> pages = new HashMap<>();
         for (int call = program.calls().size() + 1; call <= observing.calls().size(); call++) {
             GuestState state = trace.states().get(call);
             long[] descriptors = trace.pageTables(call);
@@ -60,11 +67,11 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
             }
             List<PageState> samples = PageState.of(observing, trace, call);
             for (PageState end : List.of(samples.get(0), samples.get(samples.size() - 1))) {
-                pages.add(GuestPages.of(state, end, descriptors[end.page()]));
+                AbstractPage page = GuestPages.withDirtyBits(GuestPages.of(state, end, descriptors[end.page()]), end, descriptors);
+                pages.put(Arg.MM.text(end.mm()) + end.page() / space.scale(), page.with(Flag.CONT, space.scale() == 1 && end.has("cont")));
             }
         }
-        pages.addAll(Collections.nCopies(CallSpace.PROCESSES * space.pages() - pages.size(), AbstractPage.EMPTY));
-        return pages;
+        return space.addresses().stream().map(address -> pages.getOrDefault(address, AbstractPage.EMPTY)).toList();
     }
 
     private static Trace passed(Outcome outcome, List<Call> calls) {
@@ -77,14 +84,14 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
     }
 
     /** The plugin reads the pages at both ends of a call's range, so one call shows two pages of the model. */
-    private static List<Call> observations(CallSpace space, int processes) {
+    private static List<Call> observations(CallSpace space, Memory memory) {
         List<Call> observations = new ArrayList<>();
-        for (int mm = 0; mm < processes; mm++) {
-            for (int va = 0; va < space.pages(); va += 2) {
-                Call pair = Call.of(CallType.OBSERVE)
-                        .with(Arg.MM, mm)
-                        .with(Arg.VA, va)
-                        .with(Arg.LEN, 2);
+        for (int mm : processes(memory)) {
+            List<Integer> mapped = space.comparedPages().stream().filter(va -> memory.vma(mm, va).mapped()).toList();
+            for (int i = 0; i < mapped.size(); i += 2) {
+                int first = mapped.get(i);
+                int last = mapped.get(Math.min(i + 1, mapped.size() - 1));
+                Call pair = Call.of(CallType.OBSERVE).with(Arg.MM, mm).with(Arg.VA, first).with(Arg.LEN, last - first + 1);
                 observations.add(scaled(pair, space));
             }
         }
@@ -96,21 +103,25 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
         int spare = space.pages() * space.scale() + 1;
         Call drain = Call.of(CallType.COLD).with(Arg.VA, spare);
         List<Call> real = new ArrayList<>(List.of(drain.as(CallType.MMAP)));
-        for (int i = 0; i < calls.size(); i++) {
-            if (calls.get(i).type() == CallType.RECLAIM) {
-                for (int mm = 0; mm < processes(calls.subList(0, i)); mm++) {
-                    real.add(CLEAR_YOUNG.with(Arg.MM, mm));
-                }
+        Memory memory = Memory.initial(space.start().setup());
+        for (Call call : calls) {
+            if (call.type() == CallType.RECLAIM) {
+                processes(memory).forEach(mm -> real.add(CLEAR_YOUNG.with(Arg.MM, mm)));
             }
-            real.add(scaled(calls.get(i), space));
+            real.add(scaled(call, space));
+            memory = memoryAfter(memory, List.of(call));
+            if (processes(memory).isEmpty()) {
+                break;
+            }
+            int survivor = processes(memory).get(0);
             if (space.asynchronous()) {
-                real.add(AWAIT_IO);
+                real.add(AWAIT_IO.with(Arg.MM, survivor));
             }
-            if (calls.get(i).type() == CallType.KSM) {
+            if (call.type() == CallType.KSM) {
                 // ksmd wakes once more after it is stopped, and the plugin reads nothing while it can run.
-                real.add(AWAIT_KSMD);
+                real.add(AWAIT_KSMD.with(Arg.MM, survivor));
             }
-            real.add(drain);
+            real.add(drain.with(Arg.MM, survivor));
         }
         return new Program(space.start().setup().with(Arg.PAGES, spare + 1).with(Arg.READAHEAD, "none"), real);
     }
@@ -123,10 +134,16 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
         return real;
     }
 
-    /** How many processes exist after these calls. Only the child ever exits. */
-    private static int processes(List<Call> calls) {
-        List<CallType> types = calls.stream().map(Call::type).toList();
-        return 1 + Collections.frequency(types, CallType.FORK) - Collections.frequency(types, CallType.EXIT);
+    private static Memory memoryAfter(Memory start, List<Call> calls) {
+Memory memory = start;
+        for (Call call : calls) {
+            memory = Objects.requireNonNullElse(new Step(call).predict(memory), memory);
+        }
+        return memory;
+    }
+
+    private static List<Integer> processes(Memory memory) {
+        return IntStream.range(0, Memory.PROCESSES).filter(memory::alive).boxed().toList();
     }
 
     @Override

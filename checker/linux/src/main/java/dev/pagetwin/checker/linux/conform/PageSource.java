@@ -10,7 +10,7 @@ public interface PageSource {
     /**
      * Makes calls after the setup of a space. The system call specification must define each of them.
      *
-     * @return the pages of process A by address, and then those of B
+     * @return the compared pages of process A by address, and then those of each child
      * @throws Unsupported if the calls fail on the kernel, or its state cannot be read
      */
     List<AbstractPage> after(CallSpace space, List<Call> calls);

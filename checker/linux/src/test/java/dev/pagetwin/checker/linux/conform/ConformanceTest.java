@@ -16,6 +16,7 @@ import dev.pagetwin.spec.page.AbstractPage;
 import dev.pagetwin.spec.page.AbstractPage.Backing;
 import dev.pagetwin.spec.page.AbstractPage.Entry;
 import dev.pagetwin.spec.page.AbstractPage.Flag;
+import dev.pagetwin.spec.plan.UsualChoices;
 import dev.pagetwin.spec.preset.LinuxRelease;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
@@ -29,8 +30,10 @@ class ConformanceTest {
             .with(Flag.EXCLUSIVE, true)
             .with(Flag.TAGGED_PTE, true)
             .with(Flag.MTE_TAGGED, true)
+.with(Flag.DIRTY_PTE, true)
             .withMapcount(1);
-    private static final AbstractPage SWAPPED = AbstractPage.absent(Entry.SWAP_ENTRY, false)
+    private static final AbstractPage CLEAN = WRITABLE.with(Flag.DIRTY_PTE, false);
+private static final AbstractPage SWAPPED = AbstractPage.absent(Entry.SWAP_ENTRY, false)
             .with(Flag.EXCLUSIVE, true)
             .withSlot(1, true);
     private static final String NO_SAVED_TAGS = "madvise.pageout on writable anon: -saved-tags";
@@ -40,9 +43,9 @@ class ConformanceTest {
         states.addAll(List.of(shown));
         PageSource linux = (space, callsSoFar) ->
                 List.of(states.get(callsSoFar.size() - 1), AbstractPage.EMPTY, AbstractPage.EMPTY, AbstractPage.EMPTY);
-        Conformance conformance = new Conformance(linux, release::takes, Progress.NONE);
+        Conformance conformance = new Conformance(linux, UsualChoices.of(release), Progress.NONE);
         conformance.search(new CallSpace(
-                "test", Program.parse("setup pages=2; mmap mte=yes; store data=1; " + calls), List.of(), 0));
+                "test", Program.parse("setup pages=2; mmap mte=yes; store data=1; " + calls), List.of(), 0, /* everyPolicy= */ true, /* recorded= */ true));
         return conformance;
     }
 
@@ -59,7 +62,7 @@ class ConformanceTest {
     @Test
     void aReachableStateMustComeFromTheRightCall() {
         assertThat(afterStore("load", SWAPPED).mismatches).hasSize(1);
-        assertThat(afterStore("madvise.pageout; swapoff", SWAPPED, WRITABLE).mismatches)
+        assertThat(afterStore("madvise.pageout; swapoff", SWAPPED, CLEAN).mismatches)
                 .containsOnlyKeys("swapoff on swap-entry no-folio: +writable -read-only");
     }
 
@@ -72,8 +75,8 @@ class ConformanceTest {
     @Test
     void theModelHasOnlyTheOperationsOfTheRelease() {
         String calls = "madvise.pageout; load";
-        assertThat(afterStore(calls, SWAPPED, WRITABLE).mismatches).isEmpty();
-        assertThat(afterStore(LinuxRelease.LINUX_6_1, calls, SWAPPED, WRITABLE).mismatches)
+        assertThat(afterStore(calls, SWAPPED, CLEAN).mismatches).isEmpty();
+        assertThat(afterStore(LinuxRelease.LINUX_6_1, calls, SWAPPED, CLEAN).mismatches)
                 .containsOnlyKeys("load on swap-entry no-folio: +writable -read-only");
     }
 
@@ -92,6 +95,31 @@ class ConformanceTest {
     }
 
     @Test
+    void theSearchGoesOnAfterADifferenceInADirtyBit() {
+        assertThat(afterStore("load; mprotect prot=ro", CLEAN, CLEAN).mismatches)
+                .containsOnlyKeys("load on writable anon: -dirty-pte", "mprotect on writable anon: +writable -read-only");
+    }
+
+    @Test
+    void aBlockMustBeFoldedAsInTheReference() {
+        CallSpace space = LitmusSpaces.of("test", "for n in 1,2\nsetup order=4\nmmap len=16 mte=yes\nstore data=$n").get(0);
+        PageSource neverFolds = (unused, calls) -> {
+            AbstractPage page = calls.size() == 1 ? AbstractPage.EMPTY : WRITABLE.with(Flag.LARGE, true);
+            return List.of(page, page, AbstractPage.EMPTY, AbstractPage.EMPTY);
+        };
+        Conformance conformance = new Conformance(neverFolds, UsualChoices.of(LinuxRelease.LINUX_6_12), Progress.NONE);
+        conformance.search(space);
+        assertThat(conformance.mismatches).containsOnlyKeys("store on no-pte no-folio: -PTE_CONT");
+    }
+
+    @Test
+    void anyFollowsALitmusTest() {
+        CallSpace space = LitmusSpaces.of("test", "mmap\nstore data=1 fail-nth=*\nobserve").get(0);
+        assertThat(space.start().calls()).hasToString("[mmap mm=A va=0, store mm=A va=0 data=1]");
+        assertThat(space.calls()).extracting(call -> call.type().text()).contains("fork", "mremap", "swapoff");
+    }
+
+@Test
     void aLimitThatIsNotSeenFails() {
         ConformanceReport report = new ConformanceReport(
                 afterStore("madvise.pageout", SWAPPED), List.of(new ModelLimit("known", List.of(NO_SAVED_TAGS))));
@@ -131,7 +159,7 @@ class ConformanceTest {
     /** A swap-in ends in the same state whether it frees the slot before or after it sets the PTE. */
     @Test
     void ofTwoExplanationsOnlyTheCommonArrowsAreSeen() {
-        assertThat(sightings("madvise.pageout; load", SWAPPED, WRITABLE).keySet())
+        assertThat(sightings("madvise.pageout; load", SWAPPED, CLEAN).keySet())
                 .extracting(Sighting::arrow)
                 .contains(new Arrow(DiagramState.PTE_SWAP, DiagramState.PTE_PRESENT))
                 .doesNotContain(

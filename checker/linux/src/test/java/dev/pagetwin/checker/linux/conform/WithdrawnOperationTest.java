@@ -6,6 +6,7 @@ import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.linux.vm.SnapshotTest;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.plan.UsualChoices;
 import dev.pagetwin.spec.preset.LinuxRelease;
 import java.util.List;
 import java.util.function.Predicate;
@@ -48,8 +49,8 @@ class WithdrawnOperationTest {
                 .filter(standard -> standard.name().equals(name))
                 .findFirst()
                 .orElseThrow();
-        Conformance conformance = new Conformance(linux, model, Progress.NONE);
-        conformance.search(new CallSpace(name, space.start(), space.calls(), 3));
+        Conformance conformance = new Conformance(linux, new UsualChoices(model, /* isRecent= */ true), Progress.NONE);
+        conformance.search(new CallSpace(name, space.start(), space.calls(), 3, space.everyPolicy(), /* recorded= */ false));
         return new ConformanceReport(conformance, ModelLimit.of(LinuxRelease.LINUX_7_3)).unlisted();
     }
 }

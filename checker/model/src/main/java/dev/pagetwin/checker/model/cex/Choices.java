@@ -3,8 +3,10 @@ package dev.pagetwin.checker.model.cex;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.state.Id;
+import dev.pagetwin.spec.state.MmId;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The legal values of an operation's argument. */

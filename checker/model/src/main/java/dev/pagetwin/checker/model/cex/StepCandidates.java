@@ -8,6 +8,7 @@ import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.op.Pin;
 import dev.pagetwin.spec.op.PteRace;
 import dev.pagetwin.spec.op.Raced;
 import dev.pagetwin.spec.state.Id;

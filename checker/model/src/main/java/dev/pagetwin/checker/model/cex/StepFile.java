@@ -2,21 +2,11 @@ package dev.pagetwin.checker.model.cex;
 
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.model.twin.Design;
-import dev.pagetwin.checker.model.twin.Divergence;
-import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.spec.Bounds;
-import dev.pagetwin.spec.Machine;
-import dev.pagetwin.spec.Result;
-import dev.pagetwin.spec.id.Rejection;
-import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.op.Ops;
-import dev.pagetwin.spec.op.Raced;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
-import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** A hand-written file of model steps. {@code checker/docs/steps.md} describes the format. */

@@ -1,4 +1,31 @@
+package dev.pagetwin.checker.model.cex;
+
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.twin.Run;
+import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Result;
+import dev.pagetwin.spec.id.Advice;
+import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.op.Finishing;
+import dev.pagetwin.spec.op.Madvise;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.Operation;
+import dev.pagetwin.spec.op.Raced;
+import dev.pagetwin.spec.op.Swapoff;
 import dev.pagetwin.spec.plan.Choosing;
+import dev.pagetwin.spec.plan.UsualChoices;
+import dev.pagetwin.spec.preset.LinuxRelease;
+import dev.pagetwin.spec.state.Mm;
+import dev.pagetwin.spec.state.MmId;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
 /** One run of a {@link StepFile} on a twin. */
 public final class StepRun {
     private final String file;
@@ -20,7 +47,7 @@ public final class StepRun {
         this.steps = steps;
         this.candidates = candidates;
         this.release = release;
-        this.choosing = release == null ? Choosing.usual(op -> true, /* recent= */ true) : Choosing.usual(release);
+        this.choosing = release == null ? new UsualChoices(op -> true, /* isRecent= */ true) : UsualChoices.of(release);
         this.twin = twin;
         this.transcript = new Transcript(twin);
     }

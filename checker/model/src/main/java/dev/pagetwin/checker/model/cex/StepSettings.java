@@ -2,8 +2,11 @@ package dev.pagetwin.checker.model.cex;
 
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
+import dev.pagetwin.spec.op.FlushSlot;
+import dev.pagetwin.spec.preset.LinuxRelease;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
+import dev.pagetwin.spec.state.SlotId;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -1,4 +1,18 @@
-import dev.pagetwin.spec.state.Page;
+package dev.pagetwin.checker.model.cex;
+
+import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.page.AbstractPage;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Va;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+
 /** Each step with all its arguments and its result, and as comments the pages that it changes. The text is itself a file of steps. */
 final class Transcript {
     /** With more addresses than this in all processes, the pages are shown only at the end. */

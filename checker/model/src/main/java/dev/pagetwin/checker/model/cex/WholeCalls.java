@@ -1,11 +1,27 @@
-import dev.pagetwin.spec.syscall.Arg;
-import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.spec.syscall.CallType;
-import dev.pagetwin.spec.plan.Move;
-import dev.pagetwin.spec.plan.Plan;
+package dev.pagetwin.checker.model.cex;
+
+import dev.pagetwin.checker.model.twin.ValueText;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.op.Finishing;
+import dev.pagetwin.spec.op.Mremap;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.OpKind;
+import dev.pagetwin.spec.op.Ops;
 import dev.pagetwin.spec.plan.CallPlans;
 import dev.pagetwin.spec.plan.Choosing;
 import dev.pagetwin.spec.plan.FolioSizes;
+import dev.pagetwin.spec.plan.Move;
+import dev.pagetwin.spec.state.Id;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Va;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
 /** Gives a name that a step shares with a call the meaning of the call: its page faults, the step, and the steps that finish it. */
 final class WholeCalls {
     private WholeCalls() {}

@@ -1,8 +1,12 @@
 package dev.pagetwin.checker.model.cex;
 
 import dev.pagetwin.spec.Result;
+import dev.pagetwin.spec.op.Mprotect;
 import dev.pagetwin.spec.op.OpKind;
+import dev.pagetwin.spec.op.Ops;
 import dev.pagetwin.spec.op.Raced;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.syscall.CallType;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -63,10 +63,6 @@ public enum Diagram {
 
     /** Why {@code pagetwin conform} cannot see these states on Linux; empty if it can. */
     public String whyNotCompared() {
-        return switch (this) {
-            case TAG_STORAGE -> "No released kernel has dynamic tag storage.";
-            case CONTPTE -> "The comparison with Linux leaves out PTE_CONT.";
-            default -> "";
-        };
+        return this == TAG_STORAGE ? "No released kernel has dynamic tag storage." : "";
     }
 }

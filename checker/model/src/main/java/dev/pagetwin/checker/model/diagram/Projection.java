@@ -48,7 +48,7 @@ public final class Projection {
     }
 
     /** Projects a machine with contpte onto every diagram, given the implementation's {@code StepChecker.words}. */
-    static Projection of(Machine m, Map<String, Long> rawPtes) {
+    public static Projection of(Machine m, Map<String, Long> rawPtes) {
         Projection projection = of(m);
         int size = m.bounds().cont();
         for (MmId mm : m.bounds().mmIds()) {

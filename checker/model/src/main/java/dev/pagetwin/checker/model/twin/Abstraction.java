@@ -627,4 +627,8 @@ final class Abstraction {
         }
         return words;
     }
+
+    boolean isFolded(MmId mm, Va va) {
+        return view.alive(mm.index()) && PteCodec.isCont(view.rawPte(mm.index(), va.index()));
+    }
 }

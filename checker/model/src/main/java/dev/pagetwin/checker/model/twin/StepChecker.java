@@ -16,7 +16,9 @@ import dev.pagetwin.spec.op.PteRace;
 import dev.pagetwin.spec.op.Raced;
 import dev.pagetwin.spec.refinement.DesignPromise;
 import dev.pagetwin.spec.refinement.Refinement;
+import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Pte;
+import dev.pagetwin.spec.state.Va;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -100,6 +102,11 @@ public final class StepChecker {
     /** The raw PTEs, keyed by mm and virtual page. */
     public Map<String, Long> words(Machine spec) {
         return abstraction.words(spec);
+    }
+
+    /** Whether the implementation's PTE has {@code PTE_CONT}. */
+    public boolean isFolded(MmId mm, Va va) {
+        return abstraction.isFolded(mm, va);
     }
 
     /** Sets the listener for the steps of a run. The trials of the fast paths and of the progress check are no such steps. */
