@@ -93,6 +93,10 @@ public class LazyFree extends KernelPath {
         @PfnNo int pfn = PteCodec.pfn(pte);
         k.release.keepDirty(pte, pfn);
         if (hasExtraReference(pfn, busy) || isRedirtied(pfn)) {
+            if (k.frames.large(pfn)) {
+                // Linux clears the PTE before it looks, and then puts it back. That unfolds a contpte block.
+                k.mms.setPte(mm, va, k.mms.clearPte(mm, va));
+            }
             k.frames.setLazyFree(pfn, false);
             return ResultCode.failed(Errno.EBUSY);
         }

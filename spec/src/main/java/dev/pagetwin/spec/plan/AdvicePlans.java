@@ -76,8 +76,11 @@ final class AdvicePlans {
     }
 
     private static Plan splitPartlyCovered(Span at) {
-        return at.eachFolio(folio -> usuallyIf(
-                m -> !at.mapsWhole(m, folio) && !Rmap.of(m, folio).isShared(m), MigrationPlans.split(folio, 0)));
+        return at.eachFolio(folio -> given(m -> {
+            Plan split = MigrationPlans.split(folio, 0);
+            Plan keep = prefer(DONE, split);
+            return at.mapsWhole(m, folio) ? keep : Rmap.of(m, folio).ifSeemsShared(keep, prefer(split, DONE));
+        }));
     }
 
     /** The model's VMAs lack the flag, so the caller must keep large folios out. A PMD mapping across either end is split. */
@@ -111,13 +114,13 @@ final class AdvicePlans {
         List<Span> addresses = IntStream.range(0, count)
                 .mapToObj(i -> new Span(at.mm(), at.va().plus(i * at.len() / count), 1))
                 .toList();
-        Function<Pfn, Plan> move = folio -> usuallyIf(
-                m -> Allocation.nodeOf(m, folio) != node
-                        && !(onlyExclusive && Rmap.of(m, folio).isShared(m)),
-                MigrationPlans.migrate(folio, node, show(Remark.Kind.RESULT, Remark.UNKNOWN)));
+        Function<Pfn, Plan> move = folio -> given(m -> {
+            Plan migration = MigrationPlans.migrateOrSplit(folio, node, show(Remark.Kind.RESULT, Remark.UNKNOWN));
+            Plan ifElsewhere = usuallyIf(now -> Allocation.nodeOf(now, folio) != node, migration);
+            return onlyExclusive ? Rmap.of(m, folio).ifSeemsShared(prefer(DONE, migration), ifElsewhere) : ifElsewhere;
+        });
         return sequence(
                 onlyExclusive ? at.eachFolio(AdvicePlans::needsExactSharing) : DONE,
-                at.eachFolio(folio -> prefer(DONE, MigrationPlans.split(folio, 0))),
                 count == at.len() ? at.eachFolio(move) : forEach(m -> addresses, address -> address.eachFolio(move)));
     }
 

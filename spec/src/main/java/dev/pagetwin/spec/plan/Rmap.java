@@ -1,5 +1,7 @@
 package dev.pagetwin.spec.plan;
 
+import java.util.function.Predicate;
+
 import static dev.pagetwin.spec.plan.Plans.DONE;
 import static dev.pagetwin.spec.plan.Plans.first;
 import static dev.pagetwin.spec.plan.Plans.forEach;
@@ -45,11 +47,26 @@ record Rmap(Pfn head, int pages) {
                 || addresses.stream().map(Address::mm).distinct().count() > 1;
     }
 
+    /** One of two plans, by whether the kernel takes the folio for shared. Linux 6.12 only estimates that, from the first page. */
+    Plan ifSeemsShared(Plan shared, Plan exclusive) {
+        return given(m -> {
+            Plan older = addresses(m).size() > pages || m.mappings(head) > 1 ? shared : exclusive;
+            Plan recent = isShared(m) ? shared : exclusive;
+            return older == recent ? recent : Plans.byRelease(older, recent);
+        });
+    }
+
+    boolean isPartlyMapped(Machine m) {
+        return m.mappingsOfFolio(head) > 0 && m.pagesOf(head).stream().anyMatch(page -> m.mappings(page) == 0);
+    }
+
+    /** A large folio that lies only partly in a locked VMA is not mlocked. */
     boolean isMlocked(Machine m) {
-        return addresses(m).stream().anyMatch(at -> {
+        Predicate<Address> isLocked = at -> {
             Vma vma = m.mm(at.mm()).vmas().get(at.va());
             return vma != null && vma.locked();
-        });
+        };
+        return addresses(m).stream().filter(isLocked).count() >= pages;
     }
 
     boolean hasMigrationEntries(Machine m) {

@@ -1,5 +1,10 @@
 package dev.pagetwin.spec.plan;
 
+import dev.pagetwin.spec.state.Mm;
+import java.util.Objects;
+import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
+
 import static dev.pagetwin.spec.plan.Plans.DONE;
 import static dev.pagetwin.spec.plan.Plans.WAIT;
 import static dev.pagetwin.spec.plan.Plans.forEach;
@@ -17,7 +22,7 @@ import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.state.Vma;
 import dev.pagetwin.spec.syscall.Call;
 import java.util.ArrayList;
-import java.util.Collections;
+
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -41,8 +46,19 @@ record Span(MmId mm, Va va, int len) {
         return forEach(m -> folios(m).stream().distinct().toList(), plan);
     }
 
+    /** Whether one VMA maps all of a folio here, in order. Only then does madvise(2) see it as one batch. */
     boolean mapsWhole(Machine m, Pfn folio) {
-        return Collections.frequency(folios(m), folio) == m.pagesOf(folio).size();
+        Mm space = m.mm(mm);
+        int size = m.pagesOf(folio).size();
+        for (Va start : pages().subList(0, Math.max(0, len - size + 1))) {
+            IntPredicate continues = i -> space.ptes().get(start.plus(i)) instanceof Pte.Present pte
+                    && pte.page().equals(folio.plus(i))
+                    && Objects.equals(space.vmas().get(start.plus(i)), space.vmas().get(start));
+            if (IntStream.range(0, size).allMatch(continues)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private List<Pfn> folios(Machine m) {

@@ -16,7 +16,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public enum LinuxRelease {
     /**
-     * No swap-in or reuse of large folios, and a read swaps in read-only. Splits go to order 0 and never remap to the zero
+     * No PTE batches, no swap-in or reuse of large folios, and a read swaps in read-only. Splits go to order 0 and never remap to the zero
      * page.
      */
     LINUX_6_1(
@@ -25,7 +25,7 @@ public enum LinuxRelease {
             "large-swap-in.map",
             "writable-swap-in",
             "large-reuse",
-            "zero-page.remap",
+            "zero-page.remap", "batch.fork", "batch.zap", "batch.move", "batch.protect", "batch.discard",
             "split into=2",
             "split into=3",
             "split into=4",
@@ -36,8 +36,9 @@ public enum LinuxRelease {
             "split uneven=yes"),
     /** The first release with MTE. It lacks what 6.1 lacks, and a fault sets the PTE before it frees the slot. */
     LINUX_5_10("linux-5.10", LINUX_6_1, "swap-in-free.slot", "swap-in-free.set-pte"),
-    /** Large folio swap-in only with swap cache bypass. No reuse of large folios, and no uneven splits. */
-    LINUX_6_12("linux-6.12", "large-swap-in.read bypass=no", "large-reuse", "split uneven=yes"),
+    /** Large folio swap-in only with swap cache bypass. No reuse of large folios, no uneven splits, and no
+     * PTE batches in mremap and mprotect. */
+    LINUX_6_12("linux-6.12", "large-swap-in.read bypass=no", "large-reuse", "split uneven=yes", "batch.move", "batch.protect"),
     /** No swap cache bypass and no swap slot cache. A fault sets the PTE before it frees the slot. */
     LINUX_7_3(
             "linux-7.3",

@@ -60,6 +60,7 @@ class RunStepsTest {
             bounds order=2;mmap len=4 mte=yes;large.fault;stg tag=5;batch.free;stg va=1 tag=6;lazy-free.discard;ldg = 0;ldg va=1 = 6 | 0 | # A v0: no-pte
             preset fork+split@linux-6.12;mmap len=2;large.fault;fork;exit mm=B;large-reuse | 2 | linux-6.12 has no such step
             preset fork+split@linux-7.3;mmap len=2;large.fault;fork;exit mm=B;large-reuse | 0 | large-reuse
+            preset contpte+mprotect@linux-6.12;mmap len=2;large.fault;mprotect len=2 prot=ro;batch.protect | 2 | has no such step
             preset swap@linux-7.3;profile slotcache=on;mmap | 2 | has no swap slot cache
             bounds order=4 cont=16;mmap len=16;large.fault | 0 | v0..v15: writable anon large exclusive PTE_CONT
             bounds cont=16;mmap len=17;fault va=16;large.fault | 0 | order=4 page=p16

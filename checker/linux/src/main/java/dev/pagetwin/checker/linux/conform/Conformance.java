@@ -123,7 +123,7 @@ public Conformance(PageSource linux, Choosing release, Progress progress) {
     /**
      * Makes every call of a space in every state, down to the space's depth. A sequence ends at its first mismatch, unless that is a minor one.
      *
-     * @throws Unsupported if a call fails on the kernel, or its state cannot be read
+     * @throws Unsupported if the kernel crashes, or its state cannot be read
      */
     public void search(CallSpace space) {
         int comparedBefore = compared;
@@ -173,7 +173,8 @@ public Conformance(PageSource linux, Choosing release, Progress progress) {
         compared++;
         progress.at(space.name() + ", " + Phrases.count(compared, "call"), 0, 0);
         Program program = new Program(space.start().setup(), node.calls()).then(List.of(call));
-        List<AbstractPage> observed = without(node.ignored(), linux.after(space, program.calls()));
+        List<AbstractPage> observed;
+try { observed = without(node.ignored(), linux.after(space, program.calls())); } catch (PageSource.KernelFailure failure) { add(Mismatch.ofFailure(program, String.valueOf(failure.getMessage()))); return null; }
         inLinux.add(node.pages(), call, observed);
 
         Map<List<AbstractPage>, Set<SpaceModel.State>> results = results(model, ends, node.ignored());
@@ -181,7 +182,7 @@ public Conformance(PageSource linux, Choosing release, Progress progress) {
         Set<SpaceModel.State> agreeing = results.get(observed);
         if (agreeing == null) {
             Mismatch mismatch = Mismatch.closest(program, space.addresses(), node.pages(), observed, new LinkedHashSet<>(results.keySet()));
-            mismatches.computeIfAbsent(mismatch.title(), unused -> new ArrayList<>()).add(mismatch);
+            add(mismatch);
             Set<Flag> ignored = new HashSet<>(node.ignored());
             Mismatch.MINOR.stream().filter(mismatch::concerns).forEach(ignored::add);
             Set<SpaceModel.State> close = results(model, ends, ignored).get(without(ignored, observed));
@@ -196,7 +197,9 @@ public Conformance(PageSource linux, Choosing release, Progress progress) {
         return new Node(program.calls(), memory, observed, agreeing, node.ignored());
     }
 
-    /** The states in which a call may end, by the pages that they show. */
+    private void add(Mismatch mismatch) { mismatches.computeIfAbsent(mismatch.title(), unused -> new ArrayList<>()).add(mismatch); }
+
+/** The states in which a call may end, by the pages that they show. */
     private static Map<List<AbstractPage>, Set<SpaceModel.State>> results(SpaceModel model, SpaceModel.Ends ends, Set<Flag> ignored) {
         Map<List<AbstractPage>, Set<SpaceModel.State>> results = new LinkedHashMap<>();
         for (SpaceModel.State state : ends.arrows().keySet()) {

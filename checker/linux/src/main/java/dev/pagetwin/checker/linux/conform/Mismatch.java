@@ -17,21 +17,25 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param program the calls that lead to it; the last one makes the change
  * @param address the first page that differs, such as {@code A0}
  * @param model that page in the closest of the model's results, or null if the model cannot finish the call
+ * @param failure the title of the check that Linux has failed, or empty
  */
 record Mismatch(
         Program program,
         String address,
         AbstractPage before,
         AbstractPage linux,
-        @Nullable AbstractPage model) {
+        @Nullable AbstractPage model, String failure) {
     /** The flags that count only if nothing else differs. After a difference in these, the search goes on without them. */
     static final Set<Flag> MINOR = Set.of(Flag.CONT, Flag.DIRTY_PTE, Flag.DIRTY_FOLIO);
+
+/** A call after which Linux has no state to compare, since it has failed a check. */
+static Mismatch ofFailure(Program program, String title) { return new Mismatch(program, "", AbstractPage.EMPTY, AbstractPage.EMPTY, null, title); }
 
 /** Compares the pages of Linux with each result of the model. None of those may be equal to them. */
     static Mismatch closest(
             Program program, List<String> addresses, List<AbstractPage> before, List<AbstractPage> linux, Set<List<AbstractPage>> results) {
         if (results.isEmpty()) {
-            return new Mismatch(program, addresses.get(0), before.get(0), linux.get(0), null);
+            return new Mismatch(program, addresses.get(0), before.get(0), linux.get(0), null, "");
         }
         Comparator<List<AbstractPage>> byMajorWords = Comparator.comparingInt(result -> distance(major(linux), major(result)));
         List<AbstractPage> closest = Collections.min(results, byMajorWords.thenComparingInt(result -> distance(linux, result)));
@@ -40,7 +44,7 @@ record Mismatch(
         while (linux.get(page).without(hidden).equals(closest.get(page).without(hidden))) {
             page++;
         }
-        return new Mismatch(program, addresses.get(page), before.get(page), linux.get(page).without(hidden), closest.get(page).without(hidden));
+        return new Mismatch(program, addresses.get(page), before.get(page), linux.get(page).without(hidden), closest.get(page).without(hidden), "");
     }
 
     private static List<AbstractPage> major(List<AbstractPage> pages) {
@@ -72,6 +76,7 @@ record Mismatch(
      * lacks (-) beside the model. An example is {@code load on swap-entry no-folio: +writable -read-only}.
      */
     String title() {
+if (!failure.isEmpty()) { return "Linux fails: " + failure; }
         Call call = program.calls().get(program.calls().size() - 1);
         String subject = call.type().text() + " on " + AbstractPage.of(before.pte(), before.folio()) + ":";
         if (model == null) {

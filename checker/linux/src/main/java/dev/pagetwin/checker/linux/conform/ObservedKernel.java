@@ -49,7 +49,10 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
         }
     }
 
-    /** @throws Unsupported if the kernel does not pass the calls, or the plugin cannot read its state */
+    /**
+     * @throws KernelFailure if the calls fail a check
+     * @throws Unsupported if the kernel crashes, or the plugin cannot read its state
+     */
     @Override
     public List<AbstractPage> after(CallSpace space, List<Call> calls) {
         // Many calls follow the same earlier ones, whose result the runner keeps as a snapshot.
@@ -77,7 +80,10 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
     private static Trace passed(Outcome outcome, List<Call> calls) {
         if (!outcome.paused()) {
             Failure failure = outcome.failure();
-            throw new Unsupported("the kernel did not pass " + calls + ": "
+            if (failure != null && !failure.crashed()) {
+throw new KernelFailure(failure.title());
+}
+throw new Unsupported("the kernel did not pass " + calls + ": "
                     + (failure == null ? outcome.abandoned() : failure.text()));
         }
         return outcome.trace();

@@ -11,7 +11,17 @@ public interface PageSource {
      * Makes calls after the setup of a space. The system call specification must define each of them.
      *
      * @return the compared pages of process A by address, and then those of each child
-     * @throws Unsupported if the calls fail on the kernel, or its state cannot be read
+     * @throws KernelFailure if the calls fail a check
+     * @throws Unsupported if the kernel's state cannot be read
      */
     List<AbstractPage> after(CallSpace space, List<Call> calls);
+
+    /** The kernel has failed one of pagetwin's checks. The message is the failure's title. */
+    final class KernelFailure extends RuntimeException {
+        private static final long serialVersionUID = 1;
+
+        KernelFailure(String title) {
+            super(title);
+        }
+    }
 }

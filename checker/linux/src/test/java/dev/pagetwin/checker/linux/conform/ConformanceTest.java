@@ -113,6 +113,15 @@ private static final AbstractPage SWAPPED = AbstractPage.absent(Entry.SWAP_ENTRY
     }
 
     @Test
+    void aFailureOfLinuxIsReportedByItsTitleAlone() {
+        PageSource failing = (space, calls) -> { throw new PageSource.KernelFailure("lost tags"); };
+        Conformance conformance = new Conformance(failing, UsualChoices.of(LinuxRelease.LINUX_6_12), Progress.NONE);
+        conformance.search(CallSpace.standard().get(0));
+        assertThat(new ConformanceReport(conformance, List.of()).lines(Colours.PLAIN))
+                .contains("difference: Linux fails: lost tags (1 call)", "cut short: zram at mmap").noneMatch(line -> line.contains("mte=yes"));
+    }
+
+@Test
     void anyFollowsALitmusTest() {
         CallSpace space = LitmusSpaces.of("test", "mmap\nstore data=1 fail-nth=*\nobserve").get(0);
         assertThat(space.start().calls()).hasToString("[mmap mm=A va=0, store mm=A va=0 data=1]");

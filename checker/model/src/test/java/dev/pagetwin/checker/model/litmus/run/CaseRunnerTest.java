@@ -64,6 +64,13 @@ class CaseRunnerTest {
             setup order=2; mmap len=4; store fail-nth=*; a: observe | order | 0 2
             setup order=4 smaller=yes; mmap len=8; store; a: observe | order | 3
             BLOCK; fork child=B; exit mm=B; store; a: observe | order | 0 4
+            BLOCK; migrate node=1; a: observe | order | 4
+            BLOCK; migrate node=1; migrate; a: observe | order | 0
+            BLOCK; munmap va=15; migrate node=1; a: observe va=1 | order | 0
+            BLOCK; mprotect va=15 prot=ro; madvise.free len=16; a: observe | order | 0
+            BLOCK; fork child=B; munmap mm=B len=15; munmap va=15; madvise.cold; a: observe | order | 0 4
+            BLOCK; madvise.free len=16; store data=2; madvise.pageout len=16; a: observe | cont | no yes
+            BLOCK; mlock va=15; reclaim len=16; a: observe | swapped | yes
             BLOCK; fork child=B; exit mm=B; madvise.pageout len=16; a: store len=16 | faults | 1 16
             TAGGED; madvise.dontneed race=1 delay=*; a: ldg | tag | 0 7
             TAGGED; munmap race=1 delay=*; a: ldg | signal | SIGSEGV none
