@@ -99,8 +99,8 @@ public final class LazyFree {
             if (busy || dirty || m.references(page) > Folios.mappings(m, page)) {
                 Folio kept = folio.withDirty(dirty).withLazyFree(false);
                 // The PTE is cleared and put back, which may fold a contpte block.
-Machine restored = folio.large() ? Age.makeOldPtesUnknown(m, mm, va) : m;
-return Outcome.failed(Errno.EBUSY, restored.withFolio(page, kept));
+                Machine restored = folio.large() ? Age.makeOldPtesUnknown(m, mm, va) : m;
+                return Outcome.failed(Errno.EBUSY, restored.withFolio(page, kept));
             }
             ZapReason reason = m.mm(mm).vmas().has(va) ? ZapReason.DONTNEED : ZapReason.MUNMAP;
             Machine out = m.withMm(

@@ -32,15 +32,18 @@ final class MigrationPlans {
     static Plan migrateOrSplit(Pfn folio, int node, Plan ifStays) {
         return given(m -> {
             Plan whole = migrate(folio, node, ifStays);
-            Plan inPieces = sequence(split(folio, 0), forEach(now -> m.pagesOf(folio), page -> migrate(page, node, DONE)));
+            Plan inPieces =
+                    sequence(split(folio, 0), forEach(now -> m.pagesOf(folio), page -> migrate(page, node, DONE)));
             Rmap rmap = Rmap.of(m, folio);
-            // Only migration brings a folio to node 1. It unmaps PTE by PTE, which queues the folio, and the copy inherits that.
-            boolean wasUnmappedByPtes = Allocation.nodeOf(m, folio) != 0 && rmap.addresses(m).stream().noneMatch(at -> m.mm(at.mm()).pmdMapped(at.va()));
+            // Only migration brings a folio to node 1. It unmaps PTE by PTE, which queues the folio, and the copy
+            // inherits that.
+            boolean wasUnmappedByPtes = Allocation.nodeOf(m, folio) != 0
+                    && rmap.addresses(m).stream().noneMatch(at -> m.mm(at.mm()).pmdMapped(at.va()));
             return rmap.isPartlyMapped(m) || wasUnmappedByPtes ? prefer(inPieces, whole) : prefer(whole, inPieces);
         });
     }
 
-/** Migrates a folio to a node. {@code ifStays} runs if it cannot move. */
+    /** Migrates a folio to a node. {@code ifStays} runs if it cannot move. */
     private static Plan migrate(Pfn folio, int node, Plan ifStays) {
         return first(
                 sequence(

@@ -65,12 +65,12 @@ public final class ReclaimPlans {
                 usuallyIf(
                         m -> m.folios().sum(folio -> folio.lock() == FolioLock.OFFLINE ? 0 : folio.pages()) > pages,
                         lacks("the order of the LRU lists, for a reclaim of only some pages")),
-                forEach(folios, folio -> usuallyIf(m -> Rmap.of(m, folio).isPartlyMapped(m), MigrationPlans.split(folio, 0))),
+                forEach(
+                        folios,
+                        folio -> usuallyIf(m -> Rmap.of(m, folio).isPartlyMapped(m), MigrationPlans.split(folio, 0))),
                 pass,
                 waits ? pass : either(pass, DONE));
     }
-
-    
 
     /** One turn of a folio in {@code shrink_folio_list}. A lazyfree folio that was written again stays until the next. */
     static Plan reclaim(Pfn folio) {

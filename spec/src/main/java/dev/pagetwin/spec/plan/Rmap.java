@@ -1,7 +1,5 @@
 package dev.pagetwin.spec.plan;
 
-import java.util.function.Predicate;
-
 import static dev.pagetwin.spec.plan.Plans.DONE;
 import static dev.pagetwin.spec.plan.Plans.first;
 import static dev.pagetwin.spec.plan.Plans.forEach;
@@ -15,6 +13,7 @@ import dev.pagetwin.spec.state.Vma;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiFunction;
+import java.util.function.Predicate;
 
 /** The PTEs and migration entries of a folio's pages, as {@code rmap_walk} finds them. The pages stay the same after a split. */
 record Rmap(Pfn head, int pages) {

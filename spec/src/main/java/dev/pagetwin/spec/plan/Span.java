@@ -1,10 +1,5 @@
 package dev.pagetwin.spec.plan;
 
-import dev.pagetwin.spec.state.Mm;
-import java.util.Objects;
-import java.util.function.IntPredicate;
-import java.util.stream.IntStream;
-
 import static dev.pagetwin.spec.plan.Plans.DONE;
 import static dev.pagetwin.spec.plan.Plans.WAIT;
 import static dev.pagetwin.spec.plan.Plans.forEach;
@@ -15,6 +10,7 @@ import static dev.pagetwin.spec.plan.Plans.show;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.state.IdMap;
+import dev.pagetwin.spec.state.Mm;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Pte;
@@ -22,10 +18,12 @@ import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.state.Vma;
 import dev.pagetwin.spec.syscall.Call;
 import java.util.ArrayList;
-
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Function;
+import java.util.function.IntPredicate;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 
 /** The pages of one process that a call works on. */
 record Span(MmId mm, Va va, int len) {
@@ -53,7 +51,8 @@ record Span(MmId mm, Va va, int len) {
         for (Va start : pages().subList(0, Math.max(0, len - size + 1))) {
             IntPredicate continues = i -> space.ptes().get(start.plus(i)) instanceof Pte.Present pte
                     && pte.page().equals(folio.plus(i))
-                    && Objects.equals(space.vmas().get(start.plus(i)), space.vmas().get(start));
+                    && Objects.equals(
+                            space.vmas().get(start.plus(i)), space.vmas().get(start));
             if (IntStream.range(0, size).allMatch(continues)) {
                 return true;
             }

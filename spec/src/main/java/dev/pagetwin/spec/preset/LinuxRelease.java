@@ -25,7 +25,12 @@ public enum LinuxRelease {
             "large-swap-in.map",
             "writable-swap-in",
             "large-reuse",
-            "zero-page.remap", "batch.fork", "batch.zap", "batch.move", "batch.protect", "batch.discard",
+            "zero-page.remap",
+            "batch.fork",
+            "batch.zap",
+            "batch.move",
+            "batch.protect",
+            "batch.discard",
             "split into=2",
             "split into=3",
             "split into=4",
@@ -38,7 +43,13 @@ public enum LinuxRelease {
     LINUX_5_10("linux-5.10", LINUX_6_1, "swap-in-free.slot", "swap-in-free.set-pte"),
     /** Large folio swap-in only with swap cache bypass. No reuse of large folios, no uneven splits, and no
      * PTE batches in mremap and mprotect. */
-    LINUX_6_12("linux-6.12", "large-swap-in.read bypass=no", "large-reuse", "split uneven=yes", "batch.move", "batch.protect"),
+    LINUX_6_12(
+            "linux-6.12",
+            "large-swap-in.read bypass=no",
+            "large-reuse",
+            "split uneven=yes",
+            "batch.move",
+            "batch.protect"),
     /** No swap cache bypass and no swap slot cache. A fault sets the PTE before it frees the slot. */
     LINUX_7_3(
             "linux-7.3",

@@ -211,7 +211,6 @@ class BatchTest extends PathTest {
                 row(DISCARD, "not lazyfree", owner(), Rejection.NOT_LAZY_FREE),
                 row(DISCARD, "locked since", freed().then(new Mlock(A, V0, 2)), Rejection.MLOCKED),
                 row(new Batch.Discard(A, V1, /* busy= */ false), "not the first page", freed(), Rejection.NOT_LARGE),
-                
                 row(new Smmu.Store(B, V0, 1), "no process B", owner(), Rejection.NO_SUCH_MM),
                 row(store, "nothing there", boot(), Rejection.NOT_PRESENT),
                 row(store, "its tags are being cleared", clearing, Rejection.PTE_LOCKED),

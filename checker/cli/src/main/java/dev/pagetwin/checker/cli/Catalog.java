@@ -346,7 +346,8 @@ record Catalog(List<String> lines, List<? extends Object> json) {
             Map<String, Integer> arguments = new LinkedHashMap<>();
             kind.args()
                     .forEach(arg -> arguments.put(arg.name(), arg.domain(bounds).size()));
-            return new OperationJson(kind.name(), OpHelp.meaning(kind), Output.lower(kind.actor()), kind.count(bounds), arguments);
+            return new OperationJson(
+                    kind.name(), OpHelp.meaning(kind), Output.lower(kind.actor()), kind.count(bounds), arguments);
         }
     }
 

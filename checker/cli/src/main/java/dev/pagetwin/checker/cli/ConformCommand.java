@@ -41,10 +41,13 @@ final class ConformCommand extends Command {
     /** The name of the spaces that CI runs. */
     private static final String RECORDED = "recorded";
 
-    @Parameters(paramLabel = "SPACE", description = "A space, a litmus test such as adi/fork, or 'recorded' for the spaces whose arrows are recorded. Default: all.")
+    @Parameters(
+            paramLabel = "SPACE",
+            description =
+                    "A space, a litmus test such as adi/fork, or 'recorded' for the spaces whose arrows are recorded. Default: all.")
     private List<String> names = new ArrayList<>();
 
-@Mixin
+    @Mixin
     private KernelCacheOptions cache = new KernelCacheOptions();
 
     @Mixin
@@ -71,7 +74,7 @@ final class ConformCommand extends Command {
             throw new BadInput("--record: found only " + String.join(", ", names) + ", expected also " + RECORDED);
         }
         List<CallSpace> spaces = spaces();
-Setup.Prepared prepared;
+        Setup.Prepared prepared;
         ConformanceReport report;
         try (ProgressReporter progress = progressReporter("conform")) {
             prepared = kernel.prepare(cache.cache(), this, progress);
@@ -99,8 +102,10 @@ Setup.Prepared prepared;
         spaces.removeIf(space -> !isChosen(space.name()) && !(space.recorded() && isChosen(RECORDED)));
         spaces.addAll(LitmusSpaces.committed(this::isChosen));
         for (String name : names) {
-            if (!name.equals(RECORDED) && spaces.stream().noneMatch(space -> space.name().equals(name))) {
-                throw new BadInput("conform: found '" + name + "', expected a space such as zram, or a litmus test such as adi/fork");
+            if (!name.equals(RECORDED)
+                    && spaces.stream().noneMatch(space -> space.name().equals(name))) {
+                throw new BadInput("conform: found '" + name
+                        + "', expected a space such as zram, or a litmus test such as adi/fork");
             }
         }
         return spaces;
@@ -110,7 +115,7 @@ Setup.Prepared prepared;
         return names.isEmpty() || names.contains(name);
     }
 
-private ConformanceReport compare(List<CallSpace> spaces, Setup.Prepared prepared, Progress progress) {
+    private ConformanceReport compare(List<CallSpace> spaces, Setup.Prepared prepared, Progress progress) {
         LinuxRelease release = LinuxRelease.ofKernel(prepared.image().release());
         if (release == null) {
             throw new BadInput("--kernel: found " + prepared.image().release()
@@ -123,7 +128,7 @@ private ConformanceReport compare(List<CallSpace> spaces, Setup.Prepared prepare
                 conformance.search(space);
             }
             ConformanceReport report = new ConformanceReport(conformance, ModelLimit.of(release));
-return names.isEmpty() ? report : report.withoutUnseenLimits();
+            return names.isEmpty() ? report : report.withoutUnseenLimits();
         }
     }
 }

@@ -294,7 +294,9 @@ class CommandsTest {
                         "store-only ThreadAbi.ACCESS abi.store-only",
                         "lacks FEAT_MTE_STORE_ONLY");
         assertThat(list("ops")).hasSize(Ops.KINDS.size());
-assertThat(CliRun.of("list", "ops", "unuse").words()).contains("see unuse_pte()", "swapoff replaces one swap entry", "va=v0|v1").doesNotContain("mremap");
+        assertThat(CliRun.of("list", "ops", "unuse").words())
+                .contains("see unuse_pte()", "swapoff replaces one swap entry", "va=v0|v1")
+                .doesNotContain("mremap");
         assertThat(list("invariants")).hasSizeGreaterThan(Invariants.ALL.size() + Monitors.ALL.size());
         assertThat(CliRun.of("list", "invariants").words())
                 .contains(

@@ -92,7 +92,8 @@ class DesignErrorsTest {
     private Divergence divergence() throws Exception {
         Design design = UserDesign.load("Own", List.of(temp));
         StepFile file = StepFile.parse("steps", Files.readAllBytes(STEPS));
-        return file.runOn(new Twin(file.bounds(design), design, Compare.REFINEMENT, Observer.NONE)).run()
+        return file.runOn(new Twin(file.bounds(design), design, Compare.REFINEMENT, Observer.NONE))
+                .run()
                 .divergence();
     }
 

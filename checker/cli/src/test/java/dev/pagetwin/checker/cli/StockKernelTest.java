@@ -197,7 +197,15 @@ class StockKernelTest {
     @Test
     void theModelConforms(@TempDir Path out) throws IOException {
         Path recording = out.resolve("arrows.tsv");
-        assertThat(run(ExitCode.PASS, "conform", "recorded", "adi/swapoff", "--kernel=6.12", "--verbose", "--record", recording)
+        assertThat(run(
+                                ExitCode.PASS,
+                                "conform",
+                                "recorded",
+                                "contpte/exit",
+                                "--kernel=6.12",
+                                "--verbose",
+                                "--record",
+                                recording)
                         .out())
                 .contains(
                         "both   swap-entry no-folio exclusive saved-tags swap-count=1\n",

@@ -121,7 +121,7 @@ public final class StepFileRunner {
                     name, Verdict.SKIP, "the design does not boot within the file's bounds, " + Thrown.describe(e));
         }
         StepRun steps = file.runOn(twin);
-Run run = steps.run();
+        Run run = steps.run();
         Divergence divergence = run.divergence();
         if (divergence != null) {
             Preset preset = new Preset(String.valueOf(path.getFileName()), name, bounds, Preset.MORE, Set.of());

@@ -19,12 +19,17 @@ public final class OpHelp {
     /** A heading, the meaning, and the values of the arguments within the bounds. */
     public static List<String> lines(OpKind kind, Bounds bounds) {
         String function = kind.kernelFunction().isEmpty() ? "" : ", see " + kind.kernelFunction() + "()";
-        String arguments = kind.args().stream().map(arg -> arg.name() + "=" + values(arg, bounds)).collect(Collectors.joining(" "));
+        String arguments = kind.args().stream()
+                .map(arg -> arg.name() + "=" + values(arg, bounds))
+                .collect(Collectors.joining(" "));
         return List.of(kind.name() + " (" + Output.lower(kind.actor()) + ")" + function, meaning(kind), arguments);
     }
 
     private static String values(OpKind.Arg arg, Bounds bounds) {
-        List<String> values = arg.domain(bounds).stream().filter(value -> value != null).map(value -> OpText.value(arg, value)).toList();
+        List<String> values = arg.domain(bounds).stream()
+                .filter(value -> value != null)
+                .map(value -> OpText.value(arg, value))
+                .toList();
         boolean isRange = values.size() > 2 && !arg.type().isEnum();
         String text = isRange ? values.get(0) + ".." + values.get(values.size() - 1) : String.join("|", values);
         return text + (arg.nullable() ? "|none" : "");

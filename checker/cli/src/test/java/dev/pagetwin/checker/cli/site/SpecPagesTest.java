@@ -84,7 +84,7 @@ class SpecPagesTest {
         });
         assertThat(linked).isEqualTo(files.keySet());
         assertThat(SpecSite.isIndex(files.get(SpecSite.INDEX))).isTrue();
-        assertThat(files.get("arrows/cont_folded-cont_unfolded.html"))
+        assertThat(files.get("arrows/block_tags-block_free.html"))
                 .contains("Not compared with Linux")
                 .doesNotContainIgnoringCase("not seen");
         assertThat(Jsoup.parse(files.get("source/Fork.html")).selectFirst("pre").wholeText())

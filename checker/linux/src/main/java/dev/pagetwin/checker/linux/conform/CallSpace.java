@@ -24,7 +24,8 @@ import java.util.stream.Stream;
  * @param everyPolicy whether the model may make any choice of policy. If not, it makes those of a litmus test
  * @param recorded whether CI runs the space, and its arrows are recorded
  */
-public record CallSpace(String name, Program start, List<Call> calls, int depth, boolean everyPolicy, boolean recorded) {
+public record CallSpace(
+        String name, Program start, List<Call> calls, int depth, boolean everyPolicy, boolean recorded) {
     /** The order of a contpte block. A larger folio has two pages in the model. */
     private static final int CONT_ORDER = 4;
 
@@ -42,7 +43,8 @@ public record CallSpace(String name, Program start, List<Call> calls, int depth,
         int depth = Integer.parseInt(section.values("depth").get(0));
         boolean everyPolicy = !section.values("policy").contains("usual");
         boolean recorded = !section.values("runs").contains("nightly");
-        return new CallSpace(section.heading(), start, Stream.of(calls).map(Call::parse).toList(), depth, everyPolicy, recorded);
+        return new CallSpace(
+                section.heading(), start, Stream.of(calls).map(Call::parse).toList(), depth, everyPolicy, recorded);
     }
 
     private List<Call> allCalls() {
@@ -108,7 +110,10 @@ public record CallSpace(String name, Program start, List<Call> calls, int depth,
         Profile.Device device = asynchronous() ? Profile.Device.ASYNC : Profile.Device.SYNC;
         Profile profile = new Profile(Profile.SaveAt.WRITEBACK, /* slotCache= */ false, device);
         int order = scale() > 1 ? 1 : start.setup().get(Arg.ORDER);
-        int mapped = start.calls().stream().filter(call -> call.type() == CallType.MMAP).mapToInt(Call::len).sum();
+        int mapped = start.calls().stream()
+                .filter(call -> call.type() == CallType.MMAP)
+                .mapToInt(Call::len)
+                .sum();
         int ample = (processes() + 2) * Math.max(2, mapped);
         return new Bounds(processes(), pages(), 2 * ample, ample, 1, 16, CallPlans.DATA_VALUES, profile)
                 .withOffsets(start.then(calls).uses(Arg.MAP) ? pages() : 0)

@@ -58,7 +58,12 @@ public final class Conformance {
     record Searched(String space, int states, int calls, int depth, boolean exhausted) {
         /** Adds another case of the same test. */
         Searched plus(Searched other) {
-            return new Searched(space, states + other.states, calls + other.calls, Math.max(depth, other.depth), exhausted && other.exhausted);
+            return new Searched(
+                    space,
+                    states + other.states,
+                    calls + other.calls,
+                    Math.max(depth, other.depth),
+                    exhausted && other.exhausted);
         }
     }
 
@@ -68,10 +73,12 @@ public final class Conformance {
      * @param memory the state of the system call specification, which tells what calls are defined
      * @param ignored the {@link Mismatch#MINOR} flags in which an earlier call has differed
      */
-    private record Node(List<Call> calls, Memory memory, List<AbstractPage> pages, Set<SpaceModel.State> model, Set<Flag> ignored) {
+    private record Node(
+            List<Call> calls, Memory memory, List<AbstractPage> pages, Set<SpaceModel.State> model, Set<Flag> ignored) {
         Identity identity() {
             List<Vma> vmas = new ArrayList<>();
-            for (int mm = 0; mm < Memory.PROCESSES; mm++) { for (int va = 0; memory.alive(mm) && va < memory.pages(); va++) {
+            for (int mm = 0; mm < Memory.PROCESSES; mm++) {
+                for (int va = 0; memory.alive(mm) && va < memory.pages(); va++) {
                     vmas.add(memory.vma(mm, va));
                 }
             }
@@ -80,8 +87,11 @@ public final class Conformance {
                     .map(offset -> !sample.file().entries().has(offset))
                     .toList();
             // Dirty bits would multiply the states, and they decide the fate only of a lazyfree page.
-List<AbstractPage> relevant = pages.stream().map(page -> page.folio() == AbstractPage.Backing.LAZYFREE ? page : page.without(DIRTY)).toList();
-return new Identity(relevant, vmas, holes, sample.mms().sum(mm -> mm.pins().size()));
+            List<AbstractPage> relevant = pages.stream()
+                    .map(page -> page.folio() == AbstractPage.Backing.LAZYFREE ? page : page.without(DIRTY))
+                    .toList();
+            return new Identity(
+                    relevant, vmas, holes, sample.mms().sum(mm -> mm.pins().size()));
         }
     }
 
@@ -90,7 +100,7 @@ return new Identity(relevant, vmas, holes, sample.mms().sum(mm -> mm.pins().size
 
     private static final Set<Flag> DIRTY = Set.of(Flag.DIRTY_PTE, Flag.DIRTY_FOLIO);
 
-private static final BinaryOperator<Program> SHORTER = BinaryOperator.minBy(
+    private static final BinaryOperator<Program> SHORTER = BinaryOperator.minBy(
             Comparator.comparingInt(program -> program.calls().size()));
 
     final Seen inLinux = new Seen();
@@ -103,7 +113,6 @@ private static final BinaryOperator<Program> SHORTER = BinaryOperator.minBy(
     /** For each space whose start did not run to its end on both sides, the call at which it stopped. */
     final Map<String, Call> cutShort = new TreeMap<>();
 
-
     /** The mismatches by their title, each list in the order of the search. */
     final Map<String, List<Mismatch>> mismatches = new LinkedHashMap<>();
 
@@ -114,7 +123,7 @@ private static final BinaryOperator<Program> SHORTER = BinaryOperator.minBy(
     private int compared;
 
     /** @param release the operations and the usual policy of the kernel */
-public Conformance(PageSource linux, Choosing release, Progress progress) {
+    public Conformance(PageSource linux, Choosing release, Progress progress) {
         this.linux = linux;
         this.release = release;
         this.progress = progress;
@@ -123,12 +132,17 @@ public Conformance(PageSource linux, Choosing release, Progress progress) {
     /**
      * Makes every call of a space in every state, down to the space's depth. A sequence ends at its first mismatch, unless that is a minor one.
      *
-     * @throws Unsupported if the kernel crashes, or its state cannot be read
+     * @throws Unsupported if the kernel's state cannot be read
      */
     public void search(CallSpace space) {
         int comparedBefore = compared;
         SpaceModel model = new SpaceModel(space, release);
-        List<Node> level = List.of(new Node(List.of(), Memory.initial(space.start().setup()), model.pages(model.boot()), Set.of(model.boot()), Set.of()));
+        List<Node> level = List.of(new Node(
+                List.of(),
+                Memory.initial(space.start().setup()),
+                model.pages(model.boot()),
+                Set.of(model.boot()),
+                Set.of()));
         for (Call call : space.start().calls()) {
             level = expand(model, level, List.of(call), new HashSet<>());
             if (level.isEmpty() && space.depth() > 0) {
@@ -141,8 +155,11 @@ public Conformance(PageSource linux, Choosing release, Progress progress) {
         for (; depth < space.depth() && !level.isEmpty(); depth++) {
             level = expand(model, level, space.calls(), visited);
         }
-        searched.merge(space.name(), new Searched(
-                space.name(), visited.size(), compared - comparedBefore, depth, depth > 0 && level.isEmpty()), Searched::plus);
+        searched.merge(
+                space.name(),
+                new Searched(
+                        space.name(), visited.size(), compared - comparedBefore, depth, depth > 0 && level.isEmpty()),
+                Searched::plus);
     }
 
     private List<Node> expand(SpaceModel model, List<Node> level, List<Call> calls, Set<Identity> visited) {
@@ -174,14 +191,20 @@ public Conformance(PageSource linux, Choosing release, Progress progress) {
         progress.at(space.name() + ", " + Phrases.count(compared, "call"), 0, 0);
         Program program = new Program(space.start().setup(), node.calls()).then(List.of(call));
         List<AbstractPage> observed;
-try { observed = without(node.ignored(), linux.after(space, program.calls())); } catch (PageSource.KernelFailure failure) { add(Mismatch.ofFailure(program, String.valueOf(failure.getMessage()))); return null; }
+        try {
+            observed = without(node.ignored(), linux.after(space, program.calls()));
+        } catch (PageSource.KernelFailure failure) {
+            add(Mismatch.ofFailure(program, String.valueOf(failure.getMessage())));
+            return null;
+        }
         inLinux.add(node.pages(), call, observed);
 
         Map<List<AbstractPage>, Set<SpaceModel.State>> results = results(model, ends, node.ignored());
         results.keySet().forEach(result -> inModel.add(node.pages(), call, result));
         Set<SpaceModel.State> agreeing = results.get(observed);
         if (agreeing == null) {
-            Mismatch mismatch = Mismatch.closest(program, space.addresses(), node.pages(), observed, new LinkedHashSet<>(results.keySet()));
+            Mismatch mismatch = Mismatch.closest(
+                    program, space.addresses(), node.pages(), observed, new LinkedHashSet<>(results.keySet()));
             add(mismatch);
             Set<Flag> ignored = new HashSet<>(node.ignored());
             Mismatch.MINOR.stream().filter(mismatch::concerns).forEach(ignored::add);
@@ -197,13 +220,19 @@ try { observed = without(node.ignored(), linux.after(space, program.calls())); }
         return new Node(program.calls(), memory, observed, agreeing, node.ignored());
     }
 
-    private void add(Mismatch mismatch) { mismatches.computeIfAbsent(mismatch.title(), unused -> new ArrayList<>()).add(mismatch); }
+    private void add(Mismatch mismatch) {
+        mismatches
+                .computeIfAbsent(mismatch.title(), unused -> new ArrayList<>())
+                .add(mismatch);
+    }
 
-/** The states in which a call may end, by the pages that they show. */
-    private static Map<List<AbstractPage>, Set<SpaceModel.State>> results(SpaceModel model, SpaceModel.Ends ends, Set<Flag> ignored) {
+    /** The states in which a call may end, by the pages that they show. */
+    private static Map<List<AbstractPage>, Set<SpaceModel.State>> results(
+            SpaceModel model, SpaceModel.Ends ends, Set<Flag> ignored) {
         Map<List<AbstractPage>, Set<SpaceModel.State>> results = new LinkedHashMap<>();
         for (SpaceModel.State state : ends.arrows().keySet()) {
-            results.computeIfAbsent(without(ignored, model.pages(state)), unused -> new LinkedHashSet<>()).add(state);
+            results.computeIfAbsent(without(ignored, model.pages(state)), unused -> new LinkedHashSet<>())
+                    .add(state);
         }
         return results;
     }
@@ -225,6 +254,4 @@ try { observed = without(node.ignored(), linux.after(space, program.calls())); }
                 programs.put(sighting, program.toString().strip().replace("\n", "; ")));
         return new SeenOnLinux(kernel, programs);
     }
-
-    
 }

@@ -21,7 +21,9 @@ public record ConformanceReport(Conformance search, List<ModelLimit> limits) {
     public ConformanceReport withoutUnseenLimits() {
         List<ModelLimit> seen = new ArrayList<>();
         for (ModelLimit limit : limits) {
-            List<String> titles = limit.titles().stream().filter(title -> !mismatches(title).isEmpty()).toList();
+            List<String> titles = limit.titles().stream()
+                    .filter(title -> !mismatches(title).isEmpty())
+                    .toList();
             if (!titles.isEmpty()) {
                 seen.add(new ModelLimit(limit.reason(), titles));
             }
@@ -29,7 +31,7 @@ public record ConformanceReport(Conformance search, List<ModelLimit> limits) {
         return new ConformanceReport(search, seen);
     }
 
-private List<String> listed() {
+    private List<String> listed() {
         return limits.stream().flatMap(limit -> limit.titles().stream()).toList();
     }
 
@@ -57,8 +59,9 @@ private List<String> listed() {
             return "FAIL: " + Phrases.count(unlisted().size(), "new difference") + " from Linux " + kernel + ", and "
                     + Phrases.count(stale().size(), "stale limit") + ".";
         }
-        int calls =
-                search.searched.values().stream().mapToInt(Conformance.Searched::calls).sum();
+        int calls = search.searched.values().stream()
+                .mapToInt(Conformance.Searched::calls)
+                .sum();
         int differing = search.mismatches.values().stream().mapToInt(List::size).sum();
         return "PASS: the model follows Linux " + kernel + " in " + Phrases.count(calls - differing, "call")
                 + ". It differs in " + differing + ", by " + Phrases.count(limits.size(), "known limit") + ".";
@@ -93,10 +96,11 @@ private List<String> listed() {
         }
         if (!search.cutShort.isEmpty()) {
             List<String> ends = new ArrayList<>();
-            search.cutShort.forEach((space, call) -> ends.add(space + " at " + call.type().text()));
+            search.cutShort.forEach(
+                    (space, call) -> ends.add(space + " at " + call.type().text()));
             paragraphs.add(Wrap.words("cut short: ", String.join("; ", ends)));
         }
-limits.forEach(limit -> paragraphs.add(describe(limit)));
+        limits.forEach(limit -> paragraphs.add(describe(limit)));
         unlisted().forEach(title -> paragraphs.add(describe(mismatches(title))));
         List<String> lines = new ArrayList<>();
         for (List<String> paragraph : paragraphs) {
@@ -132,10 +136,10 @@ limits.forEach(limit -> paragraphs.add(describe(limit)));
         List<String> lines = new ArrayList<>();
         lines.add("difference: " + shortest.title() + " (" + Phrases.count(alike.size(), "call") + ")");
         if (!shortest.failure().isEmpty()) {
-// The calls may reproduce a security bug of a released kernel.
-return lines;
-}
-lines.addAll(Wrap.words("  calls      ", shortest.program().toString().replace("\n", "; ")));
+            // The calls may reproduce a security bug of a released kernel.
+            return lines;
+        }
+        lines.addAll(Wrap.words("  calls      ", shortest.program().toString().replace("\n", "; ")));
         lines.addAll(Wrap.words(
                 "  " + shortest.address() + " before  ", shortest.before().toString()));
         lines.addAll(Wrap.words("  Linux      ", shortest.linux().toString()));

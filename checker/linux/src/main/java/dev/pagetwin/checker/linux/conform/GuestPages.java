@@ -31,7 +31,8 @@ public final class GuestPages {
         }
         int block = procfs.has("cont") ? CONT_PTES : 1;
         int first = procfs.page() / block * block;
-        boolean dirty = Arrays.stream(descriptors, first, first + block).anyMatch(pte -> (pte & PTE_DIRTY) != 0 || (pte & (PTE_WRITE | PTE_RDONLY)) == PTE_WRITE);
+        boolean dirty = Arrays.stream(descriptors, first, first + block)
+                .anyMatch(pte -> (pte & PTE_DIRTY) != 0 || (pte & (PTE_WRITE | PTE_RDONLY)) == PTE_WRITE);
         return page.with(Flag.DIRTY_PTE, dirty).with(Flag.DIRTY_FOLIO, procfs.has("dirty"));
     }
 

@@ -27,8 +27,10 @@ public final class LitmusSpaces {
         for (Path directory : List.of(counterexamples, counterexamples.resolveSibling("checker/example"))) {
             List<Path> files = Files.isDirectory(directory) ? Directories.files(directory) : List.of();
             for (Path file : new TreeSet<>(files)) {
-                String name = Directories.name(Directories.parent(file)) + "/" + Directories.name(file).replace(Litmus.ENDING, "");
-                if (file.toString().endsWith(Litmus.ENDING) && isChosen.test(name)) { spaces.addAll(of(name, Directories.text(file)));
+                String name = Directories.name(Directories.parent(file)) + "/"
+                        + Directories.name(file).replace(Litmus.ENDING, "");
+                if (file.toString().endsWith(Litmus.ENDING) && isChosen.test(name)) {
+                    spaces.addAll(of(name, Directories.text(file)));
                 }
             }
         }
@@ -39,7 +41,8 @@ public final class LitmusSpaces {
     static List<CallSpace> of(String name, String text) {
         List<Program> starts = Litmus.parse(name, text).cases().stream()
                 .filter(testCase -> testCase.choice().calls().size() <= 1)
-                .sorted(Comparator.comparing(testCase -> testCase.choice().calls().isEmpty()))
+                .sorted(Comparator.comparing(
+                        testCase -> testCase.choice().calls().isEmpty()))
                 .map(testCase -> undisturbed(testCase.program()))
                 .distinct()
                 .toList();
@@ -64,7 +67,9 @@ public final class LitmusSpaces {
         // Without a size, the parser leaves room for mremap.
         Program unsized = new Program(start.setup().with(Arg.PAGES, 1), start.calls());
         List<Litmus.Case> choices = Litmus.parse(name, unsized + "\nany").cases();
-        List<Call> calls = choices.stream().flatMap(choice -> choice.choice().calls().stream()).toList();
+        List<Call> calls = choices.stream()
+                .flatMap(choice -> choice.choice().calls().stream())
+                .toList();
         return space(name, new Program(choices.get(0).program().setup(), start.calls()), calls);
     }
 
@@ -73,15 +78,20 @@ public final class LitmusSpaces {
         Call setup = start.setup().with(Arg.PAGES, Math.max(2, (start.setup().get(Arg.PAGES) + scale - 1) / scale));
         // A call without a length would change only one of the real pages that a page of the model stands for.
         List<Call> following = calls.stream()
-                .filter(call -> scale == 1 || call.type().takes(Arg.LEN) || !call.type().takes(Arg.VA))
+                .filter(call ->
+                        scale == 1 || call.type().takes(Arg.LEN) || !call.type().takes(Arg.VA))
                 .map(call -> scaledDown(call, scale))
                 .distinct()
                 .toList();
-        Program scaled = new Program(setup, start.map(call -> scaledDown(call, scale)).calls());
-        return new CallSpace(name, scaled, following, calls.isEmpty() ? 0 : 1, /* everyPolicy= */ false, /* recorded= */ false);
+        Program scaled =
+                new Program(setup, start.map(call -> scaledDown(call, scale)).calls());
+        return new CallSpace(
+                name, scaled, following, calls.isEmpty() ? 0 : 1, /* everyPolicy= */ false, /* recorded= */ false);
     }
 
     private static Call scaledDown(Call call, int scale) {
-        return call.with(Arg.VA, call.va() / scale).with(Arg.TO, call.get(Arg.TO) / scale).with(Arg.LEN, (call.len() + scale - 1) / scale);
+        return call.with(Arg.VA, call.va() / scale)
+                .with(Arg.TO, call.get(Arg.TO) / scale)
+                .with(Arg.LEN, (call.len() + scale - 1) / scale);
     }
 }

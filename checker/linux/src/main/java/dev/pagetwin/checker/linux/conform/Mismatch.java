@@ -24,27 +24,42 @@ record Mismatch(
         String address,
         AbstractPage before,
         AbstractPage linux,
-        @Nullable AbstractPage model, String failure) {
+        @Nullable AbstractPage model,
+        String failure) {
     /** The flags that count only if nothing else differs. After a difference in these, the search goes on without them. */
     static final Set<Flag> MINOR = Set.of(Flag.CONT, Flag.DIRTY_PTE, Flag.DIRTY_FOLIO);
 
-/** A call after which Linux has no state to compare, since it has failed a check. */
-static Mismatch ofFailure(Program program, String title) { return new Mismatch(program, "", AbstractPage.EMPTY, AbstractPage.EMPTY, null, title); }
+    /** A call after which Linux has no state to compare, since it has failed a check. */
+    static Mismatch ofFailure(Program program, String title) {
+        return new Mismatch(program, "", AbstractPage.EMPTY, AbstractPage.EMPTY, null, title);
+    }
 
-/** Compares the pages of Linux with each result of the model. None of those may be equal to them. */
+    /** Compares the pages of Linux with each result of the model. None of those may be equal to them. */
     static Mismatch closest(
-            Program program, List<String> addresses, List<AbstractPage> before, List<AbstractPage> linux, Set<List<AbstractPage>> results) {
+            Program program,
+            List<String> addresses,
+            List<AbstractPage> before,
+            List<AbstractPage> linux,
+            Set<List<AbstractPage>> results) {
         if (results.isEmpty()) {
             return new Mismatch(program, addresses.get(0), before.get(0), linux.get(0), null, "");
         }
-        Comparator<List<AbstractPage>> byMajorWords = Comparator.comparingInt(result -> distance(major(linux), major(result)));
-        List<AbstractPage> closest = Collections.min(results, byMajorWords.thenComparingInt(result -> distance(linux, result)));
+        Comparator<List<AbstractPage>> byMajorWords =
+                Comparator.comparingInt(result -> distance(major(linux), major(result)));
+        List<AbstractPage> closest =
+                Collections.min(results, byMajorWords.thenComparingInt(result -> distance(linux, result)));
         Set<Flag> hidden = major(linux).equals(major(closest)) ? Set.of() : MINOR;
         int page = 0;
         while (linux.get(page).without(hidden).equals(closest.get(page).without(hidden))) {
             page++;
         }
-        return new Mismatch(program, addresses.get(page), before.get(page), linux.get(page).without(hidden), closest.get(page).without(hidden), "");
+        return new Mismatch(
+                program,
+                addresses.get(page),
+                before.get(page),
+                linux.get(page).without(hidden),
+                closest.get(page).without(hidden),
+                "");
     }
 
     private static List<AbstractPage> major(List<AbstractPage> pages) {
@@ -76,7 +91,9 @@ static Mismatch ofFailure(Program program, String title) { return new Mismatch(p
      * lacks (-) beside the model. An example is {@code load on swap-entry no-folio: +writable -read-only}.
      */
     String title() {
-if (!failure.isEmpty()) { return "Linux fails: " + failure; }
+        if (!failure.isEmpty()) {
+            return "Linux fails: " + failure;
+        }
         Call call = program.calls().get(program.calls().size() - 1);
         String subject = call.type().text() + " on " + AbstractPage.of(before.pte(), before.folio()) + ":";
         if (model == null) {

@@ -51,14 +51,15 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
 
     /**
      * @throws KernelFailure if the calls fail a check
-     * @throws Unsupported if the kernel crashes, or the plugin cannot read its state
+     * @throws Unsupported if the calls are abandoned, or the plugin cannot read the state
      */
     @Override
     public List<AbstractPage> after(CallSpace space, List<Call> calls) {
         // Many calls follow the same earlier ones, whose result the runner keeps as a snapshot.
         passed(runner.pauseAfter(null, program(space, calls.subList(0, calls.size() - 1))), calls);
         Program program = program(space, calls);
-        List<Call> observations = observations(space, memoryAfter(Memory.initial(space.start().setup()), calls));
+        List<Call> observations =
+                observations(space, memoryAfter(Memory.initial(space.start().setup()), calls));
         Program observing = program.then(observations);
         Trace trace = passed(runner.resume(observing, false), calls);
         Map<String, AbstractPage> pages = new HashMap<>();
@@ -70,21 +71,25 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
             }
             List<PageState> samples = PageState.of(observing, trace, call);
             for (PageState end : List.of(samples.get(0), samples.get(samples.size() - 1))) {
-                AbstractPage page = GuestPages.withDirtyBits(GuestPages.of(state, end, descriptors[end.page()]), end, descriptors);
-                pages.put(Arg.MM.text(end.mm()) + end.page() / space.scale(), page.with(Flag.CONT, space.scale() == 1 && end.has("cont")));
+                AbstractPage page =
+                        GuestPages.withDirtyBits(GuestPages.of(state, end, descriptors[end.page()]), end, descriptors);
+                pages.put(
+                        Arg.MM.text(end.mm()) + end.page() / space.scale(),
+                        page.with(Flag.CONT, space.scale() == 1 && end.has("cont")));
             }
         }
-        return space.addresses().stream().map(address -> pages.getOrDefault(address, AbstractPage.EMPTY)).toList();
+        return space.addresses().stream()
+                .map(address -> pages.getOrDefault(address, AbstractPage.EMPTY))
+                .toList();
     }
 
     private static Trace passed(Outcome outcome, List<Call> calls) {
         if (!outcome.paused()) {
             Failure failure = outcome.failure();
-            if (failure != null && !failure.crashed()) {
-throw new KernelFailure(failure.title());
-}
-throw new Unsupported("the kernel did not pass " + calls + ": "
-                    + (failure == null ? outcome.abandoned() : failure.text()));
+            if (failure != null) {
+                throw new KernelFailure(failure.title());
+            }
+            throw new Unsupported("the kernel did not pass " + calls + ": " + outcome.abandoned());
         }
         return outcome.trace();
     }
@@ -93,11 +98,16 @@ throw new Unsupported("the kernel did not pass " + calls + ": "
     private static List<Call> observations(CallSpace space, Memory memory) {
         List<Call> observations = new ArrayList<>();
         for (int mm : processes(memory)) {
-            List<Integer> mapped = space.comparedPages().stream().filter(va -> memory.vma(mm, va).mapped()).toList();
+            List<Integer> mapped = space.comparedPages().stream()
+                    .filter(va -> memory.vma(mm, va).mapped())
+                    .toList();
             for (int i = 0; i < mapped.size(); i += 2) {
                 int first = mapped.get(i);
                 int last = mapped.get(Math.min(i + 1, mapped.size() - 1));
-                Call pair = Call.of(CallType.OBSERVE).with(Arg.MM, mm).with(Arg.VA, first).with(Arg.LEN, last - first + 1);
+                Call pair = Call.of(CallType.OBSERVE)
+                        .with(Arg.MM, mm)
+                        .with(Arg.VA, first)
+                        .with(Arg.LEN, last - first + 1);
                 observations.add(scaled(pair, space));
             }
         }
@@ -141,7 +151,7 @@ throw new Unsupported("the kernel did not pass " + calls + ": "
     }
 
     private static Memory memoryAfter(Memory start, List<Call> calls) {
-Memory memory = start;
+        Memory memory = start;
         for (Call call : calls) {
             memory = Objects.requireNonNullElse(new Step(call).predict(memory), memory);
         }
@@ -149,7 +159,10 @@ Memory memory = start;
     }
 
     private static List<Integer> processes(Memory memory) {
-        return IntStream.range(0, Memory.PROCESSES).filter(memory::alive).boxed().toList();
+        return IntStream.range(0, Memory.PROCESSES)
+                .filter(memory::alive)
+                .boxed()
+                .toList();
     }
 
     @Override

@@ -46,7 +46,10 @@ final class SpaceModel {
     record Ends(Map<State, Set<Sighting>> arrows, Set<String> lacking) {
         /** The arrows that the call has taken, whichever of these states it has ended in. */
         Set<Sighting> surelyTaken(Set<State> states) {
-            return states.stream().map(state -> arrows.getOrDefault(state, Set.of())).reduce(SpaceModel::common).orElse(Set.of());
+            return states.stream()
+                    .map(state -> arrows.getOrDefault(state, Set.of()))
+                    .reduce(SpaceModel::common)
+                    .orElse(Set.of());
         }
     }
 
@@ -106,7 +109,11 @@ final class SpaceModel {
             Op op = move.op();
             if (op != null) {
                 State after = step(state, op);
-                follow(new Point(after, move.rest()), space.recorded() ? withArrows(sure, state, op, after) : sure, reached, ends);
+                follow(
+                        new Point(after, move.rest()),
+                        space.recorded() ? withArrows(sure, state, op, after) : sure,
+                        reached,
+                        ends);
             } else if (move.leavesModel()) {
                 ends.lacking().add(move.remarks().get(move.remarks().size() - 1).value());
             } else if (!move.waits() && Finishing.unfinished(state.machine()).isEmpty()) {
@@ -166,7 +173,9 @@ final class SpaceModel {
                 pages.add(AbstractPage.of(m, mm, va)
                         .with(Flag.CONT, folds && reference.isFolded(mm, va))
                         .with(Flag.DIRTY_PTE, pte != null && pte.dirty())
-                        .with(Flag.DIRTY_FOLIO, pte != null && m.folio(pte.page()).dirty()));
+                        .with(
+                                Flag.DIRTY_FOLIO,
+                                pte != null && m.folio(pte.page()).dirty()));
             }
         }
         return pages;

@@ -30,10 +30,10 @@ class ConformanceTest {
             .with(Flag.EXCLUSIVE, true)
             .with(Flag.TAGGED_PTE, true)
             .with(Flag.MTE_TAGGED, true)
-.with(Flag.DIRTY_PTE, true)
+            .with(Flag.DIRTY_PTE, true)
             .withMapcount(1);
     private static final AbstractPage CLEAN = WRITABLE.with(Flag.DIRTY_PTE, false);
-private static final AbstractPage SWAPPED = AbstractPage.absent(Entry.SWAP_ENTRY, false)
+    private static final AbstractPage SWAPPED = AbstractPage.absent(Entry.SWAP_ENTRY, false)
             .with(Flag.EXCLUSIVE, true)
             .withSlot(1, true);
     private static final String NO_SAVED_TAGS = "madvise.pageout on writable anon: -saved-tags";
@@ -45,7 +45,12 @@ private static final AbstractPage SWAPPED = AbstractPage.absent(Entry.SWAP_ENTRY
                 List.of(states.get(callsSoFar.size() - 1), AbstractPage.EMPTY, AbstractPage.EMPTY, AbstractPage.EMPTY);
         Conformance conformance = new Conformance(linux, UsualChoices.of(release), Progress.NONE);
         conformance.search(new CallSpace(
-                "test", Program.parse("setup pages=2; mmap mte=yes; store data=1; " + calls), List.of(), 0, /* everyPolicy= */ true, /* recorded= */ true));
+                "test",
+                Program.parse("setup pages=2; mmap mte=yes; store data=1; " + calls),
+                List.of(),
+                0,
+                /* everyPolicy= */ true,
+                /* recorded= */ true));
         return conformance;
     }
 
@@ -97,12 +102,14 @@ private static final AbstractPage SWAPPED = AbstractPage.absent(Entry.SWAP_ENTRY
     @Test
     void theSearchGoesOnAfterADifferenceInADirtyBit() {
         assertThat(afterStore("load; mprotect prot=ro", CLEAN, CLEAN).mismatches)
-                .containsOnlyKeys("load on writable anon: -dirty-pte", "mprotect on writable anon: +writable -read-only");
+                .containsOnlyKeys(
+                        "load on writable anon: -dirty-pte", "mprotect on writable anon: +writable -read-only");
     }
 
     @Test
     void aBlockMustBeFoldedAsInTheReference() {
-        CallSpace space = LitmusSpaces.of("test", "for n in 1,2\nsetup order=4\nmmap len=16 mte=yes\nstore data=$n").get(0);
+        CallSpace space = LitmusSpaces.of("test", "for n in 1,2\nsetup order=4\nmmap len=16 mte=yes\nstore data=$n")
+                .get(0);
         PageSource neverFolds = (unused, calls) -> {
             AbstractPage page = calls.size() == 1 ? AbstractPage.EMPTY : WRITABLE.with(Flag.LARGE, true);
             return List.of(page, page, AbstractPage.EMPTY, AbstractPage.EMPTY);
@@ -114,21 +121,25 @@ private static final AbstractPage SWAPPED = AbstractPage.absent(Entry.SWAP_ENTRY
 
     @Test
     void aFailureOfLinuxIsReportedByItsTitleAlone() {
-        PageSource failing = (space, calls) -> { throw new PageSource.KernelFailure("lost tags"); };
+        PageSource failing = (space, calls) -> {
+            throw new PageSource.KernelFailure("lost tags");
+        };
         Conformance conformance = new Conformance(failing, UsualChoices.of(LinuxRelease.LINUX_6_12), Progress.NONE);
         conformance.search(CallSpace.standard().get(0));
         assertThat(new ConformanceReport(conformance, List.of()).lines(Colours.PLAIN))
-                .contains("difference: Linux fails: lost tags (1 call)", "cut short: zram at mmap").noneMatch(line -> line.contains("mte=yes"));
+                .contains("difference: Linux fails: lost tags (1 call)", "cut short: zram at mmap")
+                .noneMatch(line -> line.contains("mte=yes"));
     }
 
-@Test
+    @Test
     void anyFollowsALitmusTest() {
-        CallSpace space = LitmusSpaces.of("test", "mmap\nstore data=1 fail-nth=*\nobserve").get(0);
+        CallSpace space = LitmusSpaces.of("test", "mmap\nstore data=1 fail-nth=*\nobserve")
+                .get(0);
         assertThat(space.start().calls()).hasToString("[mmap mm=A va=0, store mm=A va=0 data=1]");
         assertThat(space.calls()).extracting(call -> call.type().text()).contains("fork", "mremap", "swapoff");
     }
 
-@Test
+    @Test
     void aLimitThatIsNotSeenFails() {
         ConformanceReport report = new ConformanceReport(
                 afterStore("madvise.pageout", SWAPPED), List.of(new ModelLimit("known", List.of(NO_SAVED_TAGS))));

@@ -50,7 +50,8 @@ class WithdrawnOperationTest {
                 .findFirst()
                 .orElseThrow();
         Conformance conformance = new Conformance(linux, new UsualChoices(model, /* isRecent= */ true), Progress.NONE);
-        conformance.search(new CallSpace(name, space.start(), space.calls(), 3, space.everyPolicy(), /* recorded= */ false));
+        conformance.search(
+                new CallSpace(name, space.start(), space.calls(), 3, space.everyPolicy(), /* recorded= */ false));
         return new ConformanceReport(conformance, ModelLimit.of(LinuxRelease.LINUX_7_3)).unlisted();
     }
 }

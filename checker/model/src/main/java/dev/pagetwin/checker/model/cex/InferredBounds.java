@@ -52,7 +52,7 @@ final class InferredBounds {
             inferred.includeOmitted(step);
         }
         inferred.leaveRoomForCalls(steps);
-int block = Math.max(inferred.folioPages(), inferred.sizes.getOrDefault("cont", 1));
+        int block = Math.max(inferred.folioPages(), inferred.sizes.getOrDefault("cont", 1));
         int devices = inferred.sizes.getOrDefault("devices", 1);
         inferred.roundUp("mms", 1, LARGEST.mms());
         inferred.roundUp("vas", block, LARGEST.vas());

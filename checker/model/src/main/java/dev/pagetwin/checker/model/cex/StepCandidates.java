@@ -22,7 +22,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /** Completes the arguments of a hand-written step, and lists the steps that a state allows. */
 final class StepCandidates {
     /** The arguments that default to their first value, whether or not the step is then possible. */
-    private static final Set<String> FIXED = Set.of("mm", "va", "len", "granule", "tag", "data", "mte", "busy", "races");
+    private static final Set<String> FIXED =
+            Set.of("mm", "va", "len", "granule", "tag", "data", "mte", "busy", "races");
 
     /** The rejections that usually say only that another page, slot or child should have been chosen. */
     private static final Set<Rejection> WRONG_CHOICE = Set.of(
@@ -58,9 +59,9 @@ final class StepCandidates {
             Word given = step.arguments().get(arg.name());
             List<@Nullable Object> values = new ArrayList<>();
             if (given == null && step.kind().type() == Pin.class && arg.name().equals("write")) {
-// The call of that name always pins for writing.
-values.add(true);
-} else if (given == null) {
+                // The call of that name always pins for writing.
+                values.add(true);
+            } else if (given == null) {
                 values.addAll(defaults(arg, bounds));
             } else {
                 values.add(new Choices(arg, bounds).readHandWritten(given));
@@ -118,7 +119,8 @@ values.add(true);
             for (OpKind.Arg arg : kind.args()) {
                 domains.add(isLocation(arg) ? arg.domain(machine.bounds()) : defaults(arg, machine.bounds()));
             }
-            Op op = new StepCandidates(kind, domains, null).first(release.and(candidate -> candidate.guard(machine) == null));
+            Op op = new StepCandidates(kind, domains, null)
+                    .first(release.and(candidate -> candidate.guard(machine) == null));
             if (op != null) {
                 steps.add(abbreviated(op));
             }

@@ -55,7 +55,7 @@ public final class StepFile {
             Word keyword = keyword(words);
             if (!StepSettings.KEYWORDS.contains(keyword.text())) {
                 boolean numbered = !line.words().next().equals(keyword);
-steps.add(WrittenStep.parse(line.pieces().get(0).number(), numbered, keyword, words));
+                steps.add(WrittenStep.parse(line.pieces().get(0).number(), numbered, keyword, words));
             } else if (steps.isEmpty()) {
                 settings.read(keyword, words);
             } else {

@@ -42,7 +42,12 @@ public final class StepRun {
     private @Nullable Divergence divergence;
     private @Nullable String wrongResult;
 
-    StepRun(String file, List<WrittenStep> steps, List<StepCandidates> candidates, @Nullable LinuxRelease release, Twin twin) {
+    StepRun(
+            String file,
+            List<WrittenStep> steps,
+            List<StepCandidates> candidates,
+            @Nullable LinuxRelease release,
+            Twin twin) {
         this.file = file;
         this.steps = steps;
         this.candidates = candidates;
@@ -76,7 +81,9 @@ public final class StepRun {
         WrittenStep step = steps.get(index);
         Machine machine = twin.machine();
         boolean possible = named.guard(machine) == null;
-        if (!step.isCall() || named instanceof Raced || possible && (!WholeCalls.onlyBegins(named, machine) || isContinued(index, named))) {
+        if (!step.isCall()
+                || named instanceof Raced
+                || possible && (!WholeCalls.onlyBegins(named, machine) || isContinued(index, named))) {
             return List.of(named);
         }
         List<Op> whole = WholeCalls.steps(named, machine, choosing);
@@ -97,8 +104,13 @@ public final class StepRun {
             if (Objects.equals(step.expected(), new Result.Rejected(Rejection.MMAP_LOCKED))) {
                 return true;
             }
-            if (step.kind().rejections().contains(withoutCall) && (!ofProcess || step.mm().equals(steps.get(index).mm()))) {
-                return candidates.get(later).choose(inCall, null, choosing::takes).guard(inCall) != withoutCall;
+            if (step.kind().rejections().contains(withoutCall)
+                    && (!ofProcess || step.mm().equals(steps.get(index).mm()))) {
+                return candidates
+                                .get(later)
+                                .choose(inCall, null, choosing::takes)
+                                .guard(inCall)
+                        != withoutCall;
             }
         }
         return false;
@@ -111,22 +123,29 @@ public final class StepRun {
         }
         Rejection reason = op.guard(twin.machine());
         if (reason != null && !Objects.equals(new Result.Rejected(reason), step.expected())) {
-            throw impossible(step, OpText.of(op) + " is not possible: " + reason.description() + " (rejected " + reason.text() + ")");
+            throw impossible(
+                    step,
+                    OpText.of(op) + " is not possible: " + reason.description() + " (rejected " + reason.text() + ")");
         }
         if (op instanceof Raced raced && !raced.race().isPossible(twin.machine())) {
-            throw new BadInput(place(step)
-                    + "found a race that cannot happen, expected a PTE of a running process, and for a load or store a CPU that manages the dirty bit");
+            throw new BadInput(
+                    place(step)
+                            + "found a race that cannot happen, expected a PTE of a running process, and for a load or store a CPU that manages the dirty bit");
         }
         divergence = twin.step(op);
         ops.add(op);
         results.add(twin.result());
-        if (divergence == null) { transcript.add(op); }
+        if (divergence == null) {
+            transcript.add(op);
+        }
     }
 
     private BadInput impossible(WrittenStep step, String reason) {
-        String pointer = step.isCall() ? "; for the result of the call " + step.kind() + ", make it in a .litmus file" : "";
+        String pointer =
+                step.isCall() ? "; for the result of the call " + step.kind() + ", make it in a .litmus file" : "";
         List<String> possible = StepCandidates.possible(twin.machine(), choosing::takes);
-        return new BadInput(List.of(place(step) + reason + pointer, place(step) + "possible here: " + String.join(", ", possible)));
+        return new BadInput(
+                List.of(place(step) + reason + pointer, place(step) + "possible here: " + String.join(", ", possible)));
     }
 
     private String place(WrittenStep step) {
@@ -138,7 +157,8 @@ public final class StepRun {
         Result expected = step.expected();
         if (expected != null) {
             if (!expected.equals(result)) {
-                wrongResult = subject + " gives " + result.text() + " in the specification and the design, expected " + expected.text();
+                wrongResult = subject + " gives " + result.text() + " in the specification and the design, expected "
+                        + expected.text();
             }
         } else if (result instanceof Result.Failed) {
             failed.add(subject + " " + result.text());
@@ -151,14 +171,17 @@ public final class StepRun {
 
     /** Whether a step asks the kernel for something that it may pass over. An access or a whole call does what it says. */
     private static boolean isRequest(WrittenStep step) {
-        return WholeCalls.named(step.kind().name()) == null && !step.kind().kernelFunction().equals(Operation.HARDWARE);
+        return WholeCalls.named(step.kind().name()) == null
+                && !step.kind().kernelFunction().equals(Operation.HARDWARE);
     }
 
     /** A state without the expected contents, which {@code MADV_FREE} changes even where the kernel ignores it. */
     private static Machine kernelState(Machine machine) {
         Machine stripped = machine;
         for (MmId mm : machine.mms().keys()) {
-            stripped = stripped.withMm(mm, machine.mm(mm).withGhost(Mm.empty(machine.bounds().vaIds()).ghost()));
+            stripped = stripped.withMm(
+                    mm,
+                    machine.mm(mm).withGhost(Mm.empty(machine.bounds().vaIds()).ghost()));
         }
         return stripped;
     }
@@ -178,7 +201,8 @@ public final class StepRun {
             return TestResult.of(file, Verdict.FAIL, wrongResult);
         }
         if (!withoutEffect.isEmpty()) {
-            return TestResult.of(file, Verdict.INCONCLUSIVE, String.join("; ", withoutEffect) + "; add '= ok' if you intend that");
+            return TestResult.of(
+                    file, Verdict.INCONCLUSIVE, String.join("; ", withoutEffect) + "; add '= ok' if you intend that");
         }
         List<String> notes = new ArrayList<>(List.of("every step agrees with the specification"));
         notes.addAll(failed);

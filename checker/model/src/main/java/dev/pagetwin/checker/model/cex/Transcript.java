@@ -23,39 +23,51 @@ final class Transcript {
     private final StringBuilder text = new StringBuilder();
     private final Map<MmId, List<String>> shown = new HashMap<>();
     private final Twin twin;
-private int steps;
+    private int steps;
 
-Transcript(Twin twin) {
-this.twin = twin;
-Bounds bounds = twin.machine().bounds();
+    Transcript(Twin twin) {
+        this.twin = twin;
+        Bounds bounds = twin.machine().bounds();
         text.append("bounds ").append(Printer.bounds(bounds)).append('\n');
         text.append("profile ").append(Printer.profile(bounds.profile())).append('\n');
     }
 
     /** Adds the step that the twin has just taken. */
-void add(Op op) {
-Bounds bounds = twin.machine().bounds();
-        text.append(String.format(Locale.ROOT, "%-3d %-50s = %s\n", ++steps, OpText.of(op), twin.result().text()));
+    void add(Op op) {
+        Bounds bounds = twin.machine().bounds();
+        text.append(String.format(
+                Locale.ROOT,
+                "%-3d %-50s = %s\n",
+                ++steps,
+                OpText.of(op),
+                twin.result().text()));
         if (bounds.mms() * bounds.vas() <= MAX_FOLLOWED_PAGES) {
             showChanges();
         }
     }
 
-    String text() { showChanges();
+    String text() {
+        showChanges();
         return text.toString();
     }
 
     /** Neighbours that change to the same state share a line. */
     private void showChanges() {
-Machine machine = twin.machine();
+        Machine machine = twin.machine();
         for (MmId mm : machine.bounds().mmIds()) {
-            List<String> now = machine.bounds().vaIds().stream().map(va -> AbstractPage.of(machine, mm, va).with(AbstractPage.Flag.CONT, twin.checker().isFolded(mm, va)).toString()).toList();
+            List<String> now = machine.bounds().vaIds().stream()
+                    .map(va -> AbstractPage.of(machine, mm, va)
+                            .with(AbstractPage.Flag.CONT, twin.checker().isFolded(mm, va))
+                            .toString())
+                    .toList();
             List<String> before = shown.getOrDefault(mm, Collections.nCopies(now.size(), EMPTY));
             int first = 0;
             while (first < now.size()) {
                 String state = now.get(first);
                 int end = first;
-                while (end < now.size() && now.get(end).equals(state) && !before.get(end).equals(state)) {
+                while (end < now.size()
+                        && now.get(end).equals(state)
+                        && !before.get(end).equals(state)) {
                     end++;
                 }
                 if (end > first) {

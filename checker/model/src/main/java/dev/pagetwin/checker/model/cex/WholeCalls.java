@@ -28,12 +28,16 @@ final class WholeCalls {
 
     /** The call with this name, or null. */
     static @Nullable CallType named(String name) {
-        return Stream.of(CallType.values()).filter(type -> type.text().equals(name)).findFirst().orElse(null);
+        return Stream.of(CallType.values())
+                .filter(type -> type.text().equals(name))
+                .findFirst()
+                .orElse(null);
     }
 
     /** Whether a possible step leaves its call unfinished. */
     static boolean onlyBegins(Op op, Machine before) {
-        return Finishing.unfinished(op.apply(before).machine()).size() > Finishing.unfinished(before).size();
+        return Finishing.unfinished(op.apply(before).machine()).size()
+                > Finishing.unfinished(before).size();
     }
 
     /** The steps of the call with the name and the arguments of {@code op}. Null if it cannot end now, or is not what {@code op} says. */

@@ -24,8 +24,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 record WrittenStep(
         int line,
         OpKind kind,
- boolean isCall,
- Map<String, Word> arguments,
+        boolean isCall,
+        Map<String, Word> arguments,
         @Nullable Result expected) {
     /** After the name of a call, this asks for its first step alone. */
     static final String BEGIN = ".begin";
@@ -43,8 +43,11 @@ record WrittenStep(
         while (!word.isEnd() && !word.is("=")) {
             String key = word.text().split("=", 2)[0];
             boolean ofStep = keys.contains(key) || key.equals(Raced.ARGUMENT);
-            if (!ofStep && call != null && call.args().stream().anyMatch(arg -> arg.text().equals(key))) {
-                throw word.unexpected("one of " + String.join("=, ", keys) + "=; for " + key + "=, make the call in a .litmus file");
+            if (!ofStep
+                    && call != null
+                    && call.args().stream().anyMatch(arg -> arg.text().equals(key))) {
+                throw word.unexpected(
+                        "one of " + String.join("=, ", keys) + "=; for " + key + "=, make the call in a .litmus file");
             }
             word.assignTo(arguments, word.text().startsWith(Raced.ARGUMENT + "=") ? List.of(Raced.ARGUMENT) : keys);
             word = words.next();
@@ -73,14 +76,17 @@ record WrittenStep(
     private static OpKind kind(Word name) throws CexException {
         OpKind kind = named(name.text());
         if (kind == null && WholeCalls.named(name.text()) != null) {
-            throw name.unexpected("the call " + name.text(), "a step of pagetwin list ops; make that call in a .litmus file");
+            throw name.unexpected(
+                    "the call " + name.text(), "a step of pagetwin list ops; make that call in a .litmus file");
         }
         return kind == null ? StepReader.kind(name) : kind;
     }
 
     /** A value may be decimal, as in a litmus test. */
     private static Result result(Word phrase) throws CexException {
-        return phrase.text().matches("1[0-5]") ? new Result.Value(Integer.parseInt(phrase.text())) : StepReader.result(phrase);
+        return phrase.text().matches("1[0-5]")
+                ? new Result.Value(Integer.parseInt(phrase.text()))
+                : StepReader.result(phrase);
     }
 
     /** The process that takes the step. */

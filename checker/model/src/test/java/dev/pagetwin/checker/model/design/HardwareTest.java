@@ -113,7 +113,8 @@ class HardwareTest {
     private static Divergence run(String steps) throws Exception {
         Design design = design("ReadsThenClears");
         StepFile file = StepFile.parse("steps", steps.getBytes(StandardCharsets.UTF_8));
-        return file.runOn(new Twin(file.bounds(design), design, Compare.REFINEMENT, Observer.NONE)).run()
+        return file.runOn(new Twin(file.bounds(design), design, Compare.REFINEMENT, Observer.NONE))
+                .run()
                 .divergence();
     }
 
