@@ -24,16 +24,21 @@ final class RaceReader {
         if (bounds.cont() <= 1) {
             throw word.unexpected("race= without contpte", "cont= in the bounds");
         }
-        int mm = parts.group(2).charAt(0) - 'A';
-        int va = Integer.parseInt(parts.group(3));
+        int mm = group(parts, 2).charAt(0) - 'A';
+        int va = Integer.parseInt(group(parts, 3));
         if (mm >= bounds.mms() || va >= bounds.vas()) {
             throw word.unexpected("a PTE up to " + MmId.of(bounds.mms() - 1) + ":" + Va.of(bounds.vas() - 1));
         }
         return new PteRace(
-                RacingAccess.valueOf(parts.group(1).toUpperCase(Locale.ROOT)),
+                RacingAccess.valueOf(group(parts, 1).toUpperCase(Locale.ROOT)),
                 MmId.of(mm),
                 Va.of(va),
-                parts.group(4).equals("write"),
-                Integer.parseInt(parts.group(5)));
+                group(parts, 4).equals("write"),
+                Integer.parseInt(group(parts, 5)));
+    }
+
+    /** No group of the format is optional. */
+    private static String group(Matcher parts, int number) {
+        return String.valueOf(parts.group(number));
     }
 }
