@@ -33,17 +33,53 @@ class RunOnDesignsTest {
             madvise.dontneed race=1 delay=*; r: ldg; assume r:!tag=0; require r:tag=7 | 0 | assume left out
             madvise.dontneed race=1 delay=*; r: ldg; exists r:tag=0 | 0 | witness of exists r:tag=0: the steps mmap
             any; r: ldg; exists r:signal=SIGSEGV                 | 0 | witness of exists r:signal=SIGSEGV: any: munmap
-            any; r: ldg; exists r:tag=9                          | 1 | exists r:tag=9 does not hold
+            any; r: ldg; exists r:tag=9                          | 3 | does not hold after the calls that can run here
+            r: ldg; exists r:tag=9                               | 1 | does not hold FAIL: 1 FAIL
+            any; o: observe; forbid o:guard                      | 0 | PASS: 1 PASS; any left out some calls
+            any; o: observe; forbid o:mlocked                    | 3 | cannot always tell mlocked for any: mlock,
+            fork child=B; store fail-nth=*                       | 0 | fail-nth injected 1 failure
+            mprotect fail-nth=*                                  | 0 | 1 PASS; fail-nth injected no failure
+            m: migrate node=1 fail-nth=*                         | 0 | 1 m:result=unknown
+            m: migrate node=1 fail-nth=*; show m:result          | 0 | 1 PASS; some facts are unknown
+            m: migrate node=1 fail-nth=*; require m:result=0     | 3 | cannot always tell result
+            m: migrate node=1 fail-nth=*; forbid m:result=0      | 1 | does not hold
+            m: migrate node=1 fail-nth=*; exists m:result=0      | 0 | 1 claim holds
             any; r: ldg; require r:signal=none                   | 1 | does not hold for any: munmap,
             any; r: ldg; require r:!tag=9                        | 0 | (call r is not made) for any: exit
             any; o: observe; r: ldg; assume o:swapped; require r:tag=7 | 0 | as above for any: madvise.pageout
             any; r: ldg; assume r:tag=9                          | 3 | assume r:tag=9 does not hold
             """)
     void answersAQuestionAboutATaggedPage(String lines, int code, String expected) throws IOException {
-        String text = ("mmap mte=yes; store data=1; stg tag=7; " + lines).replace("; ", "\n");
-        CliRun result = CliRun.of("run", Files.writeString(directory.resolve("t.litmus"), text), "--out", directory);
+        CliRun result = run("t.litmus", "mmap mte=yes; store data=1; stg tag=7; " + lines);
         assertThat(result.words()).as("%s", result).contains(expected);
         assertThat(result.code()).as("%s", result).isEqualTo(code);
+    }
+
+    private CliRun run(String file, String lines) throws IOException {
+        return CliRun.of(
+                "run", Files.writeString(directory.resolve(file), lines.replace("; ", "\n")), "--out", directory);
+    }
+
+    @Test
+    void theLastLineHasSkippedCases() throws IOException {
+        assertThat(run("t.litmus", "for c in load,compact; mmap; $c").words())
+                .contains("PASS: 1 PASS; some cases were skipped");
+    }
+
+    @Test
+    void advisesUncheckedOnlyWhereItHelps() throws IOException {
+        assertThat(run("t.litmus", "mmap fail-nth=*; show 1:result").err())
+                .contains("on a kernel, not with setup unchecked=yes");
+        assertThat(run("t.litmus", "fork child=B fail-nth=*; show 1:result").err())
+                .contains("fork is repeated")
+                .doesNotContain("unchecked");
+    }
+
+    @Test
+    void aBadStepFileHasNoVerdict() throws IOException {
+        CliRun result = run("t.steps", "# nothing");
+        assertThat(result.code()).isEqualTo(ExitCode.BAD_INPUT);
+        assertThat(result.out()).isEmpty();
     }
 
     @Test

@@ -19,9 +19,11 @@ import dev.pagetwin.checker.model.twin.DesignOutput;
 import dev.pagetwin.checker.model.twin.Divergence;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.StringJoiner;
 import java.util.function.Predicate;
 
 /** Runs litmus tests on designs, alone or beside kernels. Use it for one run. */
@@ -38,6 +40,10 @@ public final class LitmusDesigns {
     private final List<Judged> designs;
     private final RunContext context;
     private final Set<String> counterexampleIds = new HashSet<>();
+    private final Set<String> caveats = new LinkedHashSet<>();
+
+    /** One result for each test and design. The last line counts these, and not their claims, counterexamples and tables. */
+    private final List<TestResult> verdicts = new ArrayList<>();
 
     public LitmusDesigns(List<Judged> designs, RunContext context) {
         this.designs = designs;
@@ -63,26 +69,36 @@ public final class LitmusDesigns {
                 results.add(table.result(ofColumns));
             }
         }
-        return withCoverage(results);
+        List<String> notes = addCoverage(results);
+        StringJoiner conclusion = new StringJoiner("; ").add(new RunResult(verdicts, List.of()).counts());
+        caveats.forEach(conclusion::add);
+        return new RunResult(results, notes, conclusion.toString(), null, null);
     }
 
-    /** Adds a column for each design to the kernels' tables, which are keyed by the names of their tests. */
+    /**
+     * Adds a column for each design to the kernels' tables, which are keyed by the names of their tests. The conclusion has
+     * only the caveats.
+     */
     public RunResult runBeside(List<Litmus> tests, Map<String, JointTable> tables) {
         List<TestResult> results = new ArrayList<>();
         for (Litmus test : tests) {
             results.addAll(addColumns(test, tables.computeIfAbsent(test.name(), name -> new JointTable())));
         }
-        return withCoverage(results);
+        List<String> notes = addCoverage(results);
+        return new RunResult(results, notes, String.join(", ", caveats), null, null);
     }
 
-    private RunResult withCoverage(List<TestResult> results) {
+    /** Adds a result for code of a design that has not run, and returns the notes on coverage. */
+    private List<String> addCoverage(List<TestResult> results) {
         boolean failed = results.stream().anyMatch(TestResult::isNewFailure);
         List<String> notes = List.of();
         for (Judged judged : designs) {
-            results.addAll(Failures.gaps("coverage", SourceNotes.untested(judged.design)));
+            List<TestResult> gaps = Failures.gaps("coverage", SourceNotes.untested(judged.design));
+            results.addAll(gaps);
+            verdicts.addAll(gaps);
             notes = SourceNotes.withCoverage(judged.design, notes, failed);
         }
-        return new RunResult(results, notes);
+        return notes;
     }
 
     private List<TestResult> addColumns(Litmus test, JointTable table) {
@@ -118,6 +134,8 @@ public final class LitmusDesigns {
         }
         List<TestResult> claims = column.brokenClaims(hasGap);
         TestResult verdict = column.verdict(claims).withDetail(String.join("\n", detail));
+        verdicts.add(verdict);
+        caveats.addAll(column.caveats());
         boolean diverged = !results.isEmpty();
         // With one signature, the test and its first failure count as one, also in a baseline.
         results.add(diverged ? verdict.withSignature(results.get(0).signature()) : verdict);

@@ -24,15 +24,12 @@ import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.twin.Thrown;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.spec.Bounds;
-import dev.pagetwin.spec.op.OpKind;
-import dev.pagetwin.spec.op.Ops;
 import dev.pagetwin.spec.preset.Preset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Runs hand-written files of model steps on a design. */
@@ -74,7 +71,11 @@ public final class StepFileRunner {
         }
     }
 
-    /** Runs every file, even if some cannot be read. Counterexamples among the files are replayed. */
+    /**
+     * Runs every file, even if some cannot be read. Counterexamples among the files are replayed.
+     *
+     * @throws BadInput if the only file has steps that cannot be run
+     */
     public RunResult run(List<Path> files) {
         List<TestResult> tests = new ArrayList<>();
         for (Path file : files) {
@@ -82,7 +83,7 @@ public final class StepFileRunner {
                 break;
             }
             if (accepts(file)) {
-                tests.add(runFile(file));
+                tests.add(runFile(file, /* isOnlyFile= */ files.size() == 1));
             } else {
                 Replays replays = Replays.of(List.of(file), selected, compare, context);
                 replays.showDesignOutput();
@@ -95,11 +96,14 @@ public final class StepFileRunner {
         return new RunResult(tests, SourceNotes.withCoverage(design, List.of(), failed));
     }
 
-    private TestResult runFile(Path path) {
+    private TestResult runFile(Path path, boolean isOnlyFile) {
         try {
             return runSteps(
                     path, StepFile.parse(path.toString(), CexFiles.input(path).bytes()));
         } catch (CexException | BadInput e) {
+            if (isOnlyFile) {
+                throw new BadInput(String.valueOf(e.getMessage()));
+            }
             String.valueOf(e.getMessage()).lines().forEach(context.errors());
             return TestResult.of(path.toString(), Verdict.INCONCLUSIVE, "the steps cannot be run");
         }
@@ -125,14 +129,9 @@ public final class StepFileRunner {
         Divergence divergence = run.divergence();
         if (divergence != null) {
             Preset preset = new Preset(String.valueOf(path.getFileName()), name, bounds, Preset.MORE, Set.of());
-            // With operations that the file does not use, shrinking could end at another bug.
-            Set<OpKind> kinds = run.ops().stream().map(op -> Ops.kindOf(op)).collect(Collectors.toSet());
+
             Counterexample cex = new Hunt(context.seed(), context.stop())
-                    .chain(
-                            design,
-                            compare,
-                            new RandomSearch.Found(preset, run.ops(), divergence),
-                            op -> kinds.contains(Ops.kindOf(op)))
+                    .chainOfOwnOps(design, compare, new RandomSearch.Found(preset, run.ops(), divergence))
                     .withSource("hand-written steps");
             DesignOutput.show(cex.bounds(), design, cex.compare(), cex.ops());
             return Failures.found(cex, RecordedRun.of(cex, design), SourceNotes.description(design, cex), context);

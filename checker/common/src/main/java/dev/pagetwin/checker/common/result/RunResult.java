@@ -46,9 +46,11 @@ public record RunResult(
 
     /** The last line of the output: the verdict and its reason. */
     public String lastLine() {
-        if (!conclusion.isEmpty()) {
-            return verdict() + ": " + conclusion;
-        }
+        return verdict() + ": " + (conclusion.isEmpty() ? counts() : conclusion);
+    }
+
+    /** Counts the tests by their verdicts, after the reason for an INCONCLUSIVE. */
+    public String counts() {
         long known = tests.stream().filter(TestResult::known).count();
         List<String> parts = new ArrayList<>();
         tests.stream()
@@ -64,7 +66,7 @@ public record RunResult(
                         + (verdict == Verdict.FAIL && known > 0 ? " (" + known + " known)" : ""));
             }
         }
-        return verdict() + ": " + String.join(", ", parts);
+        return String.join(", ", parts);
     }
 
     private long count(Verdict verdict) {

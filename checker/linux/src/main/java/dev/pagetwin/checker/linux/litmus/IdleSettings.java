@@ -60,7 +60,8 @@ public final class IdleSettings {
                 family.forEach(choice -> programs.addAll(samples(choice, column)));
                 inEachRun(programs, namesSwap, runner).forEach((setting, reason) -> {
                     String value = setting.text(testCase.program().setup().get(setting));
-                    String statement = setting.text() + "=" + value + " had no effect: " + reason;
+                    boolean isWritten = setting != Arg.SWAP || namesSwap;
+                    String statement = isWritten ? setting.text() + "=" + value + " had no effect: " + reason : reason;
                     casesByStatement
                             .computeIfAbsent(statement, absent -> new ArrayList<>())
                             .add(testCase);
@@ -139,7 +140,7 @@ public final class IdleSettings {
     private void checkReclaim(EventCounts events, boolean meansToSwap) {
         BooleanSupplier swapped = () -> events.inVmstat("pswpout", "pswpin");
         if (meansToSwap && !swapped.getAsBoolean()) {
-            reasons.put(Arg.SWAP, "the device saw no I/O" + whyNoIo(events));
+            reasons.put(Arg.SWAP, "the swap device saw no I/O" + whyNoIo(events));
         }
         boolean synchronous = setup.is(Arg.SWAP, "zram") || setup.is(Arg.SWAP, "brd") || setup.is(Arg.SWAP, "one-slot");
         need(

@@ -2,7 +2,6 @@ package dev.pagetwin.checker.linux.run;
 
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
-import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.model.litmus.JointTable;
 import dev.pagetwin.checker.model.litmus.Litmus;
 import java.util.LinkedHashMap;
@@ -17,7 +16,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public final class KernelComparison implements OpenKernel {
     /** The designs that get columns beside the kernels. */
     public interface DesignColumns {
-        /** Runs tests, and adds their outcomes to the tables, which are keyed by the tests' names. */
+        /** Runs tests, and adds their outcomes to the tables, which are keyed by the tests' names. The conclusion has the caveats. */
         RunResult addTo(Map<String, JointTable> tables, List<Litmus> tests, RunContext context);
     }
 
@@ -59,8 +58,8 @@ public final class KernelComparison implements OpenKernel {
             if (!ofDesigns.summary().isEmpty()) {
                 summary.line(Topic.NOTE, String.join(" ", ofDesigns.summary()));
             }
-            if (ofDesigns.tests().stream().anyMatch(test -> test.verdict() == Verdict.SKIP)) {
-                summary.caveat("the model skipped a test or a claim");
+            if (!ofDesigns.conclusion().isEmpty()) {
+                summary.caveat("on the model, " + ofDesigns.conclusion());
             }
         }
         for (JointTable table : tables.values()) {

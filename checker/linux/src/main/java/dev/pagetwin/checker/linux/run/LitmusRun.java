@@ -92,9 +92,7 @@ final class LitmusRun {
 
     /** Runs the test, and adds its results to the summary. The test takes {@code share} of the remaining progress. */
     void run(boolean exhaustive, double share) {
-        if (!runnable.skipped().isEmpty()) {
-            run.summary().caveat("some cases were skipped");
-        }
+        runnable.caveats().forEach(run.summary()::caveat);
         if (test.cases().isEmpty()) {
             run.summary().show(TestResult.of(test.name(), Verdict.SKIP, String.join("; ", runnable.skipped())));
             return;

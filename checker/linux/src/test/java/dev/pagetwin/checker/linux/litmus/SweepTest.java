@@ -322,7 +322,7 @@ class SweepTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             mmap                                | none             |
-            setup swap=zram; mmap               | none             | swap=zram had no effect: the device saw no I/O
+            setup swap=zram; mmap               | none             | swap=zram had no effect: the swap device saw no I/O
             mmap; madvise.pageout               | swpout_zero      | store data first
             mmap; madvise.pageout               | pswpout          |
             setup zswap=yes; mmap               | pswpout          | zswap stored no page
@@ -340,6 +340,7 @@ class SweepTest {
         List<String> statements = IdleSettings.of(
                 test, sweep(test, "", 1, /* exhaustive= */ false), new Runner(setup -> counting(event, setup)));
         assertThat(statements).hasSize(expected == null ? 0 : 1).allMatch(line -> line.contains(expected));
+        assertThat(statements).allMatch(line -> line.contains("had no effect") == text.contains("setup"));
     }
 
     /** A correct VM in whose counter files one event has happened. */

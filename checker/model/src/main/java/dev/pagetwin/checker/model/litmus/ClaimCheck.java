@@ -28,21 +28,45 @@ record ClaimCheck(
         }
         List<Litmus.Case> broken = breakingCases(tested);
         if (!broken.isEmpty()) {
-            return base == null ? fails(broken, tested, "") : blame(broken, tested, base);
+            return base == null ? failsUnlessLeftOut(broken, tested) : blame(broken, tested, base);
         }
         for (Fact fact : claim.facts()) {
-            if (openCases(tested).stream()
-                    .anyMatch(
-                            testCase -> fact.isUnknownIn(tested.runsOf(testCase).outcomes()))) {
-                return tested.isModel()
-                        ? result(Verdict.SKIP, "cannot be judged: the model lacks the fact " + fact.name())
-                        : result(Verdict.INCONCLUSIVE, "cannot be judged: the kernel reports no " + fact.name());
+            List<Litmus.Case> unknown = openCases(tested).stream()
+                    .filter(testCase -> fact.isUnknownIn(tested.runsOf(testCase).outcomes()))
+                    .toList();
+            if (!unknown.isEmpty()) {
+                return unknownFact(fact, unknown, tested);
             }
         }
         if (!openCases(tested).stream().allMatch(tested::isComplete)) {
             return result(Verdict.INCONCLUSIVE, "cannot be judged: some runs have no outcome");
         }
         return null;
+    }
+
+    private TestResult unknownFact(Fact fact, List<Litmus.Case> cases, Column tested) {
+        if (!tested.isModel()) {
+            return result(Verdict.INCONCLUSIVE, "cannot be judged: the kernel reports no " + fact.name());
+        }
+        if (tested.lacks(test, fact.name())) {
+            return result(Verdict.SKIP, "cannot be judged: the model lacks the fact " + fact.name() + " here");
+        }
+        String values = test.describe(cases);
+        return result(
+                Verdict.INCONCLUSIVE,
+                "cannot be judged: the model cannot always tell " + fact.name()
+                        + (values.isEmpty() ? "" : " for " + values));
+    }
+
+    /** A call that {@code any} has left out may be the witness of an {@code exists}. */
+    private TestResult failsUnlessLeftOut(List<Litmus.Case> broken, Column tested) {
+        List<Litmus.Case> certain = broken.stream()
+                .filter(testCase ->
+                        claim.kind() != Claim.Kind.EXISTS || !test.partial().contains(testCase.values()))
+                .toList();
+        return certain.isEmpty()
+                ? doesNotHold(Verdict.INCONCLUSIVE, broken, " after the calls that can run here")
+                : fails(certain, tested, "");
     }
 
     private TestResult blame(List<Litmus.Case> broken, Column tested, Column base) {
@@ -61,7 +85,8 @@ record ClaimCheck(
         Litmus.Case first = cases.get(0);
         for (Map.Entry<Answer, CaseRuns.Tally> runs :
                 tested.runsOf(first).tallies().entrySet()) {
-            if (result.verdict() == Verdict.FAIL && !claim.holds(first, List.of(runs.getKey()))) {
+            List<Answer> outcome = List.of(runs.getKey());
+            if (result.verdict() == Verdict.FAIL && claim.isKnownIn(outcome) && !claim.holds(first, outcome)) {
                 return explain.apply(result, breakingRun(first, runs.getValue()));
             }
         }
@@ -84,12 +109,12 @@ record ClaimCheck(
     }
 
     /** The result of a broken claim. A broken assumption is never a FAIL. */
-    private TestResult doesNotHold(Verdict verdict, List<Litmus.Case> cases, String aboutBase) {
+    private TestResult doesNotHold(Verdict verdict, List<Litmus.Case> cases, String remark) {
         String values = "";
         if (namesCases) {
             values = needsOneWitness() ? test.describeValues(cases) : test.describe(cases);
         }
-        String message = "does not hold" + (values.isEmpty() ? "" : " for " + values) + aboutBase;
+        String message = "does not hold" + (values.isEmpty() ? "" : " for " + values) + remark;
         return result(claim.kind() == Claim.Kind.ASSUME ? Verdict.INCONCLUSIVE : verdict, message)
                 .withSignature(claim.text() + " in " + test.fileName())
                 .withLocation(new TestResult.Location(test.name(), claim.line(), "Claim", List.of()));
@@ -108,12 +133,18 @@ record ClaimCheck(
         return claim.kind() == Claim.Kind.EXISTS || claim.kind() == Claim.Kind.ASSUME && test.hasAny();
     }
 
+    /** The outcomes that have all facts of the claim. One of these can settle it, whatever the others are. */
+    private List<Answer> knownOutcomes(Litmus.Case testCase, Column column) {
+        return column.runsOf(testCase).outcomes().stream()
+                .filter(outcome -> claim.isKnownIn(List.of(outcome)))
+                .toList();
+    }
+
     private boolean isWitness(Litmus.Case testCase, Column column) {
-        List<Answer> outcomes = column.runsOf(testCase).outcomes();
-        return !outcomes.isEmpty()
-                && claim.isKnownIn(outcomes)
-                && claim.holds(testCase, outcomes)
-                && meetsAssumptions(testCase, outcomes);
+        List<Answer> known = knownOutcomes(testCase, column);
+        return !known.isEmpty()
+                && claim.holds(testCase, known)
+                && meetsAssumptions(testCase, column.runsOf(testCase).outcomes());
     }
 
     /** The covered cases that no witness has settled. */
@@ -135,7 +166,7 @@ record ClaimCheck(
         }
         for (Litmus.Case testCase : coveredCases()) {
             if (isWitness(testCase, column)) {
-                String run = column.runsOf(testCase).outcomes().stream()
+                String run = knownOutcomes(testCase, column).stream()
                         .filter(outcome -> claim.holds(testCase, List.of(outcome)))
                         .map(outcome -> column.describeRun(testCase, outcome))
                         .min(Comparator.comparingInt(text -> text.split(" ").length))
@@ -166,7 +197,7 @@ record ClaimCheck(
 
     private boolean breaks(Litmus.Case testCase, Column column) {
         List<Answer> outcomes = column.runsOf(testCase).outcomes();
-        if (!claim.isKnownIn(outcomes) || claim.holds(testCase, outcomes)) {
+        if (claim.holds(testCase, knownOutcomes(testCase, column))) {
             return false;
         }
         return claim.kind() == Claim.Kind.ASSUME || meetsAssumptions(testCase, outcomes);

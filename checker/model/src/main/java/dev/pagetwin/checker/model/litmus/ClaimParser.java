@@ -160,7 +160,10 @@ record ClaimParser(
                 "a fact of " + call.type().text() + ": " + String.join(", ", shown) + "; or a measure: "
                         + CallMeasure.NAMES);
         if (fact.type() == Fact.Type.RESULT && Variant.repeats(program, call)) {
-            throw word.unexpected("setup unchecked=yes: otherwise a call that fail-nth has failed is repeated");
+            String onKernels =
+                    Variant.repeats(program.unchecked(), call) ? "" : " (on a kernel, not with setup unchecked=yes)";
+            throw word.unexpected("a fact of a later call: " + call.type().text()
+                    + " is repeated if fail-nth has failed it" + onKernels);
         }
     }
 }

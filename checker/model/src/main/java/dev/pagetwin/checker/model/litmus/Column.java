@@ -18,6 +18,19 @@ public interface Column {
         return false;
     }
 
+    /** Whether no outcome of a test has a known value for the fact with this name, in any call that asks for it. */
+    default boolean lacks(Litmus test, String name) {
+        for (Litmus.Case testCase : test.cases()) {
+            for (Fact fact : testCase.writtenFacts()) {
+                if (fact.name().equals(name)
+                        && !runsOf(testCase).outcomes().stream().allMatch(fact::isUnreadIn)) {
+                    return false;
+                }
+            }
+        }
+        return true;
+    }
+
     /** Whether a case differs from the base's only by noise. */
     default boolean isNoisy(Litmus.Case testCase) {
         return false;

@@ -72,9 +72,14 @@ public record Fact(int call, String name) {
         return value.matches("-?\\d{1,18}");
     }
 
-    /** Whether the kernel has not reported this fact in one of some outcomes. */
+    /** Whether this fact is unknown for a page in one of some outcomes. */
     public boolean isUnknownIn(Collection<Answer> outcomes) {
         return outcomes.stream().anyMatch(outcome -> valuesIn(outcome).contains(Answer.UNKNOWN));
+    }
+
+    /** Whether this fact is unknown for every page of an outcome. */
+    boolean isUnreadIn(Answer outcome) {
+        return isAlways(Answer.UNKNOWN, outcome);
     }
 
     Type type() {

@@ -122,7 +122,21 @@ public final class JointTable {
     private OutcomeTable.Side side(Litmus.Case testCase, Answer shown, Set<Fact> hidden) {
         boolean isGap = gaps.getOrDefault(testCase.key(), Set.of()).stream()
                 .anyMatch(gap -> gap.without(hidden).equals(shown));
-        return isGap ? OutcomeTable.Side.GAP : OutcomeTable.Side.EITHER;
+        if (isGap) {
+            return OutcomeTable.Side.GAP;
+        }
+        return hasDesign() && agreesWithAnotherRow(testCase, shown, hidden)
+                ? OutcomeTable.Side.PARTLY_KNOWN
+                : OutcomeTable.Side.EITHER;
+    }
+
+    /** Such a row has a 0 in some column, and yet does not count as a difference. */
+    private boolean agreesWithAnotherRow(Litmus.Case testCase, Answer shown, Set<Fact> hidden) {
+        return testCase.writtenFacts().stream().anyMatch(fact -> fact.isUnknownIn(List.of(shown)))
+                && runsOf(testCase).stream()
+                        .map(runs -> runs.without(hidden).outcomes())
+                        .anyMatch(outcomes ->
+                                !outcomes.contains(shown) && outcomes.stream().anyMatch(shown::agreesWith));
     }
 
     /** The facts that only some outcomes of a case know, and that would split its rows. The facts that the test names stay. */

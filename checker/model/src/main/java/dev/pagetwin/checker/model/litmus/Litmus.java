@@ -18,10 +18,12 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.StringJoiner;
+import java.util.stream.Collectors;
 
 /**
- * A litmus test: a question to a kernel, as a program with ranges.
+ * A litmus test: a question to a design or a kernel, as a program with ranges.
  *
  * @param name the name of the test's file
  * @param text the contents of that file
@@ -30,6 +32,7 @@ import java.util.StringJoiner;
  * @param labels the name of each call, by default its number
  * @param calls the text of each call, with its variables
  * @param cases one for each combination of the variables' values, and each choice of {@code any}
+ * @param partial the values of the families in which a choice of {@code any} cannot run
  */
 public record Litmus(
         String name,
@@ -39,7 +42,8 @@ public record Litmus(
         List<String> labels,
         List<String> calls,
         List<Case> cases,
-        List<Claim> claims) {
+        List<Claim> claims,
+        Set<Map<String, String>> partial) {
     public static final String ENDING = ".litmus";
 
     static final int MAX_CASES = 10_000;
@@ -162,7 +166,14 @@ public record Litmus(
 
     /** This test with only some of its cases. */
     public Litmus withCases(List<Case> kept) {
-        return new Litmus(name, text, pageSize, question, labels, calls, kept, claims);
+        return new Litmus(name, text, pageSize, question, labels, calls, kept, claims, partial);
+    }
+
+    /** This test with the cases that can run. {@code leftOut} has the values of the others. */
+    Litmus withRunnableCases(List<Case> runnable, Set<Map<String, String>> leftOut) {
+        Set<Map<String, String>> families =
+                runnable.stream().map(Case::values).filter(leftOut::contains).collect(Collectors.toSet());
+        return new Litmus(name, text, pageSize, question, labels, calls, runnable, claims, families);
     }
 
     /** Whether a call has {@code delay=*}. */

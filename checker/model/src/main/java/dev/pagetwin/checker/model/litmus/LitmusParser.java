@@ -71,7 +71,8 @@ final class LitmusParser {
                 labels,
                 callTexts,
                 anyLines.isEmpty() ? asking : AnyExpander.expand(asking, anyLines),
-                claims);
+                claims,
+                Set.of());
     }
 
     /** The first paragraph of the comment at the top of the file. */

@@ -29,6 +29,8 @@ public record OutcomeTable<C extends Column>(
         EITHER(""),
         BASE("only on the base"),
         PATCH("only with the patch"),
+        /** The outcome has unknown values, and another column has one with the same known values. */
+        PARTLY_KNOWN("agrees with another row as far as it is known"),
         /** Linux shows the outcome, and the reference forbids it. */
         GAP("a gap in pagetwin's model");
 

@@ -112,6 +112,8 @@ final class OutcomeText {
     private List<String> rowLines(OutcomeTable.Row row, List<Litmus.Case> cases) {
         String nothingToShow = test.hasAny() ? "every check passes" : "every call succeeds";
         StringJoiner facts = new StringJoiner(" ").setEmptyValue(sharedFacts.isEmpty() ? nothingToShow : "as above");
+        // Without its unknown facts, such a row would have nothing that sets it apart.
+        boolean onlyUnread = varyingFacts.stream().allMatch(fact -> isLeftOut(fact, row.outcome()));
         for (int call = 0; call < test.calls().size(); call++) {
             String label = test.labels().get(call);
             if (row.outcome().calls().get(call).isEmpty()
@@ -120,15 +122,17 @@ final class OutcomeText {
                 continue;
             }
             for (Fact fact : varyingFacts) {
-                boolean unread =
-                        !named.contains(fact) && fact.valuesIn(row.outcome()).equals(List.of(Answer.UNKNOWN));
-                if (fact.call() == call && !unread) {
+                if (fact.call() == call && (onlyUnread || !isLeftOut(fact, row.outcome()))) {
                     facts.add(label + ":" + fact.textIn(row.outcome()));
                 }
             }
         }
         String side = row.side() == OutcomeTable.Side.EITHER ? "" : " (" + row.side().text + ")";
         return Wrap.words(counts(cases, runs -> runs.count(row.outcome())), facts + forCases(cases) + side);
+    }
+
+    private boolean isLeftOut(Fact fact, Answer outcome) {
+        return !named.contains(fact) && fact.isUnreadIn(outcome);
     }
 
     /** The sum of a count over some cases, in each column. A column that has run none of them has a dash. */

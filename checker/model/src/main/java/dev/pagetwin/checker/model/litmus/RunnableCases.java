@@ -57,18 +57,30 @@ public record RunnableCases(Litmus test, List<String> skipped, List<String> left
                 skippedAsWritten.add(testCase.values());
             }
         }
+        Litmus test = written.withRunnableCases(runnable, reasonByFamily.keySet());
         runnable.forEach(testCase -> reasonByFamily.remove(testCase.values()));
         List<String> skipped = new TreeSet<>(reasonByFamily.values())
                 .stream()
                         .map(reason -> statement(Collections.frequency(reasonByFamily.values(), reason), reason))
                         .toList();
-        Litmus test = written.withCases(runnable);
         return new RunnableCases(test, skipped, test.hasAny() ? leftOut(written.cases(), runnable) : List.of());
     }
 
     /** All statements on what does not run. */
     public List<String> statements() {
         return Stream.concat(skipped.stream(), leftOut.stream()).toList();
+    }
+
+    /** What the last line of a run says about the cases that do not run. */
+    public List<String> caveats() {
+        List<String> caveats = new ArrayList<>();
+        if (!skipped.isEmpty()) {
+            caveats.add("some cases were skipped");
+        }
+        if (!test.partial().isEmpty()) {
+            caveats.add("any left out some calls");
+        }
+        return caveats;
     }
 
     private static String statement(int cases, String reason) {

@@ -25,6 +25,8 @@ import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.OpKind;
+import dev.pagetwin.spec.op.Ops;
 import dev.pagetwin.spec.op.Raced;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
@@ -33,6 +35,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Produces a counterexample: finds a failing run, shrinks it and describes it. */
@@ -314,5 +317,15 @@ public final class Hunt {
             throw design.notRepeated();
         }
         return replayed;
+    }
+
+    /**
+     * Shrinks a failure of the user's own test. With operations that the test does not use, shrinking could end at another bug.
+     *
+     * @throws ReferenceBug if the reference implementation fails the same steps
+     */
+    public Counterexample chainOfOwnOps(Design design, Compare compare, RandomSearch.Found found) {
+        Set<OpKind> kinds = found.ops().stream().map(op -> Ops.kindOf(op)).collect(Collectors.toSet());
+        return chain(design, compare, found, op -> kinds.contains(Ops.kindOf(op)));
     }
 }

@@ -69,7 +69,9 @@ class CommittedLitmusTest {
             }
             assertThat(result.failures()).as(test.name()).isEmpty();
             assertThat(result.incomplete()).as(test.name()).isNull();
-            assertThat(result.lackingFacts()).as(test.name()).isEmpty();
+            assertThat(testCase.facts().named())
+                    .as(test.name())
+                    .noneMatch(fact -> fact.isUnknownIn(result.outcomes().keySet()));
             assertThat(test.claims())
                     .as(test.name())
                     .allMatch(claim -> !claim.covers(testCase)

@@ -58,7 +58,7 @@ class LitmusTest {
             mmap; ldg; forbid 2:tag=16                 | t:3:8: found 2:tag=16, expected tag=0..15
             mmap; forbid 1:result=ENOMEN               | t:2:8: found 1:result=ENOMEN, expected result=
             mmap; observe; forbid 2:ksm                | t:3:8: found 2:ksm, expected a fact of observe
-            mmap fail-nth=*; forbid 1:result=ENOMEM    | t:2:8: found 1:result=ENOMEM, expected setup unchecked=yes
+            mmap fail-nth=*; forbid 1:result=ENOMEM    | t:2:8: found 1:result=ENOMEM, expected a fact of a later call
             for n in 1,2; mmap len=$n; forbid n=3 1:result=0 | t:3:8: found n=3, expected values among 1,2
             mmap len=cont/0                            | t:1:6: found cont/0, expected a size
             setup order=cont+1; mmap                   | t:1:7: found cont+1, expected the size of a folio

@@ -9,6 +9,7 @@ import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.model.litmus.Answer;
 import dev.pagetwin.checker.model.litmus.CaseRuns;
 import dev.pagetwin.checker.model.litmus.Column;
+import dev.pagetwin.checker.model.litmus.Fact;
 import dev.pagetwin.checker.model.litmus.Litmus;
 import dev.pagetwin.checker.model.litmus.OutcomeTable;
 import dev.pagetwin.checker.model.litmus.RunnableCases;
@@ -27,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.StringJoiner;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -213,21 +215,51 @@ public final class DesignColumn implements Column {
 
     /** A test passes only as far as the model could answer it. */
     private TestResult withinLimits(TestResult passed) {
-        Set<String> lacking = new LinkedHashSet<>();
         for (CaseResult result : results.values()) {
             String incomplete = result.incomplete();
             if (incomplete != null) {
                 return TestResult.of(passed.name(), Verdict.INCONCLUSIVE, incomplete);
             }
-            lacking.addAll(result.lackingFacts());
         }
+        List<String> lacking = unknownFacts().stream()
+                .filter(name -> lacks(runnable.test(), name))
+                .toList();
         if (!lacking.isEmpty()) {
             return TestResult.of(
-                    passed.name(), Verdict.SKIP, "the model lacks the fact " + String.join(", and ", lacking));
+                    passed.name(),
+                    Verdict.SKIP,
+                    "the model lacks the fact " + String.join(", and ", lacking) + " here");
         }
-        return runnable.skipped().isEmpty()
-                ? passed
-                : TestResult.of(passed.name(), Verdict.PASS, passed.message() + "; some cases were skipped");
+        StringJoiner message = new StringJoiner("; ").add(passed.message());
+        caveats().forEach(message::add);
+        return TestResult.of(passed.name(), Verdict.PASS, message.toString());
+    }
+
+    /** The names of the facts that the test asks for, and that are unknown somewhere in the table. */
+    private List<String> unknownFacts() {
+        return runnable.test().cases().stream()
+                .flatMap(testCase -> testCase.writtenFacts().stream()
+                        .filter(fact -> fact.isUnknownIn(runsOf(testCase).outcomes())))
+                .map(Fact::name)
+                .distinct()
+                .toList();
+    }
+
+    private long injectedRuns() {
+        return results.values().stream().mapToLong(CaseResult::injectedRuns).sum();
+    }
+
+    /** What the last line of a run says about the limits of this answer. */
+    public List<String> caveats() {
+        List<String> caveats = new ArrayList<>(runnable.caveats());
+        if (!unknownFacts().isEmpty()) {
+            caveats.add("some facts are unknown");
+        }
+        if (injectedRuns() == 0
+                && runnable.test().cases().stream().anyMatch(testCase -> testCase.injected() != Litmus.NO_CALL)) {
+            caveats.add("fail-nth injected no failure in a test");
+        }
+        return caveats;
     }
 
     /** The test's question, its table and the {@link #notes}. */
@@ -246,6 +278,9 @@ public final class DesignColumn implements Column {
         Set<String> statements = new LinkedHashSet<>(table.witnesses());
         if (!stop.requested()) {
             statements.addAll(EndState.describe(table.test(), runner));
+        }
+        if (injectedRuns() > 0) {
+            statements.add("fail-nth injected " + Phrases.count(injectedRuns(), "failure"));
         }
         if (filteredRuns > 0) {
             statements.add("assume left out " + Phrases.count(filteredRuns, "run"));

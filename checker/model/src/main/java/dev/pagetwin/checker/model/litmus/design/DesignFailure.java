@@ -11,12 +11,9 @@ import dev.pagetwin.checker.model.search.RandomSearch;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
-import dev.pagetwin.spec.op.OpKind;
-import dev.pagetwin.spec.op.Ops;
 import dev.pagetwin.spec.preset.Preset;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.Collectors;
 
 /** A run of a litmus test in which a design diverges from the specification. */
 public record DesignFailure(Litmus test, Litmus.Case testCase, CaseResult.FailedRun run) {
@@ -43,14 +40,9 @@ public record DesignFailure(Litmus test, Litmus.Case testCase, CaseResult.Failed
      */
     public Counterexample shrunk(Design design, Compare compare, Stop stop) {
         Preset preset = new Preset(test.fileName(), test.name(), run.bounds(), Preset.MORE, Set.of());
-        // With operations that the case does not use, shrinking could end at another bug.
-        Set<OpKind> kinds = run.ops().stream().map(op -> Ops.kindOf(op)).collect(Collectors.toSet());
+
         return new Hunt(0, stop)
-                .chain(
-                        design,
-                        compare,
-                        new RandomSearch.Found(preset, run.ops(), run.divergence()),
-                        op -> kinds.contains(Ops.kindOf(op)))
+                .chainOfOwnOps(design, compare, new RandomSearch.Found(preset, run.ops(), run.divergence()))
                 .withSource("a litmus test");
     }
 }

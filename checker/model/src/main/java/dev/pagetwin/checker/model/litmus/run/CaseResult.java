@@ -6,7 +6,6 @@ import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.Op;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -17,7 +16,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param witnesses the fewest steps that lead to each outcome; empty if there is only one outcome
  * @param failures the first run with each kind of divergence
  * @param failedRuns the number of all runs that have diverged
- * @param lackingFacts the names of the facts that the test asks for, and that are {@link Answer#UNKNOWN} in an outcome
+ * @param injectedRuns the number of runs with an injected failure
  * @param notes the settings that had no effect
  * @param incomplete which runs were left out at the limit of work; null if all were made
  */
@@ -27,13 +26,13 @@ public record CaseResult(
         Map<Answer, List<Op>> witnesses,
         List<FailedRun> failures,
         int failedRuns,
-        Set<String> lackingFacts,
+        int injectedRuns,
         List<String> notes,
         @Nullable String incomplete) {
     /** The steps from boot up to and including the one at which the design has diverged. */
     public record FailedRun(Bounds bounds, List<Op> ops, Divergence divergence) {}
 
     static CaseResult skipped(String reason) {
-        return new CaseResult(reason, Map.of(), Map.of(), List.of(), 0, Set.of(), List.of(), null);
+        return new CaseResult(reason, Map.of(), Map.of(), List.of(), 0, 0, List.of(), null);
     }
 }

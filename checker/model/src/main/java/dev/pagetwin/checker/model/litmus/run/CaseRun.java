@@ -131,7 +131,10 @@ final class CaseRun {
             if (remark.kind() == Remark.Kind.LACKS) {
                 throw new ModelLacks(remark.value());
             }
-            hasInjected |= remark.kind() == Remark.Kind.INJECTED;
+            if (remark.kind() == Remark.Kind.INJECTED && !hasInjected) {
+                hasInjected = true;
+                effects.addInjectedRun();
+            }
             shown.add(remark);
         }
         Op op = move.op();
@@ -153,7 +156,7 @@ final class CaseRun {
             shown.observe(new PageFacts(steps, MmId.of(call.mm()), dirtyBits));
         }
         settings.update(call);
-        effects.add(shown, steps.machine(), hasInjected);
+        effects.add(shown, steps.machine());
         task.call++;
         task.rest = null;
     }

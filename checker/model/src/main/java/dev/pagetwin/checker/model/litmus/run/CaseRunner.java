@@ -2,7 +2,6 @@ package dev.pagetwin.checker.model.litmus.run;
 
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.model.litmus.Answer;
-import dev.pagetwin.checker.model.litmus.Fact;
 import dev.pagetwin.checker.model.litmus.Litmus;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
@@ -14,10 +13,8 @@ import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.Op;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 
 /**
  * Runs a case of a litmus test on a design: once for each interleaving, each injected failure, and each release of Linux that
@@ -105,20 +102,8 @@ public final class CaseRunner {
                 outcomes.size() > 1 ? witnesses : Map.of(),
                 List.copyOf(failures.values()),
                 failedRuns,
-                lackingFacts(testCase, outcomes.keySet()),
+                effects.injectedRuns(),
                 notes,
                 decisions.leftOut());
-    }
-
-    private static Set<String> lackingFacts(Litmus.Case testCase, Set<Answer> outcomes) {
-        Set<String> names = new LinkedHashSet<>();
-        for (Fact fact : testCase.facts().named()) {
-            if (outcomes.stream()
-                    .anyMatch(
-                            outcome -> outcome.values(fact.call(), fact.name()).contains(Answer.UNKNOWN))) {
-                names.add(fact.name());
-            }
-        }
-        return names;
     }
 }

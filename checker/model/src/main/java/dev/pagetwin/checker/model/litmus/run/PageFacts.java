@@ -129,7 +129,8 @@ final class PageFacts {
         facts.put("head", flag(folio.large() && m.head(page).equals(page)));
         facts.put("tail", flag(!m.head(page).equals(page)));
         facts.put("thp", flag(folio.large()));
-        facts.put("mte-tagged", flag(m.page(page).tagged()));
+        // /proc/kpageflags gives each page of a folio the flags of the first.
+        facts.put("mte-tagged", flag(m.page(m.head(page)).tagged()));
         facts.put("resident", Answer.YES);
         facts.put("mapcount", Integer.toString(m.mappings(page)));
         facts.put("node", Integer.toString(Allocation.nodeOf(m, page)));

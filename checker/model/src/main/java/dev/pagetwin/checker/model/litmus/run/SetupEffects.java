@@ -14,18 +14,25 @@ final class SetupEffects {
     private boolean hasWritten;
     private boolean hasSwappedZeroes;
     private boolean hasLargeFolio;
-    private boolean hasInjected;
+    private int injectedRuns;
 
     SetupEffects(Program program) {
         this.program = program;
     }
 
     /** Takes note of a call that has ended. */
-    void add(CallFacts call, Machine m, boolean injected) {
+    void add(CallFacts call, Machine m) {
         hasWritten |= call.hasCounted(CallFacts.PAGES_WRITTEN);
         hasSwappedZeroes |= call.hasCounted(CallFacts.ZEROES_SWAPPED);
         hasLargeFolio |= m.folios().any(Folio::large);
-        hasInjected |= injected;
+    }
+
+    void addInjectedRun() {
+        injectedRuns++;
+    }
+
+    int injectedRuns() {
+        return injectedRuns;
     }
 
     /** @param injected the index of the call with {@code fail-nth=*}, or a negative number */
@@ -33,7 +40,10 @@ final class SetupEffects {
         Call setup = program.setup();
         List<String> notes = new ArrayList<>();
         if (!hasWritten && (setup.has(Arg.SWAP) || hasSwappedZeroes)) {
-            notes.add("setup swap=" + setup.word(Arg.SWAP) + " had no effect: "
+            String subject = setup.has(Arg.SWAP)
+                    ? "setup swap=" + setup.word(Arg.SWAP) + " had no effect: "
+                    : "the swap device saw no I/O: ";
+            notes.add(subject
                     + (hasSwappedZeroes
                             ? "a page with zero data needs no I/O, so store data in it"
                             : "no page was written to swap"));
@@ -44,7 +54,7 @@ final class SetupEffects {
         if (setup.has(Arg.CPUS) && !program.uses(Arg.RACE)) {
             notes.add("setup cpus=2 had no effect: no call has race=");
         }
-        if (injected >= 0 && !hasInjected) {
+        if (injected >= 0 && injectedRuns == 0) {
             notes.add("fail-nth=* had no effect: no allocation of "
                     + program.calls().get(injected).type().text() + " can fail in the model");
         }

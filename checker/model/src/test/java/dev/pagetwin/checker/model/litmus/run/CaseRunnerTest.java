@@ -2,10 +2,13 @@ package dev.pagetwin.checker.model.litmus.run;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.common.result.Progress;
+import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.design.TagStorageDesign;
-import dev.pagetwin.checker.model.litmus.Answer;
+import dev.pagetwin.checker.model.litmus.JointTable;
 import dev.pagetwin.checker.model.litmus.Litmus;
+import dev.pagetwin.checker.model.litmus.design.DesignColumn;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Twin;
@@ -39,6 +42,8 @@ class CaseRunnerTest {
             SWAPPED; a: load | vmstat.pswpin | 1
             SWAPPED; a: load | tlbi | unknown
             TAGGED; a: observe | young | unknown
+            BLOCK; mprotect mte=yes; a: observe len=16 | mte-tagged | yes
+            BLOCK; mprotect va=1 mte=yes; a: observe len=16 | mte-tagged | no
             SWAPPED; madvise.populate-write; a: observe | sw-dirty | yes
             SWAPPED; load; store; a: observe | sw-dirty | unknown
             BLOCK; madvise.free len=16; store; a: observe | sw-dirty | no
@@ -85,7 +90,6 @@ class CaseRunnerTest {
                 .extracting(outcome ->
                         String.join(",", outcome.values(outcome.calls().size() - 1, fact)))
                 .containsOnly(values.split(" "));
-        assertThat(result.lackingFacts().contains(fact)).isEqualTo(values.equals(Answer.UNKNOWN));
     }
 
     @ParameterizedTest
@@ -151,5 +155,22 @@ class CaseRunnerTest {
         assertThat(run(TagStorageDesign.V3, lines).outcomes().keySet())
                 .extracting(outcome -> outcome.values(3, "vmstat.pgmigrate_success"))
                 .containsExactly(List.of("1"));
+    }
+
+    @Test
+    void aJointTableExplainsRowsThatDifferOnlyInUnknownValues() {
+        JointTable table = new JointTable();
+        for (String call : List.of("mlock", "munlock")) {
+            Litmus test = Litmus.parse("test", "mmap\nstore\n" + call + "\na: observe\nshow a:mlocked");
+            table.add(
+                    call,
+                    DesignColumn.run(test, Designs.reference(), Compare.STATE, Progress.NONE, Stop.NEVER)
+                            .table());
+        }
+
+        assertThat(table.summary()).contains("differ in 0 of 1");
+        assertThat(String.join(" ", table.lines()))
+                .containsOnlyOnce("agrees")
+                .contains("a:mlocked=unknown (agrees with another row");
     }
 }
