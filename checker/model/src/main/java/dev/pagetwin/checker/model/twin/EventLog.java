@@ -12,14 +12,14 @@ import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Va;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
+import org.eclipse.collections.api.bag.MutableBag;
+import org.eclipse.collections.api.factory.Bags;
 import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
 
 /** The hardware events of one step, as numbers. Many steps have the same log, so an exhaustive search decodes and judges it once. */
@@ -124,7 +124,7 @@ final class EventLog implements HardwareListener {
     /** An access just before each write to a PTE that hardware could mark, and readers at both ends of each contpte block that was written. */
     List<PteRace> windows() {
         List<PteRace> windows = new ArrayList<>();
-        Map<List<Object>, Integer> writes = new HashMap<>();
+        MutableBag<List<Object>> writes = Bags.mutable.empty();
         Set<PteRace> readers = new LinkedHashSet<>();
         for (int at = 0; at < log.size(); at += EVENT_WORDS) {
             if (log.get(at) != EventType.PTE_WRITTEN.ordinal()) {
@@ -133,7 +133,7 @@ final class EventLog implements HardwareListener {
             MmId mm = MmId.of((int) log.get(at + 1));
             Va va = Va.of((int) log.get(at + 2));
             long was = log.get(at + 3);
-            int number = writes.merge(List.of(mm, va), 1, Integer::sum);
+            int number = writes.addOccurrences(List.of(mm, va), 1);
             Stream.of(RacingAccess.STORE, RacingAccess.LOAD)
                     .filter(access -> OtherCpu.updated(was, access) != was)
                     .limit(1)
