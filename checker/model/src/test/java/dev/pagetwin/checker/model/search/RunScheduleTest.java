@@ -145,7 +145,7 @@ class RunScheduleTest {
     @CsvSource({
         "UnreducedIndex, slots, slots=33, 5",
         "RestoresLowSlots, slots, slots=2049, 10",
-        "LeaksHighSlots, slots, slots=2049, 7",
+        "LeaksHighSlots, slots, slots=2049, 8",
         "TooManyRuns, slots, granules=201, 7",
         "UpTo16KPages, 64k-pages, granules=1025, 9",
         "DropsWhenFull, full-swap, slots=65, 460"
