@@ -185,7 +185,7 @@ class ArchiveIT {
 
     @Test
     void hasTheFilesThatTheExamplesName() {
-        sh(0, "cd '" + installed + "'; ls $(grep -ho ' checker/example/[^ ]*' README.md checker/docs/*.md)");
+        sh(0, "cd '" + installed + "'; ls $(grep -ho ' checker/example/[^ :]*' README.md checker/docs/*.md)");
     }
 
     @Test

@@ -21,6 +21,9 @@ import dev.pagetwin.spec.id.VpnNo;
  * belongs to the contpte layer.
  */
 public class ContpteTables extends PageTables {
+    /** A seeded bug may leave a block malformed for good. The lockless reader then gives up, and the monitors name the bug. */
+    private static final int MAX_LOCKLESS_RETRIES = 16;
+
     private final int block;
     private final Frames frames;
     private final ArchHooks arch;
@@ -156,11 +159,14 @@ public class ContpteTables extends PageTables {
     public long getLockless(int mm, @VpnNo int va) {
         long pte = word(mm, va);
         int next = first(va);
+        int retries = 0;
         while (PteCodec.isCont(pte) && next < first(va) + block) {
             long neighbour = word(mm, next);
             if (isOfSameBlock(neighbour, PteCodec.advance(pte, next - va))) {
                 pte = PteCodec.withFlagsOf(pte, neighbour);
                 next++;
+            } else if (++retries == MAX_LOCKLESS_RETRIES) {
+                return PteCodec.NONE;
             } else {
                 pte = word(mm, va);
                 next = first(va);

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.model.bug.SeededBug;
+import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.cex.StepFile;
@@ -25,10 +27,16 @@ import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.Observer;
 import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.spec.id.RacingAccess;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.PteRace;
 import dev.pagetwin.spec.op.Raced;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Va;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -134,5 +142,20 @@ class HardwareTest {
         assertThatThrownBy(() -> run("mmap race=store:A:v0:write1")).hasMessageContaining("without contpte");
         assertThatThrownBy(() -> run("profile cpu=bbml0-no-dbm\n" + CLEAN_BLOCK + "zap race=store:A:v1:write1"))
                 .hasMessageContaining("cannot happen");
+    }
+
+    @Test
+    void theReferencesReaderGivesUpOnABlockThatStaysMalformed() throws Exception {
+        SeededBug bug = SeededBugs.named("set-forgets-unfold");
+        Counterexample cex = Counterexamples.load(bug.file());
+        List<Op> ops = new ArrayList<>(cex.ops());
+        ops.add(new Raced(
+                ops.remove(ops.size() - 1),
+                new PteRace(RacingAccess.GUP, MmId.of(0), Va.of(1), /* beforeWrite= */ false, 1)));
+
+        assertThat(Twin.run(cex.bounds(), bug.design(), Compare.STATE, ops)
+                        .divergence()
+                        .broken())
+                .contains("ContpteBlockIsWhole");
     }
 }
