@@ -108,7 +108,7 @@ final class VmaPlans {
                     case MMAP_LOCKED -> WAIT;
                     case NOT_MAPPED -> returns("EFAULT");
                     case ALREADY_MAPPED -> returns("ENOMEM");
-                    case OVERLAPS -> returns("EINVAL");
+                    case OVERLAPS -> lacks("an mremap to an overlapping range");
                     default -> lacks("an mremap that is " + rejection.text());
                 };
             }

@@ -180,7 +180,7 @@ class ExampleTest {
     @Tag("slow")
     @CsvSource(delimiter = '|', textBlock = """
             BySlot | @Always | public boolean prepareToSwapFolio(int p, int s, int n) { return prepareToSwap(p + n - 1, s + n - 1); } @Always | swap,thp | NoLostTags
-            CountedBlocks | --users[block] == 0 | users[block] > 0 && (users[block] = 0) == 0 | tag-storage,split | TagBlockCountMatchesUsers
+            CountedBlocks | --users[block] == 0 | users[block] > 0 && (users[block] = 0) == 0 | tag-storage,split | CachesAreCleanAtChangeOfUse
             CountedBlocks | if (--users[block] == 0) | users[block] = 1; } } public void reclaim(int block) { { if (false) | tag-storage,thp | TeardownFreesAll
             """)
     void aMistakeWithLargeFoliosFailsInItsPair(

@@ -95,8 +95,8 @@ public final class ContpteInModel implements ModelCheck {
             }
             return context.baseline().accepts(signature);
         };
-        RunResult result =
-                new RandomCheck(design, Compare.REFINEMENT, RandomCheck.Settings.DEFAULT, context, isKnown).run();
+        RandomCheck check = new RandomCheck(design, Compare.REFINEMENT, RandomCheck.Settings.DEFAULT, context, isKnown);
+        RunResult result = check.run();
         List<TestResult> tests = new ArrayList<>();
         for (TestResult test : result.tests()) {
             String signature = signature(test.signature());
@@ -105,15 +105,16 @@ public final class ContpteInModel implements ModelCheck {
             TestResult named = inBaseline ? TestResult.of(NAME, Verdict.FAIL, test.message()) : test.withName(NAME);
             tests.add(named.withSignature(signature));
         }
-        return new RunResult(tests, summary(design, result));
+        return new RunResult(tests, summary(design, result, check.reviewNotes()));
     }
 
-    private static List<String> summary(SourceDesign design, RunResult result) {
+    private static List<String> summary(SourceDesign design, RunResult result, List<String> reviewNotes) {
         if (result.verdict() == Verdict.FAIL) {
             return List.of("contpte.c fails on the model's hardware; replay that with --source " + FILE);
         }
         List<String> lines = new ArrayList<>(List.of("contpte.c has no new failure on the model's hardware"));
         lines.addAll(design.coverageNotes());
+        lines.addAll(reviewNotes);
         return lines;
     }
 

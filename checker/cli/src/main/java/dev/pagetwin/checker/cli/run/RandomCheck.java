@@ -81,6 +81,7 @@ public final class RandomCheck {
     private final long budgetSteps;
     private final Predicate<RandomSearch.Found> isKnown;
     private long extraSteps;
+    private List<String> reviewNotes = List.of();
 
     /** The signatures of the known failures that the search met and continued past. */
     private final Set<String> known = new ConcurrentSkipListSet<>();
@@ -329,12 +330,18 @@ public final class RandomCheck {
                     Locale.ROOT, "ran %,d steps past the budget because coverage was incomplete", extraSteps));
         }
         notes.addAll(DesignPresets.notes(asked, design));
-        notes.addAll(coverage.reviewNotes());
+        reviewNotes = coverage.reviewNotes();
+        notes.addAll(reviewNotes);
         List<String> differing = coverage.differing();
         if (!differing.isEmpty() && !failed) {
             notes.add("chooses otherwise than the reference in " + Phrases.first(3, differing) + "; see --strict");
         }
         return notes;
+    }
+
+    /** The broken rules that only ask for review. Ask after the run. */
+    List<String> reviewNotes() {
+        return reviewNotes;
     }
 
     private String limit() {

@@ -1,10 +1,13 @@
 package dev.pagetwin.checker.linux.conform;
 
+import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.report.Colours;
 import dev.pagetwin.checker.common.report.Table;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
+import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.spec.monitor.HardwareRules;
 import dev.pagetwin.spec.page.AbstractPage;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -39,7 +42,22 @@ public record ConformanceReport(Conformance search, List<ModelLimit> limits) {
     List<String> unlisted() {
         List<String> titles = new ArrayList<>(search.mismatches.keySet());
         titles.removeAll(listed());
+        titles.removeAll(knownBreaches());
         return titles;
+    }
+
+    /** The titles of the runs that a known bug of Linux has ended. They say nothing about the model. */
+    private List<String> knownBreaches() {
+        return search.mismatches.keySet().stream()
+                .filter(title -> isKnownBreach(mismatches(title).get(0).failure()))
+                .toList();
+    }
+
+    /** Whether a failure names a hardware rule and a function, and is in {@code counterexamples/known}. Other titles fit many bugs. */
+    static boolean isKnownBreach(String failure) {
+        return HardwareRules.rationale(failure.split(" in ", 2)[0]) != null
+                && Directories.files(Counterexamples.directory().resolve("known")).stream()
+                        .anyMatch(file -> Directories.text(file).lines().anyMatch(failure::equals));
     }
 
     /** The titles among the limits that Linux did not show. */
@@ -100,6 +118,7 @@ public record ConformanceReport(Conformance search, List<ModelLimit> limits) {
                     (space, call) -> ends.add(space + " at " + call.type().text()));
             paragraphs.add(Wrap.words("cut short: ", String.join("; ", ends)));
         }
+        knownBreaches().forEach(title -> paragraphs.add(Wrap.words("known: ", title)));
         limits.forEach(limit -> paragraphs.add(describe(limit)));
         unlisted().forEach(title -> paragraphs.add(describe(mismatches(title))));
         List<String> lines = new ArrayList<>();

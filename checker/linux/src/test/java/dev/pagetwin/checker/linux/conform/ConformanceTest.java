@@ -3,12 +3,14 @@ package dev.pagetwin.checker.linux.conform;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.report.Colours;
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.linux.observe.PageState;
 import dev.pagetwin.checker.linux.vm.GuestState;
+import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.diagram.Arrow;
 import dev.pagetwin.checker.model.diagram.DiagramState;
 import dev.pagetwin.checker.model.diagram.Sighting;
@@ -196,5 +198,14 @@ class ConformanceTest {
 
     private static Map<Sighting, String> sightings(String calls, AbstractPage... shown) {
         return afterStore(calls, shown).arrows("6.12").programs();
+    }
+
+    @Test
+    void onlyAKnownBreachOfAHardwareRuleIsExcused() {
+        assertThat(Directories.text(Counterexamples.directory().resolve("known/7.3.txt"))
+                        .lines())
+                .anyMatch(ConformanceReport::isKnownBreach);
+        assertThat(List.of("", "wrong data", "BreakBeforeMake in some_function"))
+                .noneMatch(ConformanceReport::isKnownBreach);
     }
 }

@@ -12,6 +12,7 @@ import dev.pagetwin.spec.op.Age;
 import dev.pagetwin.spec.op.Batch;
 import dev.pagetwin.spec.op.Collapse;
 import dev.pagetwin.spec.op.Cow;
+import dev.pagetwin.spec.op.Exit;
 import dev.pagetwin.spec.op.Fault;
 import dev.pagetwin.spec.op.Finishing;
 import dev.pagetwin.spec.op.Fork;
@@ -111,6 +112,12 @@ final class Goals {
         if (slot != null && random.oneIn(4)) {
             return step(new Swapoff(m.bounds().swapDeviceOf(slot))).then(unuse(mm, va));
         }
+        if (m.mm(mm).pmdMapped(va) && m.bounds().mms() > 1 && random.oneIn(4)) {
+            return writeAfterChildExits(
+                    mm,
+                    MmId.of((mm.index() + 1) % m.bounds().mms()),
+                    m.mm(mm).pagesAt(va).get(0));
+        }
         if (page != null && !m.mm(mm).vmas().at(va).mte() && random.oneIn(3)) {
             List<Va> range = m.mm(mm).pagesAt(va);
             return step(new Mprotect(mm, range.get(0), range.size(), Prot.RW, /* mte= */ true))
@@ -150,6 +157,15 @@ final class Goals {
     /** Faults a page in, and stores to it. */
     Goal write(MmId mm, Va va) {
         return access(mm, va, /* write= */ true).then(store(mm, va));
+    }
+
+    /** The way to the reuse of a PMD mapping. Single steps nearly always split the mapping on the way. */
+    private Goal writeAfterChildExits(MmId mm, MmId child, Va va) {
+        return step(new Fork(mm, child))
+                .then(finish())
+                .then(step(new Exit(child)))
+                .then(finish())
+                .then(write(mm, va));
     }
 
     /** Hardware can race only with PTEs that are clean or old, and a fault maps a contpte block dirty and young. */

@@ -97,6 +97,7 @@ class CaseRunnerTest {
             mmap; uffd.register | uffd.register
             mmap map=private | mmap map=private
             mmap va=5000 | addresses from page 4096
+            mmap len=2; mremap len=2 to=1 | an mremap to an overlapping range
             mmap len=4000 | room for 4000 pages
             setup zswap=yes; mmap | setup zswap=yes
             mmap; store fail-nth=2 | store fail-nth=2
