@@ -123,7 +123,7 @@ public final class WasmInstance {
             throw toTrap(e);
         } catch (Trap e) {
             // The trap of a nested call has its line already.
-            throw e.getCause() == null ? toTrap(e) : e;
+            throw e.getCause() instanceof Trap || e.getCause() instanceof WasmEngineException ? e : toTrap(e);
         } catch (Unsupported e) {
             throw new Unsupported(List.of(
                     String.valueOf(toTrap(e).getMessage()),
