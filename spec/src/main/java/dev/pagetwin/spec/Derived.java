@@ -121,20 +121,20 @@ public interface Derived extends TagStorageQueries, SwapDeviceQueries {
         return entry == null ? blank() : page(entry.page());
     }
 
-    /** How many PTEs match the predicate, over all address spaces. */
-    default int entries(Predicate<Pte> test) {
-        return mms().sum(mm -> mm.ptes().count(test));
+    /** How many PTEs of this kind match the predicate, over all address spaces. */
+    default <P extends Pte> int entries(Class<P> kind, Predicate<P> test) {
+        return mms().sum(mm -> mm.ptes().count(kind, test));
     }
 
     /** How many PTEs map the page: what {@code _mapcount} counts. */
     default int mappings(Pfn page) {
-        return entries(pte -> pte instanceof Pte.Present p && p.page().equals(page));
+        return entries(Pte.Present.class, p -> p.page().equals(page));
     }
 
     /** How many PTEs map a page of the page's folio. */
     default int mappingsOfFolio(Pfn page) {
         Predicate<Pfn> inFolio = isInFolioOf(page);
-        return entries(pte -> pte instanceof Pte.Present p && inFolio.test(p.page()));
+        return entries(Pte.Present.class, p -> inFolio.test(p.page()));
     }
 
     /** How many pins are on the pages of the page's folio. */
@@ -155,7 +155,7 @@ public interface Derived extends TagStorageQueries, SwapDeviceQueries {
 
     /** How many migration entries refer to the page. */
     default int migrations(Pfn page) {
-        return entries(pte -> pte instanceof Pte.Migration e && e.page().equals(page));
+        return entries(Pte.Migration.class, e -> e.page().equals(page));
     }
 
     /** The page that this page's migration entries resolve to: the destination once migrated, else itself. */
@@ -166,8 +166,7 @@ public interface Derived extends TagStorageQueries, SwapDeviceQueries {
 
     /** How many swap entries refer to the slot, the shmem file's too: what the low bits of {@code swap_map} count. */
     default int users(SlotId slot) {
-        return file().users(slot)
-                + entries(pte -> pte instanceof Pte.Swap s && s.slot().equals(slot));
+        return file().users(slot) + entries(Pte.Swap.class, s -> s.slot().equals(slot));
     }
 
     /**

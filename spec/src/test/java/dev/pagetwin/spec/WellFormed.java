@@ -90,7 +90,7 @@ final class WellFormed {
     }
 
     private boolean writtenThrough(Pfn page) {
-        return m.entries(pte -> pte instanceof Pte.Present p && p.page().equals(page) && p.dirty()) > 0;
+        return m.entries(Pte.Present.class, p -> p.page().equals(page) && p.dirty()) > 0;
     }
 
     private boolean savedTagsAreCurrent(Pfn page) {

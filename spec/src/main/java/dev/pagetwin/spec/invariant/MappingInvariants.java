@@ -202,16 +202,16 @@ final class MappingInvariants {
     /** Present mappings plus migration entries. */
     private static int mappings(Machine m, Pfn page) {
         return m.mappings(page)
-                + m.entries(pte -> pte instanceof Pte.Migration e
-                        && m.migrationTarget(e.page()).equals(page));
+                + m.entries(
+                        Pte.Migration.class, e -> m.migrationTarget(e.page()).equals(page));
     }
 
     /** The number of PTEs, migration entries and swap entries for the page. */
     private static int owners(Machine m, Pfn page) {
         SlotId slot = m.slotOf(page);
         return m.mappings(page)
-                + m.entries(pte -> pte instanceof Pte.Migration e
-                        && m.migrationTarget(e.page()).equals(page))
+                + m.entries(
+                        Pte.Migration.class, e -> m.migrationTarget(e.page()).equals(page))
                 + (slot == null ? 0 : m.users(slot));
     }
 

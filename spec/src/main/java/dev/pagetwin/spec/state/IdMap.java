@@ -84,7 +84,9 @@ public final class IdMap<K extends Id, V> {
     }
 
     private IdMap<K, V> replaced(int index, @Nullable V value) {
-        @Nullable V[] copy = values.clone();
+        // Without the optimising compiler, clone() is a call into the JVM.
+        @Nullable V[] copy = array(values.length);
+        System.arraycopy(values, 0, copy, 0, values.length);
         copy[index] = value;
         return new IdMap<>(universe, copy);
     }
@@ -106,7 +108,7 @@ public final class IdMap<K extends Id, V> {
     }
 
     public boolean isEmpty() {
-        return size() == 0;
+        return !any(value -> true);
     }
 
     /** How many values match the predicate. */
@@ -114,6 +116,15 @@ public final class IdMap<K extends Id, V> {
         int n = 0;
         for (V value : values) {
             n += value != null && test.test(value) ? 1 : 0;
+        }
+        return n;
+    }
+
+    /** How many values are of this final class, and match the predicate. */
+    public <T> int count(Class<T> kind, Predicate<T> test) {
+        int n = 0;
+        for (V value : values) {
+            n += value != null && value.getClass() == kind && test.test(kind.cast(value)) ? 1 : 0;
         }
         return n;
     }

@@ -143,9 +143,9 @@ public record Harm(String property, String words) {
 
     private static boolean isDirty(Machine m, Pfn head) {
         return m.folio(head).dirty()
-                || m.entries(pte -> pte instanceof Pte.Present e
-                                && e.dirty()
-                                && m.head(e.page()).equals(head))
+                || m.entries(
+                                Pte.Present.class,
+                                e -> e.dirty() && m.head(e.page()).equals(head))
                         > 0;
     }
 

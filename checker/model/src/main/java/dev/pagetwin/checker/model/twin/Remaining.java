@@ -45,10 +45,10 @@ public final class Remaining {
         for (int pfn = 0; pfn < m.bounds().pages(); pfn++) {
             Folio folio = m.folios().get(Pfn.of(pfn));
             if (folio != null && Finishing.isBusy(folio)) {
-                work += folio.lock() == FolioLock.MIGRATION ? 1 + m.entries(pte -> pte instanceof Pte.Migration) : 1;
+                work += folio.lock() == FolioLock.MIGRATION ? 1 + m.entries(Pte.Migration.class, pte -> true) : 1;
             }
         }
-        return m.swapoffRunning() ? work + 1 + slots(m) + m.entries(pte -> pte instanceof Pte.Swap) : work;
+        return m.swapoffRunning() ? work + 1 + slots(m) + m.entries(Pte.Swap.class, pte -> true) : work;
     }
 
     private static int ofCall(Mm mm, int vas) {
