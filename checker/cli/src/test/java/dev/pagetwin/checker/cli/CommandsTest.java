@@ -7,7 +7,7 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.common.text.Wrap;
-import dev.pagetwin.checker.linux.calls.Promise;
+import dev.pagetwin.checker.linux.guest.calls.Promise;
 import dev.pagetwin.checker.linux.oracle.RuleRow;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;

@@ -2,9 +2,9 @@ package dev.pagetwin.checker.cli;
 
 import dev.pagetwin.checker.common.host.Subprocess;
 import dev.pagetwin.checker.common.result.Output;
-import dev.pagetwin.checker.linux.setup.FakeCache;
-import dev.pagetwin.checker.linux.vm.FakeVm;
-import dev.pagetwin.checker.linux.vm.FakeVmServer;
+import dev.pagetwin.checker.linux.guest.setup.FakeCache;
+import dev.pagetwin.checker.linux.guest.vm.FakeVm;
+import dev.pagetwin.checker.linux.guest.vm.FakeVmServer;
 import dev.pagetwin.spec.syscall.CallType;
 import java.io.IOException;
 import java.io.InputStream;
@@ -107,7 +107,7 @@ final class FakeLinux implements AutoCloseable {
         }
     }
 
-    /** The statement that gives a kernel a {@link dev.pagetwin.checker.linux.vm.FakeBug}. */
+    /** The statement that gives a kernel a {@link dev.pagetwin.checker.linux.guest.vm.FakeBug}. */
     static String seed(String bug) {
         return "seed(\"" + bug + "\");";
     }

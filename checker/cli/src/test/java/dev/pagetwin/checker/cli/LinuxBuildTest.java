@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.common.result.Output;
-import dev.pagetwin.checker.linux.cex.KernelCex;
+import dev.pagetwin.checker.linux.guest.vm.FakeVm;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.triage.Finding;
-import dev.pagetwin.checker.linux.vm.FakeVm;
+import dev.pagetwin.checker.linux.triage.cex.KernelCex;
 import dev.pagetwin.spec.syscall.Program;
 import java.io.IOException;
 import java.nio.file.Files;

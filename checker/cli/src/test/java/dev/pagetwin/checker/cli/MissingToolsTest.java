@@ -3,7 +3,7 @@ package dev.pagetwin.checker.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.result.ExitCode;
-import dev.pagetwin.checker.linux.setup.FakeCache;
+import dev.pagetwin.checker.linux.guest.setup.FakeCache;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

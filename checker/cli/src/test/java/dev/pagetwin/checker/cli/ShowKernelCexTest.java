@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
-import dev.pagetwin.checker.linux.cex.KernelCex;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.triage.Finding;
+import dev.pagetwin.checker.linux.triage.cex.KernelCex;
 import dev.pagetwin.spec.syscall.Program;
 import dev.pagetwin.spec.syscall.Violation;
 import java.io.IOException;

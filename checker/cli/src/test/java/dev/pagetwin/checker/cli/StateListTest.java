@@ -2,9 +2,9 @@ package dev.pagetwin.checker.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.linux.guest.vm.FakeKernel;
 import dev.pagetwin.checker.linux.oracle.Runner;
-import dev.pagetwin.checker.linux.state.Dimension;
-import dev.pagetwin.checker.linux.vm.FakeKernel;
+import dev.pagetwin.checker.linux.search.state.Dimension;
 import org.junit.jupiter.api.Test;
 
 class StateListTest {

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.cli.CliRun;
 import dev.pagetwin.checker.common.result.ExitCode;
-import dev.pagetwin.checker.linux.setup.FakeCache;
-import dev.pagetwin.checker.linux.vm.FakeVmServer;
+import dev.pagetwin.checker.linux.guest.setup.FakeCache;
+import dev.pagetwin.checker.linux.guest.vm.FakeVmServer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,15 +2,15 @@ package dev.pagetwin.checker.bench.kbuild;
 
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.stop.Stop;
-import dev.pagetwin.checker.linux.kbuild.Build;
-import dev.pagetwin.checker.linux.kbuild.DebugOptions;
-import dev.pagetwin.checker.linux.kbuild.KernelBuilder;
-import dev.pagetwin.checker.linux.patch.Series;
-import dev.pagetwin.checker.linux.patch.SeriesReader;
-import dev.pagetwin.checker.linux.setup.KernelCache;
-import dev.pagetwin.checker.linux.setup.Mirror;
-import dev.pagetwin.checker.linux.setup.Setup;
-import dev.pagetwin.checker.linux.setup.Toolchain;
+import dev.pagetwin.checker.linux.guest.setup.KernelCache;
+import dev.pagetwin.checker.linux.guest.setup.Mirror;
+import dev.pagetwin.checker.linux.guest.setup.Setup;
+import dev.pagetwin.checker.linux.guest.setup.Toolchain;
+import dev.pagetwin.checker.linux.series.kbuild.Build;
+import dev.pagetwin.checker.linux.series.kbuild.DebugOptions;
+import dev.pagetwin.checker.linux.series.kbuild.KernelBuilder;
+import dev.pagetwin.checker.linux.series.patch.Series;
+import dev.pagetwin.checker.linux.series.patch.SeriesReader;
 import java.nio.file.Path;
 
 /** Rebuild CACHE TREE [SERIES]: the build of {@code check --linux} and nothing else, for rebuild.sh and interrupt.sh. */

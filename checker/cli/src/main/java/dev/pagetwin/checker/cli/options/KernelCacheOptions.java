@@ -2,7 +2,7 @@ package dev.pagetwin.checker.cli.options;
 
 import dev.pagetwin.checker.common.host.SetupException;
 import dev.pagetwin.checker.common.result.BadInput;
-import dev.pagetwin.checker.linux.setup.KernelCache;
+import dev.pagetwin.checker.linux.guest.setup.KernelCache;
 import java.nio.file.Path;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine.Option;

@@ -2,9 +2,9 @@ package dev.pagetwin.checker.cli.options;
 
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.stop.Stop;
-import dev.pagetwin.checker.linux.setup.KernelCache;
-import dev.pagetwin.checker.linux.setup.Mirror;
-import dev.pagetwin.checker.linux.setup.Setup;
+import dev.pagetwin.checker.linux.guest.setup.KernelCache;
+import dev.pagetwin.checker.linux.guest.setup.Mirror;
+import dev.pagetwin.checker.linux.guest.setup.Setup;
 import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine.Option;

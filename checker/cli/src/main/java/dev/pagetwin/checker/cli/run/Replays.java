@@ -5,7 +5,7 @@ import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.stop.Unsupported;
-import dev.pagetwin.checker.linux.cex.KernelMail;
+import dev.pagetwin.checker.linux.triage.cex.KernelMail;
 import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.cex.CexFile;
 import dev.pagetwin.checker.model.cex.Counterexample;

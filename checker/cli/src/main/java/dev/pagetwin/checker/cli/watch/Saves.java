@@ -2,8 +2,8 @@ package dev.pagetwin.checker.cli.watch;
 
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.stop.Stop;
-import dev.pagetwin.checker.linux.kbuild.UserProgram;
-import dev.pagetwin.checker.linux.setup.BuiltKernel;
+import dev.pagetwin.checker.linux.guest.setup.BuiltKernel;
+import dev.pagetwin.checker.linux.series.kbuild.UserProgram;
 import dev.pagetwin.checker.model.input.CexFiles;
 import dev.pagetwin.checker.model.litmus.Litmus;
 import java.io.IOException;

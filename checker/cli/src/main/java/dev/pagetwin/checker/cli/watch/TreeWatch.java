@@ -2,8 +2,8 @@ package dev.pagetwin.checker.cli.watch;
 
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.result.BadInput;
-import dev.pagetwin.checker.linux.kbuild.KernelBuilder;
-import dev.pagetwin.checker.linux.patch.TreeFiles;
+import dev.pagetwin.checker.linux.series.kbuild.KernelBuilder;
+import dev.pagetwin.checker.linux.series.patch.TreeFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.linux.oracle;
 
 import dev.pagetwin.checker.common.text.Phrases;
-import dev.pagetwin.checker.linux.vm.MmuTrace;
+import dev.pagetwin.checker.linux.guest.vm.MmuTrace;
 import dev.pagetwin.spec.monitor.Breach;
 import dev.pagetwin.spec.monitor.Descriptor;
 import dev.pagetwin.spec.monitor.MmuEvent;

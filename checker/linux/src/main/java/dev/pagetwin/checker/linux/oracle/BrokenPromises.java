@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.linux.oracle;
 
-import dev.pagetwin.checker.linux.calls.Promise;
-import dev.pagetwin.checker.linux.vm.GuestException;
+import dev.pagetwin.checker.linux.guest.calls.Promise;
+import dev.pagetwin.checker.linux.guest.vm.GuestException;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.Program;

@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.linux.oracle;
 
-import dev.pagetwin.checker.linux.calls.Promise;
-import dev.pagetwin.checker.linux.vm.Signals;
-import dev.pagetwin.checker.linux.vm.Trace;
+import dev.pagetwin.checker.linux.guest.calls.Promise;
+import dev.pagetwin.checker.linux.guest.vm.Signals;
+import dev.pagetwin.checker.linux.guest.vm.Trace;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;

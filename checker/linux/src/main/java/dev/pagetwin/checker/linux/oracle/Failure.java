@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.linux.oracle;
 
 import dev.pagetwin.checker.common.text.Wrap;
-import dev.pagetwin.checker.linux.calls.Promise;
+import dev.pagetwin.checker.linux.guest.calls.Promise;
 import dev.pagetwin.spec.monitor.HardwareRules;
 import dev.pagetwin.spec.syscall.Violation;
 import java.util.List;

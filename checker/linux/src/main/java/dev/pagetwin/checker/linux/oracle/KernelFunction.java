@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.linux.oracle;
 
-import dev.pagetwin.checker.linux.vm.Code;
+import dev.pagetwin.checker.linux.guest.vm.Code;
 
 /**
  * A function of a kernel, with its instructions numbered as by {@code Trace.instruction}.

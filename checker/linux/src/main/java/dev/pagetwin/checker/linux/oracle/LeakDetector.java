@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.linux.oracle;
 
-import dev.pagetwin.checker.linux.observe.LeakCounter;
-import dev.pagetwin.checker.linux.observe.Usage;
+import dev.pagetwin.checker.linux.guest.observe.LeakCounter;
+import dev.pagetwin.checker.linux.guest.observe.Usage;
 import dev.pagetwin.checker.linux.oracle.Runner.Reading;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;

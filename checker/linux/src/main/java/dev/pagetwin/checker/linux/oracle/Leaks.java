@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.linux.oracle;
 
-import dev.pagetwin.checker.linux.observe.LeakCounter;
-import dev.pagetwin.checker.linux.observe.Usage;
-import dev.pagetwin.checker.linux.vm.Vm;
+import dev.pagetwin.checker.linux.guest.observe.LeakCounter;
+import dev.pagetwin.checker.linux.guest.observe.Usage;
+import dev.pagetwin.checker.linux.guest.vm.Vm;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

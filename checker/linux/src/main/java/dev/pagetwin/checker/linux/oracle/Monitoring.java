@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.linux.oracle;
 
-import dev.pagetwin.checker.linux.vm.Trace;
+import dev.pagetwin.checker.linux.guest.vm.Trace;
 import dev.pagetwin.spec.monitor.Exemption;
 import dev.pagetwin.spec.monitor.MmuChecks;
 import dev.pagetwin.spec.syscall.Call;

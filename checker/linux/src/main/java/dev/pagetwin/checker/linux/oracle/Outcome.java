@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.linux.oracle;
 
-import dev.pagetwin.checker.linux.vm.Trace;
+import dev.pagetwin.checker.linux.guest.vm.Trace;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.HashMap;

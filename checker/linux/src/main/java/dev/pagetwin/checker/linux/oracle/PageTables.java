@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.linux.oracle;
 
-import dev.pagetwin.checker.linux.calls.Capabilities;
-import dev.pagetwin.checker.linux.vm.MmuTrace;
+import dev.pagetwin.checker.linux.guest.calls.Capabilities;
+import dev.pagetwin.checker.linux.guest.vm.MmuTrace;
 import dev.pagetwin.spec.monitor.ContpteRule;
 import dev.pagetwin.spec.monitor.Descriptor;
 import dev.pagetwin.spec.monitor.HugetlbRule;

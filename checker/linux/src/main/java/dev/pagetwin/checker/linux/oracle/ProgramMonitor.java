@@ -1,12 +1,12 @@
 package dev.pagetwin.checker.linux.oracle;
 
 import dev.pagetwin.checker.common.text.Phrases;
-import dev.pagetwin.checker.linux.observe.LeakCounter;
-import dev.pagetwin.checker.linux.observe.Usage;
-import dev.pagetwin.checker.linux.vm.GuestException;
-import dev.pagetwin.checker.linux.vm.MmuTrace;
-import dev.pagetwin.checker.linux.vm.Protocol;
-import dev.pagetwin.checker.linux.vm.Trace;
+import dev.pagetwin.checker.linux.guest.observe.LeakCounter;
+import dev.pagetwin.checker.linux.guest.observe.Usage;
+import dev.pagetwin.checker.linux.guest.vm.GuestException;
+import dev.pagetwin.checker.linux.guest.vm.MmuTrace;
+import dev.pagetwin.checker.linux.guest.vm.Protocol;
+import dev.pagetwin.checker.linux.guest.vm.Trace;
 import dev.pagetwin.spec.monitor.Breach;
 import dev.pagetwin.spec.monitor.Exemption;
 import dev.pagetwin.spec.monitor.MmuChecks;

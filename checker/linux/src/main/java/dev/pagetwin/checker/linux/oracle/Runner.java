@@ -1,10 +1,10 @@
 package dev.pagetwin.checker.linux.oracle;
 
-import dev.pagetwin.checker.linux.observe.LeakCounter;
-import dev.pagetwin.checker.linux.observe.Usage;
-import dev.pagetwin.checker.linux.vm.GuestException;
-import dev.pagetwin.checker.linux.vm.Trace;
-import dev.pagetwin.checker.linux.vm.Vm;
+import dev.pagetwin.checker.linux.guest.observe.LeakCounter;
+import dev.pagetwin.checker.linux.guest.observe.Usage;
+import dev.pagetwin.checker.linux.guest.vm.GuestException;
+import dev.pagetwin.checker.linux.guest.vm.Trace;
+import dev.pagetwin.checker.linux.guest.vm.Vm;
 import dev.pagetwin.spec.monitor.Breach;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;

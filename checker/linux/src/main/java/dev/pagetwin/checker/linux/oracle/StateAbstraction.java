@@ -1,11 +1,11 @@
 package dev.pagetwin.checker.linux.oracle;
 
-import dev.pagetwin.checker.linux.vm.GuestState;
-import dev.pagetwin.checker.linux.vm.GuestState.Flag;
-import dev.pagetwin.checker.linux.vm.GuestState.Frame;
-import dev.pagetwin.checker.linux.vm.GuestState.Mapping;
-import dev.pagetwin.checker.linux.vm.GuestState.Use;
-import dev.pagetwin.checker.linux.vm.MmuTrace;
+import dev.pagetwin.checker.linux.guest.vm.GuestState;
+import dev.pagetwin.checker.linux.guest.vm.GuestState.Flag;
+import dev.pagetwin.checker.linux.guest.vm.GuestState.Frame;
+import dev.pagetwin.checker.linux.guest.vm.GuestState.Mapping;
+import dev.pagetwin.checker.linux.guest.vm.GuestState.Use;
+import dev.pagetwin.checker.linux.guest.vm.MmuTrace;
 import dev.pagetwin.spec.Accounting;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;

@@ -2,11 +2,11 @@ package dev.pagetwin.checker.linux.oracle;
 
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.text.Phrases;
-import dev.pagetwin.checker.linux.vm.GuestState;
-import dev.pagetwin.checker.linux.vm.GuestState.Flag;
-import dev.pagetwin.checker.linux.vm.GuestState.Frame;
-import dev.pagetwin.checker.linux.vm.GuestState.Mapping;
-import dev.pagetwin.checker.linux.vm.Layout.Part;
+import dev.pagetwin.checker.linux.guest.vm.GuestState;
+import dev.pagetwin.checker.linux.guest.vm.GuestState.Flag;
+import dev.pagetwin.checker.linux.guest.vm.GuestState.Frame;
+import dev.pagetwin.checker.linux.guest.vm.GuestState.Mapping;
+import dev.pagetwin.checker.linux.guest.vm.Layout.Part;
 import dev.pagetwin.spec.Accounting;
 import dev.pagetwin.spec.Checks;
 import dev.pagetwin.spec.Machine;

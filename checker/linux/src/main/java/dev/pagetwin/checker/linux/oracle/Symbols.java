@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.linux.oracle;
 
-import dev.pagetwin.checker.linux.vm.Trace;
+import dev.pagetwin.checker.linux.guest.vm.Trace;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HexFormat;

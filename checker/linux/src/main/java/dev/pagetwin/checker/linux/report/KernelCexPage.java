@@ -2,12 +2,12 @@ package dev.pagetwin.checker.linux.report;
 
 import dev.pagetwin.checker.common.report.Templates;
 import dev.pagetwin.checker.common.result.Output;
-import dev.pagetwin.checker.linux.cex.KernelCex;
-import dev.pagetwin.checker.linux.cex.KernelCexText;
 import dev.pagetwin.checker.linux.oracle.BreachReport;
 import dev.pagetwin.checker.linux.oracle.Failure;
-import dev.pagetwin.checker.linux.timeline.PageField;
-import dev.pagetwin.checker.linux.timeline.StateTable;
+import dev.pagetwin.checker.linux.triage.cex.KernelCex;
+import dev.pagetwin.checker.linux.triage.cex.KernelCexText;
+import dev.pagetwin.checker.linux.triage.timeline.PageField;
+import dev.pagetwin.checker.linux.triage.timeline.StateTable;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.Memory;

@@ -1,10 +1,10 @@
 package dev.pagetwin.checker.linux.report;
 
-import dev.pagetwin.checker.linux.compare.Change;
-import dev.pagetwin.checker.linux.observe.Behaviour;
-import dev.pagetwin.checker.linux.observe.PageState;
+import dev.pagetwin.checker.linux.guest.observe.Behaviour;
+import dev.pagetwin.checker.linux.guest.observe.PageState;
 import dev.pagetwin.checker.linux.search.Transition;
-import dev.pagetwin.checker.linux.state.State;
+import dev.pagetwin.checker.linux.search.state.State;
+import dev.pagetwin.checker.linux.triage.compare.Change;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.linux.report;
 
-import dev.pagetwin.checker.linux.timeline.PageField;
-import dev.pagetwin.checker.linux.timeline.PageReading;
-import dev.pagetwin.checker.linux.timeline.StateTable;
+import dev.pagetwin.checker.linux.triage.timeline.PageField;
+import dev.pagetwin.checker.linux.triage.timeline.PageReading;
+import dev.pagetwin.checker.linux.triage.timeline.StateTable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;

@@ -4,16 +4,16 @@ import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.stop.Unsupported;
-import dev.pagetwin.checker.linux.calls.Capabilities;
-import dev.pagetwin.checker.linux.compare.Change;
-import dev.pagetwin.checker.linux.kbuild.KernelBuilder;
+import dev.pagetwin.checker.linux.guest.calls.Capabilities;
+import dev.pagetwin.checker.linux.guest.vm.GuestException;
 import dev.pagetwin.checker.linux.oracle.FeatureProbe;
 import dev.pagetwin.checker.linux.oracle.Regression;
 import dev.pagetwin.checker.linux.oracle.Runner;
-import dev.pagetwin.checker.linux.patch.Series;
+import dev.pagetwin.checker.linux.series.kbuild.KernelBuilder;
+import dev.pagetwin.checker.linux.series.patch.Series;
 import dev.pagetwin.checker.linux.triage.Finding;
 import dev.pagetwin.checker.linux.triage.Timing;
-import dev.pagetwin.checker.linux.vm.GuestException;
+import dev.pagetwin.checker.linux.triage.compare.Change;
 import java.util.function.Predicate;
 
 /** Finds the first patch of a series that causes something, by building and booting the kernel after each patch. */

@@ -2,12 +2,12 @@ package dev.pagetwin.checker.linux.run;
 
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.result.RunContext;
-import dev.pagetwin.checker.linux.kbuild.ProgramBuilder;
+import dev.pagetwin.checker.linux.guest.vm.GuestException;
+import dev.pagetwin.checker.linux.guest.vm.VmConfig;
 import dev.pagetwin.checker.linux.oracle.ProgramMonitor;
 import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.series.kbuild.ProgramBuilder;
 import dev.pagetwin.checker.linux.triage.ProgramJudge;
-import dev.pagetwin.checker.linux.vm.GuestException;
-import dev.pagetwin.checker.linux.vm.VmConfig;
 import java.nio.file.Path;
 import java.util.BitSet;
 

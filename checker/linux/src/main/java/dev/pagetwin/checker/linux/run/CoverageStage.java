@@ -2,13 +2,13 @@ package dev.pagetwin.checker.linux.run;
 
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
-import dev.pagetwin.checker.linux.coverage.CoverageReport;
-import dev.pagetwin.checker.linux.coverage.DeletedLines;
+import dev.pagetwin.checker.linux.guest.vm.GuestException;
+import dev.pagetwin.checker.linux.guest.vm.VmConfig;
 import dev.pagetwin.checker.linux.oracle.Runner;
-import dev.pagetwin.checker.linux.state.State;
+import dev.pagetwin.checker.linux.search.state.State;
+import dev.pagetwin.checker.linux.series.coverage.CoverageReport;
+import dev.pagetwin.checker.linux.series.coverage.DeletedLines;
 import dev.pagetwin.checker.linux.triage.BaseFailures;
-import dev.pagetwin.checker.linux.vm.GuestException;
-import dev.pagetwin.checker.linux.vm.VmConfig;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;

@@ -1,16 +1,16 @@
 package dev.pagetwin.checker.linux.run;
 
 import dev.pagetwin.checker.common.result.TestResult;
-import dev.pagetwin.checker.linux.cex.KernelCex;
-import dev.pagetwin.checker.linux.coverage.Stacks;
-import dev.pagetwin.checker.linux.debug.GdbSession;
-import dev.pagetwin.checker.linux.debug.Recorder;
-import dev.pagetwin.checker.linux.debug.Recording;
-import dev.pagetwin.checker.linux.kbuild.Build;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.series.coverage.Stacks;
+import dev.pagetwin.checker.linux.series.kbuild.Build;
 import dev.pagetwin.checker.linux.triage.Bug;
 import dev.pagetwin.checker.linux.triage.Finding;
+import dev.pagetwin.checker.linux.triage.cex.KernelCex;
+import dev.pagetwin.checker.linux.triage.debug.GdbSession;
+import dev.pagetwin.checker.linux.triage.debug.Recorder;
+import dev.pagetwin.checker.linux.triage.debug.Recording;
 import dev.pagetwin.spec.syscall.Program;
 import java.nio.file.Path;
 import java.util.HashMap;

@@ -1,10 +1,10 @@
 package dev.pagetwin.checker.linux.run;
 
 import dev.pagetwin.checker.common.result.BadInput;
-import dev.pagetwin.checker.linux.calls.Capabilities;
-import dev.pagetwin.checker.linux.state.Dice;
-import dev.pagetwin.checker.linux.state.StartState;
-import dev.pagetwin.checker.linux.state.StartStates;
+import dev.pagetwin.checker.linux.guest.calls.Capabilities;
+import dev.pagetwin.checker.linux.search.state.Dice;
+import dev.pagetwin.checker.linux.search.state.StartState;
+import dev.pagetwin.checker.linux.search.state.StartStates;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.linux.run;
 
+import dev.pagetwin.checker.linux.guest.vm.VmConfig;
+import dev.pagetwin.checker.linux.guest.vm.VmPool;
 import dev.pagetwin.checker.linux.oracle.Runner;
-import dev.pagetwin.checker.linux.vm.VmConfig;
-import dev.pagetwin.checker.linux.vm.VmPool;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.ExecutorService;

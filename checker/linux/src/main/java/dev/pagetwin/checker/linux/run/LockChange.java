@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.linux.run;
 
-import dev.pagetwin.checker.linux.patch.Series;
+import dev.pagetwin.checker.linux.series.patch.Series;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;

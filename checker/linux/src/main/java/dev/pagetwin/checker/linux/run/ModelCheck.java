@@ -3,7 +3,7 @@ package dev.pagetwin.checker.linux.run;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.stop.Unsupported;
-import dev.pagetwin.checker.linux.patch.Series;
+import dev.pagetwin.checker.linux.series.patch.Series;
 import java.nio.file.Path;
 
 /** Tests a series' {@code contpte.c} on the model's hardware. QEMU ignores {@code PTE_CONT}, so a guest misses many of its bugs. */

@@ -5,7 +5,7 @@ import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.stop.Unsupported;
-import dev.pagetwin.checker.linux.patch.Series;
+import dev.pagetwin.checker.linux.series.patch.Series;
 import java.nio.file.Path;
 import java.util.List;
 

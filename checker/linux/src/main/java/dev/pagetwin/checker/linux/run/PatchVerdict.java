@@ -2,9 +2,9 @@ package dev.pagetwin.checker.linux.run;
 
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
-import dev.pagetwin.checker.linux.calls.Capabilities;
-import dev.pagetwin.checker.linux.calls.Feature;
-import dev.pagetwin.checker.linux.patch.Series;
+import dev.pagetwin.checker.linux.guest.calls.Capabilities;
+import dev.pagetwin.checker.linux.guest.calls.Feature;
+import dev.pagetwin.checker.linux.series.patch.Series;
 import dev.pagetwin.checker.linux.triage.Finding;
 import dev.pagetwin.spec.syscall.Arg;
 import java.util.ArrayList;

@@ -1,14 +1,14 @@
 package dev.pagetwin.checker.linux.run;
 
 import dev.pagetwin.checker.common.stop.Stop;
-import dev.pagetwin.checker.linux.debug.Preemption;
-import dev.pagetwin.checker.linux.debug.Recorder;
+import dev.pagetwin.checker.linux.guest.vm.GuestException;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.triage.Bug;
 import dev.pagetwin.checker.linux.triage.Finding;
 import dev.pagetwin.checker.linux.triage.Judgement;
-import dev.pagetwin.checker.linux.vm.GuestException;
+import dev.pagetwin.checker.linux.triage.debug.Preemption;
+import dev.pagetwin.checker.linux.triage.debug.Recorder;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;

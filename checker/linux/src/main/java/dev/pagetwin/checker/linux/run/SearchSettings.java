@@ -2,13 +2,13 @@ package dev.pagetwin.checker.linux.run;
 
 import dev.pagetwin.checker.common.cluster.Cluster;
 import dev.pagetwin.checker.common.result.RunContext;
+import dev.pagetwin.checker.linux.guest.setup.KernelCache;
+import dev.pagetwin.checker.linux.guest.setup.Mirror;
 import dev.pagetwin.checker.linux.search.Engine;
 import dev.pagetwin.checker.linux.search.Kernels;
 import dev.pagetwin.checker.linux.search.Strategy;
 import dev.pagetwin.checker.linux.search.campaign.Campaign;
 import dev.pagetwin.checker.linux.search.campaign.ClusterEngine;
-import dev.pagetwin.checker.linux.setup.KernelCache;
-import dev.pagetwin.checker.linux.setup.Mirror;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;

@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.linux.run;
 
 import dev.pagetwin.checker.common.result.BadInput;
-import dev.pagetwin.checker.linux.kbuild.UserProgram;
-import dev.pagetwin.checker.linux.patch.Overlay;
-import dev.pagetwin.checker.linux.patch.Series;
+import dev.pagetwin.checker.linux.series.kbuild.UserProgram;
+import dev.pagetwin.checker.linux.series.patch.Overlay;
+import dev.pagetwin.checker.linux.series.patch.Series;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,7 +2,7 @@ package dev.pagetwin.checker.linux.run;
 
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
-import dev.pagetwin.checker.linux.state.State;
+import dev.pagetwin.checker.linux.search.state.State;
 import dev.pagetwin.checker.linux.triage.BaseFailures;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;

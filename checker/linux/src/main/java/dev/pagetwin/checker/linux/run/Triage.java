@@ -2,7 +2,6 @@ package dev.pagetwin.checker.linux.run;
 
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.text.Phrases;
-import dev.pagetwin.checker.linux.compare.Comparison;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.search.Corpus;
 import dev.pagetwin.checker.linux.search.Engine;
@@ -15,6 +14,7 @@ import dev.pagetwin.checker.linux.search.campaign.Journal;
 import dev.pagetwin.checker.linux.triage.Bug;
 import dev.pagetwin.checker.linux.triage.Bugs;
 import dev.pagetwin.checker.linux.triage.Finding;
+import dev.pagetwin.checker.linux.triage.compare.Comparison;
 import java.time.Duration;
 import java.util.BitSet;
 import java.util.HashMap;

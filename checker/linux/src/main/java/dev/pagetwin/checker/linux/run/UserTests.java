@@ -2,10 +2,10 @@ package dev.pagetwin.checker.linux.run;
 
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.result.BadInput;
-import dev.pagetwin.checker.linux.coverage.PatchCoverage;
-import dev.pagetwin.checker.linux.kbuild.ProgramBuilder;
-import dev.pagetwin.checker.linux.kbuild.UserProgram;
-import dev.pagetwin.checker.linux.patch.Series;
+import dev.pagetwin.checker.linux.series.coverage.PatchCoverage;
+import dev.pagetwin.checker.linux.series.kbuild.ProgramBuilder;
+import dev.pagetwin.checker.linux.series.kbuild.UserProgram;
+import dev.pagetwin.checker.linux.series.patch.Series;
 import dev.pagetwin.checker.model.input.CexFiles;
 import dev.pagetwin.checker.model.litmus.Litmus;
 import java.nio.file.Files;

@@ -1,12 +1,12 @@
 package dev.pagetwin.checker.linux.search;
 
-import dev.pagetwin.checker.linux.observe.Behaviour;
+import dev.pagetwin.checker.linux.guest.observe.Behaviour;
+import dev.pagetwin.checker.linux.guest.vm.Code;
 import dev.pagetwin.checker.linux.search.Transition.Result;
-import dev.pagetwin.checker.linux.state.Dimension;
-import dev.pagetwin.checker.linux.state.Move;
-import dev.pagetwin.checker.linux.state.StartStates;
-import dev.pagetwin.checker.linux.state.State;
-import dev.pagetwin.checker.linux.vm.Code;
+import dev.pagetwin.checker.linux.search.state.Dimension;
+import dev.pagetwin.checker.linux.search.state.Move;
+import dev.pagetwin.checker.linux.search.state.StartStates;
+import dev.pagetwin.checker.linux.search.state.State;
 import dev.pagetwin.spec.syscall.Call;
 import java.util.ArrayList;
 import java.util.BitSet;

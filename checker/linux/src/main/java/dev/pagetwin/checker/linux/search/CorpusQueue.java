@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.linux.search;
 
 import dev.pagetwin.checker.linux.search.Corpus.Distance;
-import dev.pagetwin.checker.linux.state.Dimension;
+import dev.pagetwin.checker.linux.search.state.Dimension;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.CallType;
 import java.util.ArrayList;

@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.linux.search;
 
 import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.linux.guest.vm.GuestException;
 import dev.pagetwin.checker.linux.oracle.Runner;
-import dev.pagetwin.checker.linux.vm.GuestException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Map;

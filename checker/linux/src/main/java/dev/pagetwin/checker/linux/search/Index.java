@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.linux.search;
 
 import dev.pagetwin.checker.linux.oracle.KernelFunction;
-import dev.pagetwin.checker.linux.state.State;
+import dev.pagetwin.checker.linux.search.state.State;
 import dev.pagetwin.checker.linux.triage.Finding;
 import java.util.ArrayList;
 import java.util.HashSet;

@@ -1,13 +1,13 @@
 package dev.pagetwin.checker.linux.search;
 
 import dev.pagetwin.checker.common.result.Verdict;
-import dev.pagetwin.checker.linux.observe.Behaviour;
+import dev.pagetwin.checker.linux.guest.observe.Behaviour;
+import dev.pagetwin.checker.linux.guest.vm.Code;
+import dev.pagetwin.checker.linux.guest.vm.Trace;
 import dev.pagetwin.checker.linux.oracle.Failure;
-import dev.pagetwin.checker.linux.state.Race;
-import dev.pagetwin.checker.linux.state.State;
+import dev.pagetwin.checker.linux.search.state.Race;
+import dev.pagetwin.checker.linux.search.state.State;
 import dev.pagetwin.checker.linux.triage.Finding;
-import dev.pagetwin.checker.linux.vm.Code;
-import dev.pagetwin.checker.linux.vm.Trace;
 import dev.pagetwin.checker.model.litmus.Answer;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;

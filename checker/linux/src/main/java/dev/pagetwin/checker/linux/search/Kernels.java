@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.linux.search;
 
-import dev.pagetwin.checker.linux.calls.Capabilities;
-import dev.pagetwin.checker.linux.vm.Vm;
+import dev.pagetwin.checker.linux.guest.calls.Capabilities;
+import dev.pagetwin.checker.linux.guest.vm.Vm;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**

@@ -1,12 +1,12 @@
 package dev.pagetwin.checker.linux.search;
 
-import dev.pagetwin.checker.linux.calls.Capabilities;
-import dev.pagetwin.checker.linux.observe.LeakCounter;
+import dev.pagetwin.checker.linux.guest.calls.Capabilities;
+import dev.pagetwin.checker.linux.guest.observe.LeakCounter;
+import dev.pagetwin.checker.linux.guest.vm.Code;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Outcome;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.triage.Finding;
-import dev.pagetwin.checker.linux.vm.Code;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
 import java.util.List;

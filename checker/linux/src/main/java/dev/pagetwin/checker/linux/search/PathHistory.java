@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.linux.search;
 
-import dev.pagetwin.checker.linux.state.Dimension;
-import dev.pagetwin.checker.linux.state.Move;
+import dev.pagetwin.checker.linux.search.state.Dimension;
+import dev.pagetwin.checker.linux.search.state.Move;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
 import java.util.EnumSet;

@@ -1,10 +1,10 @@
 package dev.pagetwin.checker.linux.search;
 
+import dev.pagetwin.checker.linux.guest.vm.Footprint;
+import dev.pagetwin.checker.linux.guest.vm.GuestException;
+import dev.pagetwin.checker.linux.guest.vm.Trace;
+import dev.pagetwin.checker.linux.guest.vm.Vm;
 import dev.pagetwin.checker.linux.oracle.Runner;
-import dev.pagetwin.checker.linux.vm.Footprint;
-import dev.pagetwin.checker.linux.vm.GuestException;
-import dev.pagetwin.checker.linux.vm.Trace;
-import dev.pagetwin.checker.linux.vm.Vm;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.Program;

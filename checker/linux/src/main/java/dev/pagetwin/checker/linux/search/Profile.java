@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.linux.search;
 
-import dev.pagetwin.checker.linux.state.Dice;
-import dev.pagetwin.checker.linux.vm.Footprint;
-import dev.pagetwin.checker.linux.vm.Trace;
+import dev.pagetwin.checker.linux.guest.vm.Footprint;
+import dev.pagetwin.checker.linux.guest.vm.Trace;
+import dev.pagetwin.checker.linux.search.state.Dice;
 import java.util.List;
 
 /**

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.linux.search;
 
-import dev.pagetwin.checker.linux.vm.Code;
-import dev.pagetwin.checker.linux.vm.Trace;
+import dev.pagetwin.checker.linux.guest.vm.Code;
+import dev.pagetwin.checker.linux.guest.vm.Trace;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.linux.search;
 
 import dev.pagetwin.checker.common.stop.Stop;
-import dev.pagetwin.checker.linux.vm.GuestException;
+import dev.pagetwin.checker.linux.guest.vm.GuestException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.linux.search;
 
-import dev.pagetwin.checker.linux.calls.Capabilities;
-import dev.pagetwin.checker.linux.calls.Feature;
+import dev.pagetwin.checker.linux.guest.calls.Capabilities;
+import dev.pagetwin.checker.linux.guest.calls.Feature;
 
 /**
  * How much a search does. A step is the work of an average call.

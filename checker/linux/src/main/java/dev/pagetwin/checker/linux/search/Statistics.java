@@ -1,10 +1,10 @@
 package dev.pagetwin.checker.linux.search;
 
 import dev.pagetwin.checker.common.result.Output;
-import dev.pagetwin.checker.linux.observe.Usage;
+import dev.pagetwin.checker.linux.guest.observe.Usage;
+import dev.pagetwin.checker.linux.guest.vm.MmuTrace;
+import dev.pagetwin.checker.linux.guest.vm.Trace;
 import dev.pagetwin.checker.linux.oracle.Outcome;
-import dev.pagetwin.checker.linux.vm.MmuTrace;
-import dev.pagetwin.checker.linux.vm.Trace;
 import dev.pagetwin.spec.monitor.Exemption;
 import dev.pagetwin.spec.monitor.MmuChecks;
 import dev.pagetwin.spec.monitor.MmuRule;

@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.linux.search;
 
-import dev.pagetwin.checker.linux.observe.Behaviour;
+import dev.pagetwin.checker.linux.guest.observe.Behaviour;
+import dev.pagetwin.checker.linux.guest.vm.Trace;
 import dev.pagetwin.checker.linux.oracle.Outcome;
 import dev.pagetwin.checker.linux.oracle.Runner;
-import dev.pagetwin.checker.linux.vm.Trace;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;

@@ -1,13 +1,13 @@
 package dev.pagetwin.checker.linux.search;
 
-import dev.pagetwin.checker.linux.calls.CallRow;
-import dev.pagetwin.checker.linux.calls.Capabilities;
-import dev.pagetwin.checker.linux.observe.Behaviour;
-import dev.pagetwin.checker.linux.observe.Costs;
-import dev.pagetwin.checker.linux.observe.PageState;
-import dev.pagetwin.checker.linux.state.AddressSpace;
-import dev.pagetwin.checker.linux.state.Move;
-import dev.pagetwin.checker.linux.state.State;
+import dev.pagetwin.checker.linux.guest.calls.CallRow;
+import dev.pagetwin.checker.linux.guest.calls.Capabilities;
+import dev.pagetwin.checker.linux.guest.observe.Behaviour;
+import dev.pagetwin.checker.linux.guest.observe.Costs;
+import dev.pagetwin.checker.linux.guest.observe.PageState;
+import dev.pagetwin.checker.linux.search.state.AddressSpace;
+import dev.pagetwin.checker.linux.search.state.Move;
+import dev.pagetwin.checker.linux.search.state.State;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.List;

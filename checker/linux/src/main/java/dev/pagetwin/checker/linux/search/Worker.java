@@ -1,16 +1,16 @@
 package dev.pagetwin.checker.linux.search;
 
 import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.linux.guest.vm.GuestException;
+import dev.pagetwin.checker.linux.guest.vm.Trace;
+import dev.pagetwin.checker.linux.guest.vm.Vm;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Outcome;
 import dev.pagetwin.checker.linux.oracle.Regression;
 import dev.pagetwin.checker.linux.oracle.Runner;
-import dev.pagetwin.checker.linux.state.Race;
+import dev.pagetwin.checker.linux.search.state.Race;
 import dev.pagetwin.checker.linux.triage.Finding;
 import dev.pagetwin.checker.linux.triage.ProgramSlice;
-import dev.pagetwin.checker.linux.vm.GuestException;
-import dev.pagetwin.checker.linux.vm.Trace;
-import dev.pagetwin.checker.linux.vm.Vm;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;

@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.linux.triage;
 
 import dev.pagetwin.checker.common.stop.Stop;
-import dev.pagetwin.checker.linux.calls.Capabilities;
-import dev.pagetwin.checker.linux.observe.LeakCounter;
+import dev.pagetwin.checker.linux.guest.calls.Capabilities;
+import dev.pagetwin.checker.linux.guest.observe.LeakCounter;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Outcome;
 import dev.pagetwin.checker.linux.oracle.Runner;

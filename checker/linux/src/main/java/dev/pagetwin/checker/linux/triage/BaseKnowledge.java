@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.linux.triage;
 
-import dev.pagetwin.checker.linux.calls.Capabilities;
+import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.FeatureProbe;
 import dev.pagetwin.checker.linux.oracle.Runner;

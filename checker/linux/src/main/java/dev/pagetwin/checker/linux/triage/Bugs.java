@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.linux.triage;
 
-import dev.pagetwin.checker.linux.calls.Promise;
+import dev.pagetwin.checker.linux.guest.calls.Promise;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;

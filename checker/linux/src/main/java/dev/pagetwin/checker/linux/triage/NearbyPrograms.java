@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.linux.triage;
 
-import dev.pagetwin.checker.linux.calls.CallRow;
-import dev.pagetwin.checker.linux.calls.CallTable;
-import dev.pagetwin.checker.linux.calls.Capabilities;
-import dev.pagetwin.checker.linux.state.AddressSpace;
+import dev.pagetwin.checker.linux.guest.calls.CallRow;
+import dev.pagetwin.checker.linux.guest.calls.CallTable;
+import dev.pagetwin.checker.linux.guest.calls.Capabilities;
+import dev.pagetwin.checker.linux.search.state.AddressSpace;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.linux.triage;
 
 import dev.pagetwin.checker.common.stop.Stop;
-import dev.pagetwin.checker.linux.calls.Capabilities;
+import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Outcome;
 import dev.pagetwin.checker.linux.oracle.Regression;

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.linux.triage;
 
-import dev.pagetwin.checker.linux.calls.CallRow;
-import dev.pagetwin.checker.linux.calls.CallTable;
+import dev.pagetwin.checker.linux.guest.calls.CallRow;
+import dev.pagetwin.checker.linux.guest.calls.CallTable;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;

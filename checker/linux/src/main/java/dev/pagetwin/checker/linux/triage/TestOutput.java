@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.linux.triage;
 
 import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.linux.guest.vm.Signals;
 import dev.pagetwin.checker.linux.oracle.Execution;
-import dev.pagetwin.checker.linux.vm.Signals;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.Map;

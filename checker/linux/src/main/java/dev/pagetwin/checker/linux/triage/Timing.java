@@ -1,10 +1,10 @@
 package dev.pagetwin.checker.linux.triage;
 
+import dev.pagetwin.checker.linux.guest.vm.Code;
+import dev.pagetwin.checker.linux.guest.vm.Trace;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Outcome;
 import dev.pagetwin.checker.linux.oracle.Runner;
-import dev.pagetwin.checker.linux.vm.Code;
-import dev.pagetwin.checker.linux.vm.Trace;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;

@@ -2,8 +2,8 @@ package dev.pagetwin.checker.linux.oracle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.checker.linux.vm.Trace;
-import dev.pagetwin.checker.linux.vm.Traces;
+import dev.pagetwin.checker.linux.guest.vm.Trace;
+import dev.pagetwin.checker.linux.guest.vm.Traces;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;

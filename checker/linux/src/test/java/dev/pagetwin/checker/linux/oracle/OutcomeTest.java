@@ -2,9 +2,9 @@ package dev.pagetwin.checker.linux.oracle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.checker.linux.vm.Signals;
-import dev.pagetwin.checker.linux.vm.Trace;
-import dev.pagetwin.checker.linux.vm.Traces;
+import dev.pagetwin.checker.linux.guest.vm.Signals;
+import dev.pagetwin.checker.linux.guest.vm.Trace;
+import dev.pagetwin.checker.linux.guest.vm.Traces;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.HashMap;
 import java.util.Map;

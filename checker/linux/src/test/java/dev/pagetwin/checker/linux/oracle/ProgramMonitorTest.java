@@ -3,7 +3,7 @@ package dev.pagetwin.checker.linux.oracle;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.pagetwin.checker.linux.vm.FakeKernel;
+import dev.pagetwin.checker.linux.guest.vm.FakeKernel;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;

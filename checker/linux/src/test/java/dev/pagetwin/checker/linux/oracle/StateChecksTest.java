@@ -1,18 +1,18 @@
 package dev.pagetwin.checker.linux.oracle;
 
-import static dev.pagetwin.checker.linux.vm.GuestState.Flag.ANONYMOUS;
-import static dev.pagetwin.checker.linux.vm.GuestState.Flag.EXCLUSIVE;
-import static dev.pagetwin.checker.linux.vm.GuestState.Flag.FREE;
-import static dev.pagetwin.checker.linux.vm.GuestState.Flag.PINNED;
-import static dev.pagetwin.checker.linux.vm.GuestState.Flag.TAGGED;
+import static dev.pagetwin.checker.linux.guest.vm.GuestState.Flag.ANONYMOUS;
+import static dev.pagetwin.checker.linux.guest.vm.GuestState.Flag.EXCLUSIVE;
+import static dev.pagetwin.checker.linux.guest.vm.GuestState.Flag.FREE;
+import static dev.pagetwin.checker.linux.guest.vm.GuestState.Flag.PINNED;
+import static dev.pagetwin.checker.linux.guest.vm.GuestState.Flag.TAGGED;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.checker.linux.vm.GuestState;
-import dev.pagetwin.checker.linux.vm.GuestState.Flag;
-import dev.pagetwin.checker.linux.vm.GuestState.Frame;
-import dev.pagetwin.checker.linux.vm.GuestState.Mapping;
-import dev.pagetwin.checker.linux.vm.GuestState.Slot;
-import dev.pagetwin.checker.linux.vm.GuestState.Use;
+import dev.pagetwin.checker.linux.guest.vm.GuestState;
+import dev.pagetwin.checker.linux.guest.vm.GuestState.Flag;
+import dev.pagetwin.checker.linux.guest.vm.GuestState.Frame;
+import dev.pagetwin.checker.linux.guest.vm.GuestState.Mapping;
+import dev.pagetwin.checker.linux.guest.vm.GuestState.Slot;
+import dev.pagetwin.checker.linux.guest.vm.GuestState.Use;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
-import dev.pagetwin.checker.linux.coverage.ChangedLine;
-import dev.pagetwin.checker.linux.coverage.CoverageReport;
-import dev.pagetwin.checker.linux.coverage.HunkCoverage;
-import dev.pagetwin.checker.linux.coverage.Reason;
-import dev.pagetwin.checker.linux.patch.Series;
+import dev.pagetwin.checker.linux.series.coverage.ChangedLine;
+import dev.pagetwin.checker.linux.series.coverage.CoverageReport;
+import dev.pagetwin.checker.linux.series.coverage.HunkCoverage;
+import dev.pagetwin.checker.linux.series.coverage.Reason;
+import dev.pagetwin.checker.linux.series.patch.Series;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;

@@ -2,7 +2,7 @@ package dev.pagetwin.checker.linux.run;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.checker.linux.coverage.Knob;
+import dev.pagetwin.checker.linux.series.coverage.Knob;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;

@@ -2,7 +2,7 @@ package dev.pagetwin.checker.linux.run;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.checker.linux.patch.Series;
+import dev.pagetwin.checker.linux.series.patch.Series;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

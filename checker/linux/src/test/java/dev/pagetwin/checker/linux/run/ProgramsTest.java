@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.TestResult;
-import dev.pagetwin.checker.linux.kbuild.UserProgram;
 import dev.pagetwin.checker.linux.oracle.Execution;
 import dev.pagetwin.checker.linux.oracle.Failure;
-import dev.pagetwin.checker.linux.patch.Overlay;
-import dev.pagetwin.checker.linux.patch.Series;
+import dev.pagetwin.checker.linux.series.kbuild.UserProgram;
+import dev.pagetwin.checker.linux.series.patch.Overlay;
+import dev.pagetwin.checker.linux.series.patch.Series;
 import dev.pagetwin.checker.linux.triage.ProgramJudge;
 import java.io.IOException;
 import java.nio.file.Files;

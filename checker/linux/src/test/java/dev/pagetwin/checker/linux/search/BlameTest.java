@@ -2,13 +2,13 @@ package dev.pagetwin.checker.linux.search;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.linux.guest.vm.FakeKernel;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.search.Visit.Checks;
 import dev.pagetwin.checker.linux.triage.Bug;
 import dev.pagetwin.checker.linux.triage.Finding;
 import dev.pagetwin.checker.linux.triage.Judgement;
-import dev.pagetwin.checker.linux.vm.FakeKernel;
 import dev.pagetwin.spec.syscall.CallType;
 import java.util.List;
 import java.util.function.Predicate;

@@ -4,14 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.linux.guest.vm.FakeVm;
 import dev.pagetwin.checker.linux.oracle.KernelFunction;
 import dev.pagetwin.checker.linux.search.Scheduler.Share;
 import dev.pagetwin.checker.linux.search.Visit.Checks;
+import dev.pagetwin.checker.linux.search.state.Dice;
+import dev.pagetwin.checker.linux.search.state.State;
 import dev.pagetwin.checker.linux.search.strategy.SearchPlan;
-import dev.pagetwin.checker.linux.state.Dice;
-import dev.pagetwin.checker.linux.state.State;
 import dev.pagetwin.checker.linux.triage.Bug;
-import dev.pagetwin.checker.linux.vm.FakeVm;
 import dev.pagetwin.spec.syscall.CallType;
 import java.util.List;
 import java.util.Set;

@@ -3,10 +3,10 @@ package dev.pagetwin.checker.linux.triage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.stop.Stop;
-import dev.pagetwin.checker.linux.calls.Capabilities;
+import dev.pagetwin.checker.linux.guest.calls.Capabilities;
+import dev.pagetwin.checker.linux.guest.vm.FakeKernel;
+import dev.pagetwin.checker.linux.guest.vm.FakeVm;
 import dev.pagetwin.checker.linux.oracle.Runner;
-import dev.pagetwin.checker.linux.vm.FakeKernel;
-import dev.pagetwin.checker.linux.vm.FakeVm;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
 import java.util.BitSet;

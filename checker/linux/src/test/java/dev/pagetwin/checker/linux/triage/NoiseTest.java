@@ -3,9 +3,9 @@ package dev.pagetwin.checker.linux.triage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.linux.guest.vm.FakeKernel;
 import dev.pagetwin.checker.linux.oracle.Outcome;
 import dev.pagetwin.checker.linux.oracle.Runner;
-import dev.pagetwin.checker.linux.vm.FakeKernel;
 import dev.pagetwin.spec.syscall.Program;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

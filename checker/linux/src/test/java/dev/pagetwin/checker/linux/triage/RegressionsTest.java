@@ -3,9 +3,9 @@ package dev.pagetwin.checker.linux.triage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.stop.Stop;
-import dev.pagetwin.checker.linux.cex.KernelCex;
+import dev.pagetwin.checker.linux.guest.vm.FakeVm;
 import dev.pagetwin.checker.linux.search.FakeSearch;
-import dev.pagetwin.checker.linux.vm.FakeVm;
+import dev.pagetwin.checker.linux.triage.cex.KernelCex;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.List;
 import java.util.stream.Stream;

@@ -5,12 +5,12 @@ import static dev.pagetwin.checker.linux.triage.JudgeTest.runner;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.stop.Stop;
-import dev.pagetwin.checker.linux.calls.Capabilities;
-import dev.pagetwin.checker.linux.calls.Feature;
-import dev.pagetwin.checker.linux.cex.KernelCex;
+import dev.pagetwin.checker.linux.guest.calls.Capabilities;
+import dev.pagetwin.checker.linux.guest.calls.Feature;
+import dev.pagetwin.checker.linux.guest.vm.FakeVm;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.search.FakeSearch;
-import dev.pagetwin.checker.linux.vm.FakeVm;
+import dev.pagetwin.checker.linux.triage.cex.KernelCex;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.List;

@@ -2,13 +2,13 @@ package dev.pagetwin.checker.linux.search.campaign;
 
 import dev.pagetwin.checker.common.cluster.Cluster;
 import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.linux.guest.setup.KernelCache;
+import dev.pagetwin.checker.linux.guest.setup.Mirror;
+import dev.pagetwin.checker.linux.guest.vm.GuestException;
+import dev.pagetwin.checker.linux.guest.vm.VmConfig;
 import dev.pagetwin.checker.linux.search.Engine;
 import dev.pagetwin.checker.linux.search.Job;
 import dev.pagetwin.checker.linux.search.JobResult;
-import dev.pagetwin.checker.linux.setup.KernelCache;
-import dev.pagetwin.checker.linux.setup.Mirror;
-import dev.pagetwin.checker.linux.vm.GuestException;
-import dev.pagetwin.checker.linux.vm.VmConfig;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;

@@ -2,11 +2,11 @@ package dev.pagetwin.checker.linux.search.campaign;
 
 import dev.pagetwin.checker.common.host.Digest;
 import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.linux.guest.vm.Code;
 import dev.pagetwin.checker.linux.search.Engine;
 import dev.pagetwin.checker.linux.search.Job;
 import dev.pagetwin.checker.linux.search.JobResult;
 import dev.pagetwin.checker.linux.search.Transition;
-import dev.pagetwin.checker.linux.vm.Code;
 import java.util.ArrayDeque;
 import java.util.BitSet;
 import java.util.Deque;

@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.linux.search.strategy;
 
 import dev.pagetwin.checker.linux.search.Transition;
-import dev.pagetwin.checker.linux.state.Dimension.Value;
-import dev.pagetwin.checker.linux.state.StartState;
+import dev.pagetwin.checker.linux.search.state.Dimension.Value;
+import dev.pagetwin.checker.linux.search.state.StartState;
 import dev.pagetwin.spec.syscall.CallType;
 
 /** A type of call, with the two dimensions of its state that decide most about the code that it runs. */

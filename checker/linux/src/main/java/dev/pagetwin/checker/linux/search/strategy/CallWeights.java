@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.linux.search.strategy;
 
-import dev.pagetwin.checker.linux.calls.CallRow;
-import dev.pagetwin.checker.linux.calls.CallRow.Condition;
-import dev.pagetwin.checker.linux.calls.CallTable;
-import dev.pagetwin.checker.linux.state.Dice;
+import dev.pagetwin.checker.linux.guest.calls.CallRow;
+import dev.pagetwin.checker.linux.guest.calls.CallRow.Condition;
+import dev.pagetwin.checker.linux.guest.calls.CallTable;
+import dev.pagetwin.checker.linux.search.state.Dice;
 import dev.pagetwin.spec.syscall.CallType;
 import java.util.List;
 import java.util.Set;

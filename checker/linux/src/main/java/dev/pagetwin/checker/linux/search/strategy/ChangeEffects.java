@@ -5,10 +5,10 @@ import dev.pagetwin.checker.linux.search.Transition;
 import dev.pagetwin.checker.linux.search.TryCounts;
 import dev.pagetwin.checker.linux.search.Visit.Checks;
 import dev.pagetwin.checker.linux.search.Visit.Plan;
-import dev.pagetwin.checker.linux.state.Alphabet;
-import dev.pagetwin.checker.linux.state.Dimension.Value;
-import dev.pagetwin.checker.linux.state.Move;
-import dev.pagetwin.checker.linux.state.State;
+import dev.pagetwin.checker.linux.search.state.Alphabet;
+import dev.pagetwin.checker.linux.search.state.Dimension.Value;
+import dev.pagetwin.checker.linux.search.state.Move;
+import dev.pagetwin.checker.linux.search.state.State;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.linux.search.strategy;
 
-import dev.pagetwin.checker.linux.calls.Capabilities;
+import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.search.Corpus;
 import dev.pagetwin.checker.linux.search.CorpusQueue;
 import dev.pagetwin.checker.linux.search.Job;

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.linux.search.strategy;
 
-import dev.pagetwin.checker.linux.calls.CallRow;
+import dev.pagetwin.checker.linux.guest.calls.CallRow;
 import dev.pagetwin.checker.linux.oracle.Outcome;
 import dev.pagetwin.checker.linux.search.Corpus;
 import dev.pagetwin.checker.linux.search.CorpusQueue;
@@ -13,12 +13,12 @@ import dev.pagetwin.checker.linux.search.Source;
 import dev.pagetwin.checker.linux.search.Transition;
 import dev.pagetwin.checker.linux.search.Visit;
 import dev.pagetwin.checker.linux.search.Worker;
-import dev.pagetwin.checker.linux.state.AddressSpace;
-import dev.pagetwin.checker.linux.state.Dice;
-import dev.pagetwin.checker.linux.state.Dimension;
-import dev.pagetwin.checker.linux.state.Move;
-import dev.pagetwin.checker.linux.state.StartState;
-import dev.pagetwin.checker.linux.state.State;
+import dev.pagetwin.checker.linux.search.state.AddressSpace;
+import dev.pagetwin.checker.linux.search.state.Dice;
+import dev.pagetwin.checker.linux.search.state.Dimension;
+import dev.pagetwin.checker.linux.search.state.Move;
+import dev.pagetwin.checker.linux.search.state.StartState;
+import dev.pagetwin.checker.linux.search.state.State;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.CallType;
 import java.util.ArrayDeque;

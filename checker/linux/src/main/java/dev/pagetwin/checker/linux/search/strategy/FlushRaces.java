@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.linux.search.strategy;
 
-import dev.pagetwin.checker.linux.calls.CallTable.Part;
+import dev.pagetwin.checker.linux.guest.calls.CallTable.Part;
 import dev.pagetwin.checker.linux.search.CorpusQueue;
 import dev.pagetwin.checker.linux.search.Counter;
 import dev.pagetwin.checker.linux.search.Job;
@@ -9,11 +9,11 @@ import dev.pagetwin.checker.linux.search.Profile;
 import dev.pagetwin.checker.linux.search.Source;
 import dev.pagetwin.checker.linux.search.Transition;
 import dev.pagetwin.checker.linux.search.Worker;
-import dev.pagetwin.checker.linux.state.AddressSpace;
-import dev.pagetwin.checker.linux.state.Dice;
-import dev.pagetwin.checker.linux.state.Move;
-import dev.pagetwin.checker.linux.state.Race;
-import dev.pagetwin.checker.linux.state.State;
+import dev.pagetwin.checker.linux.search.state.AddressSpace;
+import dev.pagetwin.checker.linux.search.state.Dice;
+import dev.pagetwin.checker.linux.search.state.Move;
+import dev.pagetwin.checker.linux.search.state.Race;
+import dev.pagetwin.checker.linux.search.state.State;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;

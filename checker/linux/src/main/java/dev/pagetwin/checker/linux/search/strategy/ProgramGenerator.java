@@ -1,12 +1,12 @@
 package dev.pagetwin.checker.linux.search.strategy;
 
-import dev.pagetwin.checker.linux.calls.CallRow;
-import dev.pagetwin.checker.linux.calls.CallRow.Condition;
-import dev.pagetwin.checker.linux.calls.CallTable;
-import dev.pagetwin.checker.linux.calls.Capabilities;
-import dev.pagetwin.checker.linux.calls.Feature;
-import dev.pagetwin.checker.linux.state.AddressSpace;
-import dev.pagetwin.checker.linux.state.Dice;
+import dev.pagetwin.checker.linux.guest.calls.CallRow;
+import dev.pagetwin.checker.linux.guest.calls.CallRow.Condition;
+import dev.pagetwin.checker.linux.guest.calls.CallTable;
+import dev.pagetwin.checker.linux.guest.calls.Capabilities;
+import dev.pagetwin.checker.linux.guest.calls.Feature;
+import dev.pagetwin.checker.linux.search.state.AddressSpace;
+import dev.pagetwin.checker.linux.search.state.Dice;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;

@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.linux.search.strategy;
 
-import dev.pagetwin.checker.linux.calls.Capabilities;
-import dev.pagetwin.checker.linux.calls.Promise;
-import dev.pagetwin.checker.linux.calls.TaggedCalls;
+import dev.pagetwin.checker.linux.guest.calls.Capabilities;
+import dev.pagetwin.checker.linux.guest.calls.Promise;
+import dev.pagetwin.checker.linux.guest.calls.TaggedCalls;
 import dev.pagetwin.checker.linux.oracle.BrokenPromises;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Outcome;

@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.linux.search.strategy;
 
-import dev.pagetwin.checker.linux.compare.RaceComparison;
+import dev.pagetwin.checker.linux.guest.vm.Code;
+import dev.pagetwin.checker.linux.guest.vm.Trace;
 import dev.pagetwin.checker.linux.oracle.Outcome;
 import dev.pagetwin.checker.linux.search.Counter;
 import dev.pagetwin.checker.linux.search.CounterGroup;
@@ -10,11 +11,10 @@ import dev.pagetwin.checker.linux.search.Profile;
 import dev.pagetwin.checker.linux.search.Reach;
 import dev.pagetwin.checker.linux.search.SearchBudget;
 import dev.pagetwin.checker.linux.search.Worker;
-import dev.pagetwin.checker.linux.state.Dice;
-import dev.pagetwin.checker.linux.state.Race;
-import dev.pagetwin.checker.linux.state.State;
-import dev.pagetwin.checker.linux.vm.Code;
-import dev.pagetwin.checker.linux.vm.Trace;
+import dev.pagetwin.checker.linux.search.state.Dice;
+import dev.pagetwin.checker.linux.search.state.Race;
+import dev.pagetwin.checker.linux.search.state.State;
+import dev.pagetwin.checker.linux.triage.compare.RaceComparison;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;

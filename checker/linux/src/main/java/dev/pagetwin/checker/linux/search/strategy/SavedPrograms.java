@@ -1,16 +1,16 @@
 package dev.pagetwin.checker.linux.search.strategy;
 
 import dev.pagetwin.checker.common.result.Verdict;
-import dev.pagetwin.checker.linux.replay.KernelInput;
-import dev.pagetwin.checker.linux.replay.Replayer;
+import dev.pagetwin.checker.linux.guest.vm.Code;
 import dev.pagetwin.checker.linux.search.Counter;
 import dev.pagetwin.checker.linux.search.Job;
 import dev.pagetwin.checker.linux.search.JobResult;
 import dev.pagetwin.checker.linux.search.Source;
 import dev.pagetwin.checker.linux.search.Subject;
 import dev.pagetwin.checker.linux.search.Worker;
-import dev.pagetwin.checker.linux.state.Dice;
-import dev.pagetwin.checker.linux.vm.Code;
+import dev.pagetwin.checker.linux.search.state.Dice;
+import dev.pagetwin.checker.linux.triage.replay.KernelInput;
+import dev.pagetwin.checker.linux.triage.replay.Replayer;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
 import java.util.BitSet;

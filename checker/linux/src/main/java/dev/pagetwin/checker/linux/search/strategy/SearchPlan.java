@@ -1,14 +1,14 @@
 package dev.pagetwin.checker.linux.search.strategy;
 
-import dev.pagetwin.checker.linux.calls.Promise;
-import dev.pagetwin.checker.linux.replay.KernelInput;
+import dev.pagetwin.checker.linux.guest.calls.Promise;
 import dev.pagetwin.checker.linux.search.Corpus;
 import dev.pagetwin.checker.linux.search.Scheduler.Share;
 import dev.pagetwin.checker.linux.search.Source;
 import dev.pagetwin.checker.linux.search.Strategy;
-import dev.pagetwin.checker.linux.state.Dice;
-import dev.pagetwin.checker.linux.state.StartState;
-import dev.pagetwin.checker.linux.state.State;
+import dev.pagetwin.checker.linux.search.state.Dice;
+import dev.pagetwin.checker.linux.search.state.StartState;
+import dev.pagetwin.checker.linux.search.state.State;
+import dev.pagetwin.checker.linux.triage.replay.KernelInput;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

@@ -2,7 +2,7 @@ package dev.pagetwin.checker.linux.search.strategy;
 
 import dev.pagetwin.checker.linux.search.Visit.Checks;
 import dev.pagetwin.checker.linux.search.Visit.Plan;
-import dev.pagetwin.checker.linux.state.State;
+import dev.pagetwin.checker.linux.search.state.State;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;

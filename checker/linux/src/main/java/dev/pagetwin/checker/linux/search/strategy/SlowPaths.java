@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.pagetwin.checker.linux.search.strategy;
 
-import dev.pagetwin.checker.linux.calls.Capabilities;
-import dev.pagetwin.checker.linux.calls.Feature;
-import dev.pagetwin.checker.linux.calls.Promise;
+import dev.pagetwin.checker.linux.guest.calls.Capabilities;
+import dev.pagetwin.checker.linux.guest.calls.Feature;
+import dev.pagetwin.checker.linux.guest.calls.Promise;
+import dev.pagetwin.checker.linux.guest.vm.Code;
+import dev.pagetwin.checker.linux.guest.vm.Trace;
 import dev.pagetwin.checker.linux.oracle.Outcome;
 import dev.pagetwin.checker.linux.search.Corpus;
 import dev.pagetwin.checker.linux.search.CorpusQueue;
@@ -16,12 +18,10 @@ import dev.pagetwin.checker.linux.search.SearchBudget;
 import dev.pagetwin.checker.linux.search.Source;
 import dev.pagetwin.checker.linux.search.Transition;
 import dev.pagetwin.checker.linux.search.Worker;
-import dev.pagetwin.checker.linux.state.AddressSpace;
-import dev.pagetwin.checker.linux.state.Dimension;
-import dev.pagetwin.checker.linux.state.StartState;
-import dev.pagetwin.checker.linux.state.State;
-import dev.pagetwin.checker.linux.vm.Code;
-import dev.pagetwin.checker.linux.vm.Trace;
+import dev.pagetwin.checker.linux.search.state.AddressSpace;
+import dev.pagetwin.checker.linux.search.state.Dimension;
+import dev.pagetwin.checker.linux.search.state.StartState;
+import dev.pagetwin.checker.linux.search.state.State;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;

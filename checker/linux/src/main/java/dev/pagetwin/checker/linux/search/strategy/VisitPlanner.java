@@ -1,19 +1,19 @@
 package dev.pagetwin.checker.linux.search.strategy;
 
-import dev.pagetwin.checker.linux.calls.CallRow;
+import dev.pagetwin.checker.linux.guest.calls.CallRow;
 import dev.pagetwin.checker.linux.search.Corpus;
 import dev.pagetwin.checker.linux.search.Corpus.Distance;
 import dev.pagetwin.checker.linux.search.Transition;
 import dev.pagetwin.checker.linux.search.TryCounts;
 import dev.pagetwin.checker.linux.search.Visit.Checks;
 import dev.pagetwin.checker.linux.search.Visit.Plan;
-import dev.pagetwin.checker.linux.state.Alphabet;
-import dev.pagetwin.checker.linux.state.Dice;
-import dev.pagetwin.checker.linux.state.Dimension;
-import dev.pagetwin.checker.linux.state.Dimension.Value;
-import dev.pagetwin.checker.linux.state.Move;
-import dev.pagetwin.checker.linux.state.StartState;
-import dev.pagetwin.checker.linux.state.State;
+import dev.pagetwin.checker.linux.search.state.Alphabet;
+import dev.pagetwin.checker.linux.search.state.Dice;
+import dev.pagetwin.checker.linux.search.state.Dimension;
+import dev.pagetwin.checker.linux.search.state.Dimension.Value;
+import dev.pagetwin.checker.linux.search.state.Move;
+import dev.pagetwin.checker.linux.search.state.StartState;
+import dev.pagetwin.checker.linux.search.state.State;
 import dev.pagetwin.spec.syscall.Arg;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -7,7 +7,7 @@ import dev.pagetwin.checker.linux.search.SearchBudget;
 import dev.pagetwin.checker.linux.search.Source;
 import dev.pagetwin.checker.linux.search.Visit;
 import dev.pagetwin.checker.linux.search.Visit.Plan;
-import dev.pagetwin.checker.linux.state.Dice;
+import dev.pagetwin.checker.linux.search.state.Dice;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 

@@ -2,17 +2,17 @@ package dev.pagetwin.checker.linux.search.strategy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.checker.linux.calls.CallRow;
-import dev.pagetwin.checker.linux.calls.CallTable;
-import dev.pagetwin.checker.linux.calls.Capabilities;
-import dev.pagetwin.checker.linux.calls.Feature;
-import dev.pagetwin.checker.linux.calls.PromiseTest;
+import dev.pagetwin.checker.linux.guest.calls.CallRow;
+import dev.pagetwin.checker.linux.guest.calls.CallTable;
+import dev.pagetwin.checker.linux.guest.calls.Capabilities;
+import dev.pagetwin.checker.linux.guest.calls.Feature;
+import dev.pagetwin.checker.linux.guest.calls.PromiseTest;
 import dev.pagetwin.checker.linux.search.FakeSearch;
-import dev.pagetwin.checker.linux.state.AddressSpace;
-import dev.pagetwin.checker.linux.state.Dice;
-import dev.pagetwin.checker.linux.state.StartStates;
-import dev.pagetwin.checker.linux.state.StartStatesTest;
-import dev.pagetwin.checker.linux.state.State;
+import dev.pagetwin.checker.linux.search.state.AddressSpace;
+import dev.pagetwin.checker.linux.search.state.Dice;
+import dev.pagetwin.checker.linux.search.state.StartStates;
+import dev.pagetwin.checker.linux.search.state.StartStatesTest;
+import dev.pagetwin.checker.linux.search.state.State;
 import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.EnumSet;
@@ -71,7 +71,7 @@ class ProgramGeneratorTest {
     }
 
     @ParameterizedTest
-    @MethodSource("dev.pagetwin.checker.linux.calls.CallTable#features")
+    @MethodSource("dev.pagetwin.checker.linux.guest.calls.CallTable#features")
     void aMissingFeatureIsNotUsed(Feature feature) {
         Capabilities kernel = FakeSearch.without(KERNEL, feature, "turned off");
         assertThat(programs(kernel, 5, 8).map(kernel::lacks)).containsOnlyNulls();

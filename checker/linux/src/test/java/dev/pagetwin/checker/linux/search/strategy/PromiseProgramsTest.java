@@ -2,7 +2,7 @@ package dev.pagetwin.checker.linux.search.strategy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.checker.linux.calls.Promise;
+import dev.pagetwin.checker.linux.guest.calls.Promise;
 import dev.pagetwin.checker.linux.search.CounterGroup;
 import dev.pagetwin.checker.linux.search.FakeSearch;
 import dev.pagetwin.checker.linux.search.Strategy;

@@ -2,9 +2,7 @@ package dev.pagetwin.checker.linux.search.strategy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.checker.linux.calls.Promise;
-import dev.pagetwin.checker.linux.compare.Change;
-import dev.pagetwin.checker.linux.replay.KernelInput;
+import dev.pagetwin.checker.linux.guest.calls.Promise;
 import dev.pagetwin.checker.linux.search.CounterGroup;
 import dev.pagetwin.checker.linux.search.FakeSearch;
 import dev.pagetwin.checker.linux.search.JobResult;
@@ -14,10 +12,12 @@ import dev.pagetwin.checker.linux.search.Strategy;
 import dev.pagetwin.checker.linux.search.Transition;
 import dev.pagetwin.checker.linux.search.Visit;
 import dev.pagetwin.checker.linux.search.Visit.Checks;
-import dev.pagetwin.checker.linux.state.Dice;
-import dev.pagetwin.checker.linux.state.Move;
-import dev.pagetwin.checker.linux.state.State;
+import dev.pagetwin.checker.linux.search.state.Dice;
+import dev.pagetwin.checker.linux.search.state.Move;
+import dev.pagetwin.checker.linux.search.state.State;
 import dev.pagetwin.checker.linux.triage.Bug;
+import dev.pagetwin.checker.linux.triage.compare.Change;
+import dev.pagetwin.checker.linux.triage.replay.KernelInput;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;

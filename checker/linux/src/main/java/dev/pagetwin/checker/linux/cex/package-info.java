@@ -1,2 +1,0 @@
-/** A failing program as a counterexample file and as a C reproducer. */
-package dev.pagetwin.checker.linux.cex;

@@ -1,2 +1,0 @@
-/** Checks the model against a real kernel, page state by page state. No verdict on a patch depends on this. */
-package dev.pagetwin.checker.linux.conform;

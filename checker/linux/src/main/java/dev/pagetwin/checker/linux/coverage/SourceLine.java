@@ -1,9 +1,0 @@
-package dev.pagetwin.checker.linux.coverage;
-
-/** A line of a file in the kernel's tree, counted from 1. */
-record SourceLine(String path, int number) {
-    @Override
-    public String toString() {
-        return path + ":" + number;
-    }
-}

@@ -1,0 +1,189 @@
+package dev.pagetwin.checker.linux.guest.calls;
+
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * One row of {@code calls.txt}.
+ *
+ * @param type gives the arguments, the rule and the limits in races
+ * @param manPage such as {@code madvise(2)}; empty if there is none
+ * @param weight how often the call is drawn; slow calls are rare
+ * @param family calls that work on the same state, of which a program stresses one; may be empty
+ * @param trait the call's name in the signature of a failure, which calls with the same effect share
+ * @param simpler the call that the shrinker tries in its place, or the call itself
+ */
+public record CallRow(
+        CallType type,
+        String manPage,
+        Weight weight,
+
+        Set<Flag> flags,
+        String family,
+        String trait,
+        CallType simpler,
+        String meaning) {
+    private static final int COLUMNS = 5;
+
+    /** How search, shrinker and reproducer treat a call. */
+    public enum Flag {
+        /** Swarm testing never leaves the call out. */
+        ALWAYS,
+        /** Only one program in eight may draw the call. */
+        RARE,
+        /** Strategies seldom choose the call, and the shrinker drops it first. */
+        SLOW,
+        /** The call is no trait of a failure. */
+        ORDINARY,
+        /** The call discards the state of its pages. */
+        DESTRUCTIVE,
+        /** The call contends for a page or a page table, so it often gets a part in a race. */
+        CONTENDS,
+        /** The call undoes another call, so it often gets a whole VMA. */
+        UNDOES,
+        /** The call's pages may be shared afterwards. */
+        SHARES,
+
+        /** The call reads a counter, changes a setting for the executor, or allocates in a driver. So no failure is injected. */
+        NO_INJECTION,
+        /** No page state shows the call's effect, so the search remembers that it was made. */
+        UNOBSERVABLE,
+        /** The call works on all of the machine's memory. So what it counts and costs depends on where the boot has put things. */
+        MACHINE_WIDE,
+        /** Which pages the call takes depends on the boot, so only its result is compared with the base. */
+        NOT_COMPARED
+    }
+
+    /** A property of a program, on which a weight can depend. */
+    public enum Condition {
+        UNCHECKED,
+        HUGETLB,
+        SEALED,
+        HANDLER,
+        /** Write protection is asynchronous. */
+        ASYNC,
+        POOL,
+        DISK,
+        /** The program's zram has a backing device. */
+        BACKED,
+        LARGE_FOLIOS,
+        PMD,
+        /** The program maps the file. */
+        FILES,
+        /** The program stores few different values, so that KSM can merge. */
+        FEW_VALUES,
+
+        /** The program's processes have KVM guests. {@link #of} leaves this to its caller. */
+        GUEST,
+        WIDE;
+
+        /** Returns the conditions that hold in a program with this setup and these properties. */
+        public static Set<Condition> of(Call setup, int pmdOrder, boolean files, boolean fewValues, boolean wide) {
+            Set<Condition> conditions = EnumSet.noneOf(Condition.class);
+            for (Condition condition : values()) {
+                boolean holds = switch (condition) {
+                    case UNCHECKED -> setup.has(Arg.UNCHECKED);
+                    case HUGETLB -> setup.has(Arg.HUGETLB);
+                    case SEALED -> setup.has(Arg.SEALED);
+                    case HANDLER -> setup.has(Arg.HANDLER);
+                    case ASYNC -> setup.is(Arg.TRACKING, "async");
+                    case POOL -> setup.has(Arg.POOL);
+                    case DISK -> setup.has(Arg.FILE);
+                    case BACKED -> setup.is(Arg.SWAP, "zram-backed");
+                    case LARGE_FOLIOS -> setup.has(Arg.ORDER);
+                    case PMD -> setup.get(Arg.ORDER) == pmdOrder;
+                    case FILES -> files;
+                    case FEW_VALUES -> fewValues;
+
+                    case WIDE -> wide;
+                    case GUEST -> false;
+                };
+                if (holds) {
+                    conditions.add(condition);
+                }
+            }
+            return conditions;
+        }
+    }
+
+    /** How often a call is drawn, written like {@code unchecked+files:6 pmd:2 1}. */
+    public record Weight(List<Case> cases) {
+        /** The weight in a program that meets all of these conditions. */
+        public record Case(List<Condition> conditions, int weight) {}
+
+        static Weight parse(String text) {
+            List<Case> cases = new ArrayList<>();
+            for (String word : words(text)) {
+                String[] parts = word.split("[+:]");
+                List<Condition> conditions = Stream.of(parts)
+                        .limit(parts.length - 1)
+                        .map(name -> Condition.valueOf(constant(name)))
+                        .toList();
+                cases.add(new Case(conditions, Integer.parseInt(parts[parts.length - 1])));
+            }
+            return new Weight(cases);
+        }
+
+        /** Returns the weight of the first case whose conditions a program meets, or else 0. */
+        public int in(Set<Condition> program) {
+            for (Case candidate : cases) {
+                if (program.containsAll(candidate.conditions())) {
+                    return candidate.weight();
+                }
+            }
+            return 0;
+        }
+    }
+
+    /**
+     * Parses the columns of a row.
+     *
+     * @throws IllegalArgumentException for an unknown call, flag or condition, or a wrong number of columns
+     */
+    static CallRow parse(List<String> columns) {
+        if (columns.size() != COLUMNS) {
+            throw new IllegalArgumentException("found " + columns.size() + " columns, expected " + COLUMNS);
+        }
+        String name = columns.get(0);
+        Set<Flag> flags = EnumSet.noneOf(Flag.class);
+        Map<String, String> options = new HashMap<>();
+        for (String word : words(columns.get(3))) {
+            if (word.matches("(family|trait|simpler)=.+")) {
+                String[] option = word.split("=");
+                options.put(option[0], option[1]);
+            } else {
+                flags.add(Flag.valueOf(constant(word)));
+            }
+        }
+        return new CallRow(
+                CallType.named(name),
+                columns.get(1),
+                Weight.parse(columns.get(2)),
+                flags,
+                options.getOrDefault("family", ""),
+                options.getOrDefault("trait", name),
+                CallType.named(options.getOrDefault("simpler", name)),
+                columns.get(4));
+    }
+
+    public boolean has(Flag flag) {
+        return flags.contains(flag);
+    }
+
+    private static List<String> words(String text) {
+        return text.isEmpty() ? List.of() : List.of(text.split(" +"));
+    }
+
+    private static String constant(String word) {
+        return word.toUpperCase(Locale.ROOT).replace('-', '_');
+    }
+}

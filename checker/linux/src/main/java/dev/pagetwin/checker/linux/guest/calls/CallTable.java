@@ -1,0 +1,148 @@
+package dev.pagetwin.checker.linux.guest.calls;
+
+import dev.pagetwin.checker.common.host.Resource;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** The rows of {@code calls.txt}, and the features that they name. The file begins with its format. */
+public final class CallTable {
+    private static final CallTable TABLE = parse(Resource.text(CallTable.class, "calls.txt"));
+
+    private final List<CallRow> rows = new ArrayList<>();
+    private final List<Feature> features = new ArrayList<>(Feature.OF_ARGUMENTS);
+    private final Map<String, Set<CallType>> callsByFeature = new HashMap<>();
+    private final List<Builder> builders = new ArrayList<>();
+    private final Map<CallType, Program> preconditions = new EnumMap<>(CallType.class);
+
+    /** The pages of a folio that a call names. */
+    public enum Part {
+        WHOLE,
+        HEAD,
+        MIDDLE,
+        TAIL,
+        /** The inner half, which is aligned to no block. */
+        INNER,
+        /** A range of the folio's size, right after the place where it was first mapped. */
+        NEXT,
+        /** The pages in the call's own arguments. */
+        GIVEN
+    }
+
+    /** A call with which the search builds states. The search chooses its process and pages. */
+    public record Builder(Call call, Part part) {}
+
+    private CallTable() {}
+
+    /**
+     * Parses the text of {@code calls.txt}.
+     *
+     * @throws IllegalArgumentException if a line is malformed, or the rows are not those of {@link CallType} in its order
+     */
+    static CallTable parse(String text) {
+        CallTable table = new CallTable();
+        for (String line : text.split("\n")) {
+            try {
+                table.addLine(line);
+            } catch (IllegalArgumentException e) {
+                throw new IllegalArgumentException("calls.txt: " + line.strip() + ": " + e.getMessage(), e);
+            }
+        }
+        for (CallType type : CallType.values()) {
+            if (table.rows.size() <= type.ordinal()
+                    || table.rows.get(type.ordinal()).type() != type) {
+                throw new IllegalArgumentException(
+                        "calls.txt: expected " + type.text() + " in row " + (type.ordinal() + 1));
+            }
+        }
+        return table;
+    }
+
+    private void addLine(String line) {
+        if (line.isBlank() || line.startsWith("#")) {
+            return;
+        }
+        if (!line.startsWith(" ")) {
+            rows.add(CallRow.parse(columns(line)));
+            return;
+        }
+        CallType type = rows.get(rows.size() - 1).type();
+        String keyword = firstWord(line.strip());
+        String rest = line.strip().substring(keyword.length()).strip();
+        switch (keyword) {
+            case "needs" -> addNeed(type, columns(rest));
+            case "probe" -> addFeature(columns(rest));
+            case "builds" -> addBuilder(type, rest);
+            case "after" -> preconditions.put(type, Program.parse(rest.startsWith("setup") ? rest : "setup; " + rest));
+            default ->
+                throw new IllegalArgumentException("found " + keyword + ", expected needs, probe, builds or after");
+        }
+    }
+
+    private void addNeed(CallType type, List<String> columns) {
+        addFeature(columns);
+        callsByFeature
+                .computeIfAbsent(columns.get(0), feature -> new HashSet<>())
+                .add(type);
+    }
+
+    /** Defines a feature, unless the line has no probe and so only refers to one. */
+    private void addFeature(List<String> columns) {
+        if (columns.size() > 1) {
+            String counter = columns.size() > 2 ? columns.get(2) : "";
+            features.add(new Feature(columns.get(0), columns.get(1), counter, use -> false));
+        }
+    }
+
+    private void addBuilder(CallType type, String text) {
+        String part = firstWord(text);
+        Call call = Call.parse(type.text() + text.substring(part.length()));
+        builders.add(new Builder(call, Part.valueOf(part.toUpperCase(Locale.ROOT))));
+    }
+
+    private static String firstWord(String text) {
+        return text.split(" ", 2)[0];
+    }
+
+    private static List<String> columns(String line) {
+        return Stream.of(line.split("\\|")).map(String::strip).toList();
+    }
+
+    /** All rows, in the order of {@link CallType}. */
+    public static List<CallRow> rows() {
+        return List.copyOf(TABLE.rows);
+    }
+
+    public static CallRow row(CallType type) {
+        return TABLE.rows.get(type.ordinal());
+    }
+
+    public static List<Builder> builders() {
+        return List.copyOf(TABLE.builders);
+    }
+
+    /** All features in the order of probing: first those of arguments, then those of calls. */
+    public static List<Feature> features() {
+        return List.copyOf(TABLE.features);
+    }
+
+    /** Whether a call needs a feature, whatever its arguments. */
+    public static boolean needs(CallType type, Feature feature) {
+        return TABLE.callsByFeature.getOrDefault(feature.text(), Set.of()).contains(type);
+    }
+
+    /** The program after which a call succeeds, if it needs more than an anonymous page. */
+    static Optional<Program> precondition(CallType type) {
+        return Optional.ofNullable(TABLE.preconditions.get(type));
+    }
+}

@@ -1,0 +1,114 @@
+package dev.pagetwin.checker.linux.guest.calls;
+
+import dev.pagetwin.checker.common.host.Resource;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * One promise of the MTE or tagged-address ABI, from {@code promises.txt}.
+ *
+ * @param rule the rule of the specification that judges the promise; empty if it is not checked
+ * @param bug the case of {@code cases.toml} that breaks the promise; empty if it is not checked
+ * @param gap what is not checked, and why; may be empty
+ * @param programs the programs that every check runs for the promise
+ */
+public record Promise(String name, String text, String rule, String bug, String gap, List<Program> programs) {
+    /** Alternatives in a call, such as <code>{load,store}</code>. */
+    private static final Pattern CHOICE = Pattern.compile("\\{(.*?)}");
+
+    /** Stands for the programs of {@link TaggedCalls} in a {@code run} line. */
+    private static final String TAGGED_CALLS = "TAGGED_CALLS";
+
+    /** All promises, in the order of the file. */
+    public static final List<Promise> ALL = Stream.of(
+                    Resource.text(Promise.class, "promises.txt").split("\n\n"))
+            .filter(block -> !block.startsWith("#"))
+            .map(Promise::parse)
+            .toList();
+
+    /** Returns the promise that a wrong result of this call breaks, or null if the call alone does not tell. */
+    public static @Nullable Promise testedBy(Call call) {
+        String name = PromiseNames.of(call);
+        for (Promise promise : ALL) {
+            if (promise.name.equals(name)) {
+                return promise;
+            }
+        }
+        return null;
+    }
+
+    /** Whether a program makes exactly the calls of one of the promises' programs. */
+    public static boolean isTest(Program program) {
+        return ALL.stream()
+                .flatMap(promise -> promise.programs.stream())
+                .anyMatch(test -> test.calls().equals(program.calls()));
+    }
+
+    /** Whether only a comparison with the base can judge this promise. */
+    public boolean needsBase() {
+        return programs.stream().anyMatch(program -> program.uses(Arg.UNCHECKED));
+    }
+
+    private static Promise parse(String block) {
+        String[] heading = block.split(": |\n", 3);
+        List<Program> programs = new ArrayList<>();
+        for (String line : values(block, "run")) {
+            if (line.equals(TAGGED_CALLS)) {
+                programs.addAll(TaggedCalls.programs());
+            } else {
+                programs.add(program(line));
+            }
+        }
+        return new Promise(
+                heading[0],
+                heading[1],
+                field(block, "rule"),
+                field(block, "bug"),
+                field(block, "gap"),
+                List.copyOf(programs));
+    }
+
+    /** Returns the rest of each line of a block that starts with a key. */
+    private static List<String> values(String block, String key) {
+        String prefix = "  " + key + " ";
+        return block.lines()
+                .filter(line -> line.startsWith(prefix))
+                .map(line -> line.substring(prefix.length()).strip())
+                .toList();
+    }
+
+    private static String field(String block, String key) {
+        return String.join(" ", values(block, key));
+    }
+
+    private static Program program(String text) {
+        List<String> calls = new ArrayList<>();
+        if (!text.startsWith("setup")) {
+            calls.add("setup");
+        }
+        for (String call : text.split(";")) {
+            calls.addAll(expand(call));
+        }
+        return Program.parse(String.join(";", calls));
+    }
+
+    /** Returns a call for each combination of its choices. */
+    private static List<String> expand(String call) {
+        Matcher choice = CHOICE.matcher(call);
+        if (!choice.find()) {
+            return List.of(call);
+        }
+        List<String> calls = new ArrayList<>();
+        for (String word : String.valueOf(choice.group(1)).split(",")) {
+            calls.addAll(expand(choice.replaceFirst(word)));
+        }
+        return calls;
+    }
+}

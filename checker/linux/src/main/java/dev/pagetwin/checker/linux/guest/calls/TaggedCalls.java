@@ -1,0 +1,59 @@
+package dev.pagetwin.checker.linux.guest.calls;
+
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+
+/** Makes a program for each address of each call in the {@link CallTable}, whose last call puts a tag on that address. */
+public final class TaggedCalls {
+    /** Any tag but 0 would do. */
+    private static final int TAG = 9;
+
+    /** The program that precedes a call whose row has no {@code after} line. */
+    private static final Program USUAL_START = Program.parse("setup; mmap mte=yes; store data=1");
+
+    /** The arguments that choose among system calls. */
+    private static final List<Arg> INTERFACES = List.of(Arg.VIA, Arg.WALK);
+
+    private TaggedCalls() {}
+
+    static List<Program> programs() {
+        List<Program> programs = new ArrayList<>();
+        for (CallType type : CallType.values()) {
+            if (!type.passesAddress()) {
+                continue;
+            }
+            Program start = CallTable.precondition(type).orElse(USUAL_START).unchecked();
+            // The second page is the destination of a move.
+            Program twoPages = new Program(start.setup().with(Arg.PAGES, 2), start.calls());
+            for (Call call : variants(type)) {
+                programs.add(twoPages.then(List.of(call.with(Arg.VA_TAG, TAG))));
+                if (type.takes(Arg.TO)) {
+                    programs.add(twoPages.then(List.of(call.with(Arg.TO_TAG, TAG))));
+                }
+            }
+        }
+        return programs;
+    }
+
+    /** Returns the same program with plain addresses. */
+    public static Program untagged(Program program) {
+        return program.map(call -> call.with(Arg.VA_TAG, 0).with(Arg.TO_TAG, 0));
+    }
+
+    private static Set<Call> variants(CallType type) {
+        Call plain = Call.of(type).with(Arg.TO, 1);
+        Set<Call> variants = new LinkedHashSet<>();
+        for (Arg arg : INTERFACES) {
+            for (String word : arg.words()) {
+                variants.add(plain.with(arg, word));
+            }
+        }
+        return variants;
+    }
+}

@@ -1,0 +1,276 @@
+package dev.pagetwin.checker.linux.guest.observe;
+
+import dev.pagetwin.checker.common.host.Resource;
+import dev.pagetwin.checker.linux.guest.calls.CallRow;
+import dev.pagetwin.checker.linux.guest.calls.CallTable;
+import dev.pagetwin.checker.linux.guest.observe.Observable.Category;
+import dev.pagetwin.checker.linux.guest.vm.Trace;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Content;
+import dev.pagetwin.spec.syscall.Errno;
+import dev.pagetwin.spec.syscall.Observation;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * The results, data, page states and counters that a program has shown from one call on, for a comparison with the
+ * base. {@code ignored.txt} lists what is left out.
+ */
+public final class Behaviour {
+    private static final Pattern IGNORED = Pattern.compile(Resource.text(Behaviour.class, "ignored.txt")
+            .lines()
+            .filter(line -> !line.isEmpty() && !line.startsWith("#") && !line.startsWith(" "))
+            .map(line -> line.replace(" | ", "|"))
+            .collect(Collectors.joining("|")));
+
+    private static final Map<String, Boolean> IS_IGNORED = new ConcurrentHashMap<>();
+
+    /** A counter that is missing is 0, so a new one is no change until it counts. */
+    private static final String ZERO = "0";
+
+    private static final Set<String> HOLES = Set.of("SEEK_HOLE", "st_blocks");
+    private static final Pattern MACHINE_WIDE_FILES = Pattern.compile("vmstat|meminfo|hugepages-\\d+kB");
+    private static final String RESULT = "result of ";
+    private static final Observable END = new Observable(Category.RESULT, "end of the program", "");
+
+    private final Map<Observable, String> values = new LinkedHashMap<>();
+    /** The values of the observables that are counters, as numbers. */
+    private final Map<Observable, Long> amounts = new HashMap<>();
+
+    private final Map<String, Long> counters = new LinkedHashMap<>();
+    private final List<PageState> pages = new ArrayList<>();
+
+    /** Whether a call works on all memory, so that the counters of the whole machine cannot be compared. */
+    private final boolean machineWide;
+
+    /**
+     * An observable with its value on the kernel under test, and on the base.
+     *
+     * @param direction 1 for a counter that is higher than on the base, -1 for one that is lower; 0 for other observables, and
+     *     after a race
+     */
+    public record Difference(Observable observable, String now, String was, int direction) {
+        @Override
+        public String toString() {
+            return observable + " is " + now + ", was " + was;
+        }
+    }
+
+    private Behaviour(boolean machineWide) {
+        this.machineWide = machineWide;
+    }
+
+    /**
+     * Reads a trace from call {@code first} on, counted from 1.
+     *
+     * @param start the {@link #counters} before that call. The boots of two kernels leave different ones.
+     */
+    public static Behaviour of(Program program, Trace trace, int first, Map<String, Long> start) {
+        boolean machineWide = program.calls().stream()
+                .anyMatch(call -> CallTable.row(call.type()).has(CallRow.Flag.MACHINE_WIDE));
+        Behaviour behaviour = new Behaviour(machineWide);
+        behaviour.addCalls(program, trace, first, start);
+        behaviour.removeIncomparable(program, program.calls().get(first - 1).type());
+        return behaviour;
+    }
+
+    private void addCalls(Program program, Trace trace, int first, Map<String, Long> start) {
+        for (int number = first; number <= program.calls().size(); number++) {
+            Call call = program.calls().get(number - 1);
+            Trace.Completion completion = trace.completion(number);
+            if (completion == null) {
+                values.put(END, "before call " + number);
+                return;
+            }
+            if (call.type() == CallType.OBSERVE) {
+                PageState.of(program, trace, number).forEach(this::addPage);
+                addFiles(trace.text(number), "of " + Arg.MM.text(call.mm()), start);
+            } else {
+                addCall(call, completion.seen(), number == first ? "" : "after swap-out");
+            }
+        }
+    }
+
+    /** Removes the observables that depend on where the boot has put things. */
+    private void removeIncomparable(Program program, CallType tested) {
+        if (!PageState.reportsSharing(program)) {
+            values.keySet().removeIf(observable -> observable.name().endsWith("_Hugetlb in smaps"));
+        }
+        if (CallTable.row(tested).has(CallRow.Flag.NOT_COMPARED)) {
+            String result = RESULT + tested.text();
+            values.keySet().removeIf(observable -> !observable.name().equals(result) && !observable.equals(END));
+        }
+    }
+
+    Map<Observable, String> values() {
+        return values;
+    }
+
+    /** The states of the pages that were observed, in that order. */
+    public List<PageState> pages() {
+        return pages;
+    }
+
+    /** The counters of the system and of the cgroup as they were read, by names such as {@code pgfault in vmstat}. */
+    public Map<String, Long> counters() {
+        return counters;
+    }
+
+    /** Returns the observables that have another value on the base, in the order in which they were observed. */
+    public List<Difference> differencesFrom(Behaviour base) {
+        Set<Observable> observables = new LinkedHashSet<>(values.keySet());
+        observables.addAll(base.values.keySet());
+        List<Difference> differences = new ArrayList<>();
+        for (Observable observable : observables) {
+            Difference difference = differenceFrom(base, observable);
+            if (difference != null) {
+                differences.add(difference);
+            }
+        }
+        return differences;
+    }
+
+    /** Returns how one observable differs from the base's, or null if it has the same value. */
+    public @Nullable Difference differenceFrom(Behaviour base, Observable observable) {
+        String now = value(observable);
+        String was = base.value(observable);
+        if (now.equals(was)) {
+            return null;
+        }
+        int direction = Long.compare(amounts.getOrDefault(observable, 0L), base.amounts.getOrDefault(observable, 0L));
+        return new Difference(observable, now, was, direction);
+    }
+
+    /** The page states and the holes of the file. Unlike counters, they have few values that a race may leave. */
+    public Map<Observable, String> afterRace() {
+        Map<Observable, String> kept = new LinkedHashMap<>(values);
+        kept.keySet()
+                .removeIf(observable ->
+                        observable.category() != Category.PAGE_STATE && !HOLES.contains(observable.name()));
+        return kept;
+    }
+
+    /** Returns the value of an observable, which is 0 if it was not seen. */
+    public String value(Observable observable) {
+        return values.getOrDefault(observable, ZERO);
+    }
+
+    /** Returns the value of the observable that a counterexample names in its title. */
+    public String value(String subject) {
+        for (Observable observable : values.keySet()) {
+            if (observable.toString().equals(subject)) {
+                return value(observable);
+            }
+        }
+        return ZERO;
+    }
+
+    private void addPage(PageState state) {
+        pages.add(state);
+        String where = "of page " + state.page() + " in " + Arg.MM.text(state.mm());
+        state.values().forEach((name, value) -> values.put(new Observable(Category.PAGE_STATE, name, where), value));
+    }
+
+    private void addCall(Call call, Observation seen, String when) {
+        String name = call.type().text();
+        values.put(
+                new Observable(Category.RESULT, RESULT + name, when.isEmpty() ? "" : "(" + call + ") " + when),
+                seen.result() < 0 ? Errno.text(seen.result()) : Long.toString(seen.result()));
+        for (int i = 0; i < seen.pages().size(); i++) {
+            String page = "page " + (call.va() + call.get(Arg.OFF) + i) + " in " + Arg.MM.text(call.mm());
+            values.put(
+                    new Observable(Category.DATA, name, "of " + page + (when.isEmpty() ? "" : " " + when)),
+                    text(call, seen.pages().get(i)));
+        }
+    }
+
+    /** Describes an access by the granule that its call names. The specification checks all other granules. */
+    private static String text(Call call, Observation.Access access) {
+        if (access.fault() != Observation.Fault.NONE) {
+            return access.fault().toString();
+        }
+        int granule = call.get(Arg.GRANULE);
+        List<String> parts = new ArrayList<>();
+        if (call.type().reads(Content.Field.DATA)) {
+            parts.add("data " + access.content().get(Content.Field.DATA, granule));
+        }
+        if (call.type().reads(Content.Field.TAG)) {
+            parts.add("tag " + access.content().get(Content.Field.TAG, granule));
+        }
+        return parts.isEmpty() ? "done" : String.join(" with ", parts);
+    }
+
+    /**
+     * Adds the files that {@code observe} has read. Each section of the text has a form feed, its name, and lines of a
+     * key and a value.
+     */
+    private void addFiles(String text, String process, Map<String, Long> start) {
+        String range = "";
+        for (String section : text.split("\f")) {
+            List<String> lines = section.lines().toList();
+            String file = lines.isEmpty() ? "" : lines.get(0);
+            List<String> body = lines.subList(Math.min(1, lines.size()), lines.size());
+            switch (file) {
+                case "range" -> range = body.get(0);
+                case "smaps" ->
+                    Smaps.parse(range, body).forEach((name, value) -> put(Category.PROCESS, name, process, value));
+                case "status" ->
+                    body.forEach(line -> put(Category.PROCESS, key(line) + " in status", process, rest(line)));
+                case "file" ->
+                    body.forEach(
+                            line -> putCounter(key(line), "of the file", CounterFiles.number(rest(line)), rest(line)));
+                default -> body.forEach(line -> addCounter(file, line, start));
+            }
+        }
+    }
+
+    private void addCounter(String file, String line, Map<String, Long> start) {
+        boolean hasNoKey = line.indexOf(' ') < 0;
+        String name = hasNoKey ? file : key(line) + " in " + file;
+        long value = CounterFiles.number(hasNoKey ? line : rest(line));
+        long change = value - start.getOrDefault(name, 0L);
+        counters.put(name, value);
+        if (change != 0 && !(machineWide && MACHINE_WIDE_FILES.matcher(file).matches())) {
+            putCounter(name, "", change, (change > 0 ? "+" : "") + change + (line.endsWith("kB") ? " kB" : ""));
+        }
+    }
+
+    private void putCounter(String name, String where, long amount, String text) {
+        amounts.put(new Observable(Category.COUNTER, name, where), amount);
+        put(Category.COUNTER, name, where, text);
+    }
+
+    private void put(Category category, String name, String where, String value) {
+        if (!value.isEmpty()
+                && !value.equals("0 kB")
+                && !IS_IGNORED.computeIfAbsent(name, IGNORED.asMatchPredicate()::test)) {
+            values.put(new Observable(category, name, where), value);
+        }
+    }
+
+    /** Returns a line of a /proc file up to its first colon or space. */
+    static String key(String line) {
+        int end = 0;
+        while (end < line.length() && line.charAt(end) != ':' && line.charAt(end) != ' ') {
+            end++;
+        }
+        return line.substring(0, end);
+    }
+
+    /** Returns what follows the {@link #key} of a line. */
+    static String rest(String line) {
+        return line.substring(Math.min(line.length(), key(line).length() + 1)).strip();
+    }
+}

@@ -1,0 +1,228 @@
+package dev.pagetwin.checker.linux.guest.observe;
+
+import dev.pagetwin.checker.common.host.Resource;
+import dev.pagetwin.checker.linux.guest.observe.LeakCounter.Direction;
+import dev.pagetwin.checker.linux.guest.observe.LeakCounter.Term;
+import dev.pagetwin.checker.linux.guest.observe.LeakCounter.Type;
+import dev.pagetwin.checker.linux.guest.vm.VmConfig;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Finds the leak counters of a kernel: the {@link CounterSums}, each slab cache, and each line of its statistics files. */
+final class CounterCatalog {
+    static final int SMALLEST_PAGE_SIZE = 4096;
+    static final String THP = "/sys/kernel/mm/transparent_hugepage/";
+
+    private static final String OBJECTS = " objects";
+    private static final String SLABS = "/sys/kernel/slab/";
+
+    /** The names that are taken from a kernel. They end up in paths, titles and C strings. */
+    private static final Pattern PLAIN_NAME = Pattern.compile("[\\w().-]+");
+
+    private static final Pattern UNCOUNTED_SLABS =
+            Pattern.compile(String.join("|", VmConfig.UNCOUNTED_SLABS).replace("*", ".*"));
+
+    private static final List<StatisticsFile> FILES = List.of(
+            new StatisticsFile("vmstat", CounterFiles.VMSTAT, " "),
+            new StatisticsFile("meminfo", CounterFiles.MEMINFO, ":"),
+            new StatisticsFile("memory.stat", "/cgroup/programs/memory.stat", " "),
+            new StatisticsFile("the removed cgroups' memory.stat", "/cgroup/others/memory.stat", " "));
+
+    private static final List<TypeRule> TYPE_RULES = readTypeRules();
+    private static final Map<String, Type> TYPES_BY_QUANTITY = new ConcurrentHashMap<>();
+    private static final Map<Integer, CounterCatalog> BY_PAGE_SIZE = new ConcurrentHashMap<>();
+
+    private final List<LeakCounter> sums;
+    private final List<LeakCounter> sysfsCounters;
+
+    /** A file with a counter on each line. The {@code delimiter} follows the counter's name. */
+    private record StatisticsFile(String label, String path, String delimiter) {
+        String suffix() {
+            return " in " + label;
+        }
+
+        LeakCounter counter(String name) {
+            return typed(name + suffix(), new Term(1, path, name + delimiter));
+        }
+    }
+
+    /** A line of {@code counters.txt}. */
+    private record TypeRule(Type type, Pattern quantities) {}
+
+    private CounterCatalog(int pageSize) {
+        sums = CounterSums.all(pageSize);
+        sysfsCounters = sysfsCounters(pageSize);
+    }
+
+    /** Returns the catalog for kernels with pages of this many bytes. */
+    static CounterCatalog of(int pageSize) {
+        return BY_PAGE_SIZE.computeIfAbsent(pageSize, CounterCatalog::new);
+    }
+
+    /** The counter of a slab cache. Its term is for C reproducers; pagetwin reads all caches at once from slabinfo. */
+    static LeakCounter slab(String cache) {
+        return LeakCounter.rising(cache + OBJECTS, Type.SLAB, new Term(1, SLABS + cache + "/objects", ""));
+    }
+
+    /** The file that holds 1 if the objects of a slab counter wait for a shrinker to free them. */
+    static String reclaimableFlag(LeakCounter slab) {
+        return slab.terms().get(0).path().replaceFirst("objects$", "reclaim_account");
+    }
+
+    /** Returns the value of each counter that a kernel has, with those first that say most about a leak. */
+    Map<LeakCounter, Long> read(CounterFiles files) {
+        boolean countsSlabs = files.entries(LeakCounter.SLAB_DEBUGGING).getOrDefault("", 1L) != 0;
+        Map<LeakCounter, Long> slabs = countsSlabs ? readSlabs(files) : Map.of();
+        Map<LeakCounter, Long> values = new LinkedHashMap<>();
+        for (LeakCounter counter : sums) {
+            Long objects = slabs.get(counter);
+            if (objects != null) {
+                values.put(counter, objects);
+            } else if (!counter.slab() && canAddUp(counter, files, countsSlabs)) {
+                values.put(counter, sum(counter, files));
+            }
+        }
+        values.putAll(slabs);
+        for (StatisticsFile file : FILES) {
+            byName(files.entries(file.path())).forEach((name, value) -> values.put(file.counter(name), value));
+        }
+        for (LeakCounter counter : sysfsCounters) {
+            values.put(counter, sum(counter, files));
+        }
+        return values;
+    }
+
+    private static Map<LeakCounter, Long> readSlabs(CounterFiles files) {
+        Map<LeakCounter, Long> slabs = new LinkedHashMap<>();
+        byName(files.entries(CounterFiles.SLABINFO)).forEach((cache, objects) -> {
+            if (!UNCOUNTED_SLABS.matcher(cache).matches()) {
+                slabs.put(slab(cache), objects);
+            }
+        });
+        return slabs;
+    }
+
+    /** Takes the delimiter off each key. */
+    private static Map<String, Long> byName(Map<String, Long> entries) {
+        Map<String, Long> values = new LinkedHashMap<>();
+        entries.forEach((key, value) -> {
+            String name = key.substring(0, Math.max(0, key.length() - 1));
+            if (PLAIN_NAME.matcher(name).matches()) {
+                values.put(name, value);
+            }
+        });
+        return values;
+    }
+
+    /** Whether a kernel has the terms of a sum. A difference would drift for ever if a patch renamed one of its sides. */
+    private static boolean canAddUp(LeakCounter counter, CounterFiles files, boolean countsSlabs) {
+        // Where slabs cannot be counted, KASAN may be allocating pages of its own.
+        if (counter.quantity().equals(CounterSums.UNACCOUNTED)
+                && (!countsSlabs || files.entries(CounterSums.BRD_PAGES).isEmpty())) {
+            return false;
+        }
+        boolean isDifference = counter.terms().stream().anyMatch(term -> term.factor() < 0);
+        return !isDifference || counter.terms().stream().noneMatch(term -> isMissing(term, files));
+    }
+
+    private static boolean isMissing(Term term, CounterFiles files) {
+        Map<String, Long> entries = files.entries(term.path());
+        return !entries.isEmpty()
+                && !entries.containsKey(term.key())
+                && !CounterSums.OPTIONAL_KEYS.contains(term.key());
+    }
+
+    private static long sum(LeakCounter counter, CounterFiles files) {
+        long sum = 0;
+        for (Term term : counter.terms()) {
+            sum += term.factor() * files.entries(term.path()).getOrDefault(term.key(), 0L);
+        }
+        return sum;
+    }
+
+    /** See {@link LeakCounter#primary}. */
+    boolean isPrimary(LeakCounter counter) {
+        if (counter.direction() == Direction.DOWN) {
+            return CounterSums.NAMED_FALLS.containsKey(counter.quantity());
+        }
+        return sums.stream().anyMatch(sum -> sum.quantity().equals(counter.quantity()));
+    }
+
+    /** Returns the leak counter with a {@link LeakCounter#name}, or null if no kernel can have one. */
+    @Nullable
+    LeakCounter named(String name) {
+        for (LeakCounter counter :
+                Stream.concat(sums.stream(), sysfsCounters.stream()).toList()) {
+            if (counter.name().equals(name)) {
+                return counter;
+            }
+            if (CounterSums.nameOfFall(counter.quantity()).equals(name)) {
+                return counter.reversed();
+            }
+        }
+        if (!name.startsWith(CounterSums.DECREMENTS)) {
+            return exported(name);
+        }
+        LeakCounter rising = exported(name.substring(CounterSums.DECREMENTS.length()));
+        return rising == null ? null : rising.reversed();
+    }
+
+    /** Returns the counter of a slab cache or of a line in a statistics file, or null. */
+    private static @Nullable LeakCounter exported(String quantity) {
+        String name = quantity.split(" ", 2)[0];
+        if (!PLAIN_NAME.matcher(name).matches()) {
+            return null;
+        }
+        for (StatisticsFile file : FILES) {
+            if (quantity.equals(name + file.suffix())) {
+                return file.counter(name);
+            }
+        }
+        return quantity.equals(name + OBJECTS) ? slab(name) : null;
+    }
+
+    /** The counters that have a file each. Each file costs a request, so only two sizes of THP are read. */
+    private static List<LeakCounter> sysfsCounters(int pageSize) {
+        List<LeakCounter> counters = new ArrayList<>();
+        for (int kilobytes : List.of(CounterSums.contpteKilobytes(pageSize), CounterSums.pmdKilobytes(pageSize))) {
+            String size = "hugepages-" + kilobytes + "kB";
+            for (String name : List.of("nr_anon", "nr_anon_partially_mapped")) {
+                String path = THP + size + "/stats/" + name;
+                counters.add(typed(name + " in " + size, new Term(1, path, "")));
+            }
+        }
+        counters.add(typed("ksm_zero_pages in ksm", new Term(1, "/sys/kernel/mm/ksm/ksm_zero_pages", "")));
+        return counters;
+    }
+
+    private static LeakCounter typed(String quantity, Term term) {
+        return LeakCounter.rising(quantity, TYPES_BY_QUANTITY.computeIfAbsent(quantity, CounterCatalog::typeOf), term);
+    }
+
+    private static Type typeOf(String quantity) {
+        for (TypeRule rule : TYPE_RULES) {
+            if (rule.quantities().matcher(quantity).matches()) {
+                return rule.type();
+            }
+        }
+        return Type.UNCONSTRAINED;
+    }
+
+    private static List<TypeRule> readTypeRules() {
+        List<TypeRule> rules = new ArrayList<>();
+        for (String line : Resource.text(CounterCatalog.class, "counters.txt").split("\n")) {
+            if (!line.isEmpty() && !line.startsWith("#")) {
+                String[] columns = line.split(" ", 2);
+                rules.add(new TypeRule(Type.valueOf(columns[0].toUpperCase(Locale.ROOT)), Pattern.compile(columns[1])));
+            }
+        }
+        return rules;
+    }
+}

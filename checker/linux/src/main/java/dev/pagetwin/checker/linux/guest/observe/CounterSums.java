@@ -1,0 +1,175 @@
+package dev.pagetwin.checker.linux.guest.observe;
+
+import dev.pagetwin.checker.linux.guest.calls.Capabilities;
+import dev.pagetwin.checker.linux.guest.observe.LeakCounter.Direction;
+import dev.pagetwin.checker.linux.guest.observe.LeakCounter.Term;
+import dev.pagetwin.checker.linux.guest.observe.LeakCounter.Type;
+import dev.pagetwin.checker.linux.guest.vm.Protocol;
+import dev.pagetwin.checker.linux.guest.vm.VmConfig;
+import dev.pagetwin.spec.syscall.Arg;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * The leak counters that name a resource, such as swap slots. Most add up several of the kernel's counters. Baselines and
+ * counterexamples hold their names, so those must not change.
+ */
+final class CounterSums {
+    /** Allocated pages that no counter of the kernel explains, such as a new folio whose last reference was not dropped. */
+    static final String UNACCOUNTED = "unaccounted memory";
+
+    static final String REMOVED_CHARGES = "bytes charged to removed cgroups";
+    static final String BRD_PAGES = "/sys/kernel/debug/ramdisk_pages/ram0";
+
+    /** The prefix that names a quantity's decrease, unless {@link #NAMED_FALLS} has a better name. */
+    static final String DECREMENTS = "decrements of ";
+
+    private static final String COMMITTED = "committed memory";
+    private static final String RESERVATIONS = "hugetlb reservations";
+
+    /** The falls that have a name in the kernel's own terms, by their quantities. */
+    static final Map<String, String> NAMED_FALLS =
+            Map.of(COMMITTED, "uncharges of " + COMMITTED, RESERVATIONS, "releases of " + RESERVATIONS);
+
+    /** The keys that a kernel leaves out if its configuration has nothing for them to count. */
+    static final Set<String> OPTIONAL_KEYS =
+            Set.of("Hugetlb:", "HardwareCorrupted:", "nr_zspages ", "pgalloc_dma ", "pgalloc_dma32 ");
+
+    private CounterSums() {}
+
+    static String nameOfFall(String quantity) {
+        return NAMED_FALLS.getOrDefault(quantity, DECREMENTS + quantity);
+    }
+
+    /** Returns the counters, with those first that say most about a leak. {@code pageSize} is in bytes. */
+    static List<LeakCounter> all(int pageSize) {
+        List<LeakCounter> counters = new ArrayList<>(ofPagesAndSwap());
+        counters.addAll(ofHugetlb(contpteKilobytes(pageSize), pmdKilobytes(pageSize)));
+        counters.add(cached("removed cgroups", otherCgroups("cgroup.stat", "nr_dying_descendants ")));
+        counters.add(cached(REMOVED_CHARGES, otherCgroups("memory.current", "")));
+        for (String cache : VmConfig.POISONED_SLABS) {
+            counters.add(CounterCatalog.slab(cache));
+        }
+        counters.add(unaccounted(pageSize / 1024));
+        return counters;
+    }
+
+    static int contpteKilobytes(int pageSize) {
+        return pageSize / 1024 * Capabilities.blockPages(pageSize);
+    }
+
+    static int pmdKilobytes(int pageSize) {
+        return pageSize / 1024 * (pageSize / Long.BYTES);
+    }
+
+    private static List<LeakCounter> ofPagesAndSwap() {
+        return List.of(
+                balanced(
+                        "swap slots",
+                        meminfo("SwapTotal"),
+                        meminfo("SwapFree").negated(),
+                        meminfo("SwapCached").negated()),
+                balanced(
+                        "pages", vmstat("inactive_anon"), vmstat("active_anon"), vmstat("shmem"), vmstat("anon_pages")),
+                balanced("isolated pages", vmstat("isolated_anon"), vmstat("isolated_file")),
+                balanced("mlocked pages", vmstat("mlock")),
+                balanced("mapped file pages", vmstat("mapped"), vmstat("shmem_pmdmapped")),
+                balanced("THPs", vmstat("anon_transparent_hugepages"), vmstat("shmem_hugepages")),
+                pagesOfNodes(),
+                cached("page tables", vmstat("page_table_pages"), withoutKernelTables(1)),
+                balanced(
+                        "pins",
+                        vmstat("foll_pin_acquired"),
+                        vmstat("foll_pin_released").negated()),
+                balanced(COMMITTED, meminfo("Committed_AS")),
+                balanced("zswap entries", meminfo("Zswapped")),
+                balanced(
+                        "bytes of swap charged to the cgroup",
+                        new Term(1, "/cgroup/programs/memory.swap.current", ""),
+                        otherCgroups("memory.swap.current", "")));
+    }
+
+    /** The two sizes of huge pages are in kB. */
+    private static List<LeakCounter> ofHugetlb(int contpte, int pmd) {
+        return List.of(
+                balanced(
+                        "hugetlb pages",
+                        pool(contpte, "nr"),
+                        pool(contpte, "free").negated(),
+                        pool(pmd, "nr"),
+                        pool(pmd, "free").negated()),
+                balanced(RESERVATIONS, pool(contpte, "resv"), pool(pmd, "resv")),
+                balanced("bytes of hugetlb charged to the cgroup", hugetlbCharge(contpte, "current", "")),
+                balanced("bytes of hugetlb charged to node 0", hugetlbCharge(contpte, "numa_stat", "N0=")),
+                balanced("surplus hugetlb pages", pool(contpte, "surplus"), pool(pmd, "surplus")));
+    }
+
+    /** A node's counter is printed as 0 if it is negative. So this sum grows if a page is uncounted on the wrong node. */
+    private static LeakCounter pagesOfNodes() {
+        List<Term> terms = new ArrayList<>();
+        for (String key :
+                List.of("anon_pages", "shmem", "anon_transparent_hugepages", "shmem_hugepages", "file_hugepages")) {
+            for (int node = 0; node <= Arg.NODE.max(); node++) {
+                terms.add(new Term(1, "/sys/devices/system/node/node" + node + "/vmstat", "nr_" + key + " "));
+            }
+        }
+        return new LeakCounter("pages in the counters of nodes", Type.BALANCED, Direction.UP, terms);
+    }
+
+    /** Counts allocations and frees. Unlike {@code MemFree}, those do not depend on what the per-CPU lists hold. */
+    private static LeakCounter unaccounted(int pageKilobytes) {
+        List<Term> terms = new ArrayList<>();
+        for (String key :
+                List.of("Active", "Inactive", "Unevictable", "Slab", "PageTables", "Hugetlb", "HardwareCorrupted")) {
+            terms.add(meminfo(key).negated());
+        }
+        for (String zone : List.of("dma", "dma32", "normal")) {
+            terms.add(new Term(pageKilobytes, CounterFiles.VMSTAT, "pgalloc_" + zone + " "));
+        }
+        terms.add(new Term(-pageKilobytes, CounterFiles.VMSTAT, "pgfree "));
+        terms.add(new Term(-pageKilobytes, CounterFiles.VMSTAT, "nr_zspages "));
+        terms.add(new Term(-pageKilobytes, BRD_PAGES, ""));
+        terms.add(withoutKernelTables(pageKilobytes));
+        return new LeakCounter(UNACCOUNTED, Type.CACHED, Direction.UP, terms);
+    }
+
+    /**
+     * The stack of each new thread takes fresh vmalloc space until the kernel's next purge, and the page tables for that are
+     * never freed. Newer kernels count them as page tables, and older ones not at all.
+     */
+    private static Term withoutKernelTables(int factor) {
+        return new Term(-factor, Protocol.KERNEL_PAGE_TABLES, "");
+    }
+
+    private static LeakCounter balanced(String quantity, Term... terms) {
+        return LeakCounter.rising(quantity, Type.BALANCED, terms);
+    }
+
+    private static LeakCounter cached(String quantity, Term... terms) {
+        return LeakCounter.rising(quantity, Type.CACHED, terms);
+    }
+
+    private static Term meminfo(String key) {
+        return new Term(1, CounterFiles.MEMINFO, key + ":");
+    }
+
+    private static Term vmstat(String key) {
+        return new Term(1, CounterFiles.VMSTAT, "nr_" + key + " ");
+    }
+
+    /** A number of the parent of each program's second cgroup. */
+    private static Term otherCgroups(String file, String key) {
+        return new Term(1, "/cgroup/others/" + file, key);
+    }
+
+    private static Term hugetlbCharge(int kilobytes, String file, String key) {
+        String size = kilobytes < 1024 ? kilobytes + "KB" : kilobytes / 1024 + "MB";
+        return new Term(1, "/cgroup/programs/hugetlb." + size + "." + file, key);
+    }
+
+    private static Term pool(int kilobytes, String counter) {
+        return new Term(1, "/sys/kernel/mm/hugepages/hugepages-" + kilobytes + "kB/" + counter + "_hugepages", "");
+    }
+}

@@ -1,0 +1,75 @@
+package dev.pagetwin.checker.linux.guest.observe;
+
+import dev.pagetwin.checker.linux.guest.vm.Trace;
+import dev.pagetwin.checker.model.litmus.Answer;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.Errno;
+import dev.pagetwin.spec.syscall.Observation;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.List;
+import java.util.Map;
+import java.util.function.IntFunction;
+
+/** Reads the facts of a litmus test from the trace of a kernel. */
+public final class KernelAnswer {
+    private KernelAnswer() {}
+
+    /** Collects the facts of the calls with these numbers, which count from 1. */
+    public static Answer of(Program program, Trace trace, List<Integer> numbers) {
+        return of(
+                program,
+                trace,
+                numbers,
+                number -> ObservedPage.of(program, trace, number).stream()
+                        .map(ObservedPage::facts)
+                        .toList());
+    }
+
+    /** As {@link #of(Program, Trace, List)}. {@code pages} gives the facts of each page that the call with a number has observed. */
+    public static Answer of(
+            Program program, Trace trace, List<Integer> numbers, IntFunction<List<Map<String, String>>> pages) {
+        return new Answer(numbers.stream()
+                .map(number -> facts(program, trace, number, pages.apply(number)))
+                .toList());
+    }
+
+    private static Map<String, List<String>> facts(
+            Program program, Trace trace, int number, List<Map<String, String>> pages) {
+        Call call = program.calls().get(number - 1);
+        Trace.Completion completion = trace.completion(number);
+        if (completion == null || call.has(Arg.KILL)) {
+            return Map.of();
+        }
+        Answer.Facts facts = new Answer.Facts();
+        facts.add(Answer.RESULT, Errno.text(completion.seen().result()));
+        int[] granules =
+                call.type().takes(Arg.GRANULE) ? new int[] {call.get(Arg.GRANULE)} : Answer.writtenGranules(program);
+        for (Observation.Access page : completion.seen().pages()) {
+            for (int granule : granules) {
+                facts.addAccess(call, page, granule);
+            }
+        }
+        List<String> names = Answer.names(call);
+        for (Map<String, String> page : pages) {
+            for (String name : names) {
+                String value = page.get(name);
+                if (value != null) {
+                    facts.add(name, value);
+                }
+            }
+        }
+        if (call.is(Arg.VIEW, "process") || call.is(Arg.VIEW, "file")) {
+            Behaviour.of(program.first(number), trace, number, Map.of())
+                    .values()
+                    .forEach((observable, value) -> addObservable(facts, observable, value));
+        }
+        return facts.collapsed();
+    }
+
+    /** Adds an observable without spaces, since a name and a value are one word each in a litmus test. */
+    private static void addObservable(Answer.Facts facts, Observable observable, String value) {
+        facts.add(
+                observable.name().replace(' ', '-'), value.replace(" kB", "kB").replace(' ', '|'));
+    }
+}

@@ -1,0 +1,256 @@
+package dev.pagetwin.checker.linux.guest.observe;
+
+import dev.pagetwin.checker.linux.guest.vm.Trace;
+import dev.pagetwin.checker.model.litmus.Answer;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Errno;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.StringJoiner;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * The kernel's view of one page of a process, without the numbers of its frame and swap slot.
+ *
+ * @param page counted from the start of the test range
+ * @param pte the bits of the last-level descriptor that {@link #PTE} names
+ * @param pagemap the bits of the page's entry in {@code /proc/PID/pagemap}
+ * @param flags the bits of the page's frame in {@code /proc/kpageflags}
+ * @param mapcount from {@code /proc/kpagecount}
+ * @param resident from mincore(2): 0, 1 or a negative errno
+ * @param node from move_pages(2): a NUMA node or a negative errno
+ */
+public record PageState(int mm, int page, long pte, long pagemap, long flags, long mapcount, long resident, long node) {
+
+    /** The words of the executor's {@code struct page_state}, and their number. */
+    private static final int PAGEMAP_WORD = 0,
+            FLAGS_WORD = 1,
+            COUNT_WORD = 2,
+            RESIDENT_WORD = 3,
+            NODE_WORD = 4,
+            ORDER_WORD = 5,
+            WORDS = 6;
+
+    private static final long VALID = 1;
+
+    /** The bit of a valid descriptor that tells a page from a block. */
+    private static final long PAGE_DESCRIPTOR = 1 << 1;
+
+    /** Marks a block mapping in {@link #pte}. */
+    private static final long BLOCK = 1L << 63;
+
+    /** A PTE that is not valid, and not empty: a swap entry, a marker or {@code PROT_NONE}. Its bits are Linux's own. */
+    private static final long INVALID = 1 << 1;
+
+    private static final Bits PTE = Bits.parse(
+            "valid=0 non-present=1 user=6 read-only=7 young=10 write=51 cont=52 sw-dirty=55 special=56 block=63");
+
+    private static final Bits PAGEMAP =
+            Bits.parse("present=63 swapped=62 file=61 guard=58 uffd-wp=57 exclusive=56 soft-dirty=55");
+
+    private static final long EXCLUSIVE = 1L << 56;
+    private static final long FRAME_OR_SWAP_ENTRY = (1L << 55) - 1;
+
+    /** With any page size, a smaller hugetlb page is a contpte block. */
+    private static final int MIN_PMD_ORDER = 9;
+
+    /** The page flags that ageing in the LRU lists does not change. */
+    private static final String LASTING_FLAGS =
+            "locked=0 dirty=4 writeback=8 anon=12 swapcache=13 swapbacked=14 head=15"
+                    + " tail=16 huge=17 unevictable=18 hwpoison=19 ksm=21 thp=22 zero=24 mlocked=33 mte-tagged=41";
+
+    private static final Bits LASTING = Bits.parse(LASTING_FLAGS);
+    private static final Bits FLAGS = Bits.parse(LASTING_FLAGS + " referenced=2 uptodate=3 lru=5 active=6 reclaim=9");
+
+    /** The named bits of a word: the mask of each by its name, and the union of those. */
+    private record Bits(Map<String, Long> masks, long mask) {
+        /** Parses names and bit numbers, such as {@code valid=0 user=6}. */
+        static Bits parse(String text) {
+            Map<String, Long> masks = new LinkedHashMap<>();
+            long union = 0;
+            for (String definition : text.split(" ")) {
+                String[] parts = definition.split("=");
+                long bit = 1L << Integer.parseInt(parts[1]);
+                masks.put(parts[0], bit);
+                union |= bit;
+            }
+            return new Bits(masks, union);
+        }
+
+        boolean defines(String name) {
+            return masks.containsKey(name);
+        }
+
+        boolean isSet(String name, long word) {
+            return (word & masks.getOrDefault(name, 0L)) != 0;
+        }
+
+        Map<String, String> facts(long word) {
+            Map<String, String> facts = new LinkedHashMap<>();
+            masks.keySet().forEach(name -> facts.put(name, isSet(name, word) ? Answer.YES : Answer.NO));
+            return facts;
+        }
+
+        String text(long word) {
+            StringJoiner names = new StringJoiner("|").setEmptyValue("empty");
+            for (String name : masks.keySet()) {
+                if (isSet(name, word)) {
+                    names.add(name);
+                }
+            }
+            return names.toString();
+        }
+    }
+
+    /** The pages that {@code observe} reports for a range. In a short range they repeat. */
+    public static List<Integer> samples(int va, int len) {
+        return List.of(va, va + len / 2, va + len - 1);
+    }
+
+    /** The pages that a call reports. Empty unless it observes pages. */
+    public static List<Integer> reported(Call call) {
+        if (call.is(Arg.VIEW, "each")) {
+            return IntStream.range(call.va(), call.va() + call.len()).boxed().toList();
+        }
+        return call.type() == CallType.OBSERVE && !call.has(Arg.VIEW) ? samples(call.va(), call.len()) : List.of();
+    }
+
+    /**
+     * The page states that call {@code index} of a program, counted from 1, has reported. Empty unless it observed
+     * pages.
+     */
+    public static List<PageState> of(Program program, Trace trace, int index) {
+        long[] words = trace.pageStates(index);
+        long[] descriptors = trace.pageTables(index);
+        if (words == null || descriptors == null) {
+            return List.of();
+        }
+        Call call = program.calls().get(index - 1);
+        long pagemapMask = reportsSharing(program) ? PAGEMAP.mask : PAGEMAP.mask & ~EXCLUSIVE;
+        List<PageState> states = new ArrayList<>();
+        List<Integer> pages = reported(call);
+        for (int i = 0; i < Math.min(pages.size(), words.length / WORDS); i++) {
+            int page = pages.get(i);
+            int at = i * WORDS;
+            states.add(new PageState(
+                    call.mm(),
+                    page,
+                    pte(descriptors[page << program.setup().get(Arg.HUGETLB)]),
+                    words[at + PAGEMAP_WORD] & pagemapMask,
+                    words[at + FLAGS_WORD] & FLAGS.mask,
+                    words[at + COUNT_WORD],
+                    words[at + RESIDENT_WORD],
+                    words[at + NODE_WORD]));
+        }
+        return states;
+    }
+
+    /**
+     * Whether {@code pagemap} and {@code smaps} tell private pages from shared ones. For hugetlb they go by a count that
+     * only PMD tables have, so in a PTE table the answer depends on what its frame was used for before. Source: {@code
+     * hugetlb_pmd_shared}.
+     */
+    static boolean reportsSharing(Program program) {
+        return !program.setup().has(Arg.HUGETLB) || program.setup().get(Arg.HUGETLB) >= MIN_PMD_ORDER;
+    }
+
+    /** The folio order of the n-th page, from 0, that a call with {@code view=each} has reported. Negative without kpageflags. */
+    static long folioOrder(Trace trace, int index, int nth) {
+        return word(trace, index, nth * WORDS + ORDER_WORD);
+    }
+
+    /** The frame number or the swap entry, as pagemap encodes it, of the first page that a call has reported; else 0. */
+    public static long frameOrSwapEntry(Trace trace, int index) {
+        return frameOrSwapEntry(trace, index, 0);
+    }
+
+    static long frameOrSwapEntry(Trace trace, int index, int nth) {
+        return word(trace, index, nth * WORDS + PAGEMAP_WORD) & FRAME_OR_SWAP_ENTRY;
+    }
+
+    private static long word(Trace trace, int index, int position) {
+        long[] words = trace.pageStates(index);
+        return words == null ? 0 : words[position];
+    }
+
+    /** Reduces a descriptor to the bits that {@link #PTE} names. */
+    private static long pte(long descriptor) {
+        if ((descriptor & VALID) == 0) {
+            return descriptor == 0 ? 0 : INVALID;
+        }
+        long hardwareBits = descriptor & PTE.mask & ~(INVALID | BLOCK);
+        return (descriptor & PAGE_DESCRIPTOR) == 0 ? hardwareBits | BLOCK : hardwareBits;
+    }
+
+    /**
+     * Whether the page has a bit of its PTE, pagemap entry or flags; or is {@code shared}, {@code resident} or {@code remote}.
+     *
+     * @throws IllegalArgumentException if there is no such property
+     */
+    public boolean has(String property) {
+        return switch (property) {
+            case "shared" -> mapcount > 1;
+            case "resident" -> resident == 1;
+            case "remote" -> node > 0;
+            default -> hasBit(property);
+        };
+    }
+
+    private boolean hasBit(String name) {
+        if (!PTE.defines(name) && !PAGEMAP.defines(name) && !FLAGS.defines(name)) {
+            throw new IllegalArgumentException("found " + name + ", expected a bit such as young");
+        }
+        return PTE.isSet(name, pte) || PAGEMAP.isSet(name, pagemap) || FLAGS.isSet(name, flags);
+    }
+
+    /** Returns this state without its place in the LRU lists, which would multiply the states of a search. */
+    public PageState abstracted() {
+        return new PageState(mm, page, pte, pagemap, flags & LASTING.mask, mapcount, resident, node);
+    }
+
+    /** The bits of the page's descriptor as facts. Under {@code PROT_NONE}, Linux keeps them where a valid PTE has them. */
+    Map<String, String> pteFacts(long descriptor) {
+        boolean protNone = pte == INVALID && has("present");
+        return PTE.facts(protNone ? pte(descriptor | VALID) & ~VALID | INVALID : pte);
+    }
+
+    Map<String, String> pagemapFacts() {
+        return PAGEMAP.facts(pagemap);
+    }
+
+    /** The lasting flags of the page's frame as facts. */
+    Map<String, String> flagFacts() {
+        Map<String, String> facts = LASTING.facts(flags);
+        // Linux 6.12 reports KPF_KSM for every anonymous page.
+        facts.remove("ksm");
+        return facts;
+    }
+
+    /** Each value by the name of its source. */
+    Map<String, String> values() {
+        Map<String, String> values = new LinkedHashMap<>();
+        values.put("PTE", PTE.text(pte));
+        values.put("pagemap", PAGEMAP.text(pagemap));
+        values.put("kpageflags", FLAGS.text(flags));
+        values.put("kpagecount", Long.toString(mapcount));
+        values.put("mincore", resident < 0 ? Errno.text(resident) : Long.toString(resident));
+        values.put("move_pages status", node < 0 ? Errno.text(node) : "node " + node);
+        return values;
+    }
+
+    /** The page and its bits, such as {@code A0: valid|user|young, present|exclusive, anon|swapbacked}. */
+    @Override
+    public String toString() {
+        return Arg.MM.text(mm) + page + ": "
+                + Stream.of(PTE.text(pte), PAGEMAP.text(pagemap), FLAGS.text(flags))
+                        .distinct()
+                        .collect(Collectors.joining(", "));
+    }
+}

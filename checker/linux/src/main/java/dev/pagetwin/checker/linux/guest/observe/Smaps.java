@@ -1,0 +1,103 @@
+package dev.pagetwin.checker.linux.guest.observe;
+
+import dev.pagetwin.spec.syscall.Arg;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Parses the VMAs of the test range in {@code /proc/PID/smaps}: see proc_pid_smaps(5). */
+final class Smaps {
+    /** The most pages that a program has. The executor's own mappings are further away. */
+    private static final int MAX_PAGES = Arg.PAGES.max();
+
+    /** The columns of the line that starts a VMA. */
+    private static final int ADDRESSES = 0, PERMISSIONS = 1, OFFSET = 2, INODE = 4;
+
+    private static final Set<String> ZEROS = Set.of("0", "0 kB");
+
+    /** The address of page 0, the size of a page, and the offset of page 0 in the file. */
+    private record TestRange(long address, long pageSize, long fileOffset) {
+        static TestRange parse(String text) {
+            String[] numbers = text.split(" ");
+            return new TestRange(hex(numbers[0]), hex(numbers[1]), hex(numbers[2]));
+        }
+
+        /** Describes a VMA in pages, such as {@code 0-3 rw-s at 2}. Returns null if it starts outside the range. */
+        @Nullable
+        String describe(String heading) {
+            String[] columns = heading.split(" +");
+            String[] bounds = columns[ADDRESSES].split("-");
+            long start = hex(bounds[0]);
+            long firstPage = (start - address) / pageSize;
+            if (start < address || firstPage >= MAX_PAGES) {
+                return null;
+            }
+            long lastPage = (hex(bounds[1]) - address) / pageSize - 1;
+            String vma = firstPage + "-" + lastPage + " " + columns[PERMISSIONS];
+            boolean anonymous = columns[INODE].equals("0");
+            return anonymous ? vma : vma + " at " + (hex(columns[OFFSET]) - fileOffset) / pageSize;
+        }
+    }
+
+    private Smaps() {}
+
+    /**
+     * Returns {@code maps} and each field that is not 0 in all VMAs, with a list of the values in address order.
+     *
+     * @param range the numbers of a {@link TestRange} in hexadecimal, as the executor reports them
+     */
+    static Map<String, String> parse(String range, List<String> lines) {
+
+        Map<String, String> joined = new LinkedHashMap<>();
+        valuesByField(TestRange.parse(range), lines).forEach((field, values) -> {
+            if (!ZEROS.containsAll(values)) {
+                joined.put(field, String.join(" / ", values));
+            }
+        });
+        return joined;
+    }
+
+    /** Returns the sum of each field with a size over the test range, in kB. The other VMAs tell which fields the kernel has. */
+    static Map<String, Long> totals(String range, List<String> lines) {
+        TestRange testRange = TestRange.parse(range);
+        Map<String, Long> totals = new LinkedHashMap<>();
+        boolean inRange = false;
+        for (String line : lines) {
+            if (startsVma(line)) {
+                inRange = testRange.describe(line) != null;
+            } else if (line.endsWith(" kB")) {
+                totals.merge(Behaviour.key(line), inRange ? CounterFiles.number(Behaviour.rest(line)) : 0, Long::sum);
+            }
+        }
+        return totals;
+    }
+
+    private static Map<String, List<String>> valuesByField(TestRange range, List<String> lines) {
+        Map<String, List<String>> fields = new LinkedHashMap<>();
+        String vma = null;
+        for (String line : lines) {
+            if (startsVma(line)) {
+                vma = range.describe(line);
+                if (vma != null) {
+                    fields.computeIfAbsent("maps", field -> new ArrayList<>()).add(vma);
+                }
+            } else if (vma != null) {
+                fields.computeIfAbsent(Behaviour.key(line) + " in smaps", field -> new ArrayList<>())
+                        .add(Behaviour.rest(line));
+            }
+        }
+        return fields;
+    }
+
+    /** A VMA starts with its address, and a field with a capital letter. */
+    private static boolean startsVma(String line) {
+        return Character.isDigit(line.charAt(0)) || Character.isLowerCase(line.charAt(0));
+    }
+
+    private static long hex(String text) {
+        return Long.parseUnsignedLong(text, 16);
+    }
+}

@@ -1,0 +1,2 @@
+/** A guest's page states and counters, as values. */
+package dev.pagetwin.checker.linux.guest.observe;

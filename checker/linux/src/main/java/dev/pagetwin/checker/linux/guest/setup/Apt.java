@@ -1,0 +1,308 @@
+package dev.pagetwin.checker.linux.guest.setup;
+
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.host.SetupException;
+import dev.pagetwin.checker.common.host.Subprocess;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Runs apt with a private configuration for one suite and architecture. It installs nothing and uses none of the host's
+ * apt state except the proxy settings.
+ */
+final class Apt {
+    private static final String EXPIRED = "is expired";
+
+    private static final Duration LIMIT = Duration.ofMinutes(15);
+
+    /** A package in the output of {@code apt-cache show}. */
+    private static final String SHOWN = "(?s)^Package: (\\S+).*?^Version: (\\S+)";
+
+    private final Path directory;
+    private final Suite suite;
+    private final String architecture;
+    private final Mirror mirror;
+    private final Consumer<String> progress;
+    private boolean updated;
+
+    /** Keeps apt's state in {@code directory}, and reports each download to {@code progress}. */
+    Apt(Path directory, Suite suite, String architecture, Mirror mirror, Consumer<String> progress) {
+        this.directory = directory;
+        this.suite = suite;
+        this.architecture = architecture;
+        this.mirror = mirror;
+        this.progress = progress;
+    }
+
+    /** A package version available from apt. */
+    record PackageVersion(String name, String version) {}
+
+    /** One download: a line about it, and the count and total size of its packages. */
+    record Fetched(String line, int packages, long bytes) {}
+
+    static boolean available() {
+        return HostPackages.missing(List.of("apt-get", "apt-cache", "apt-config", "dpkg", "dpkg-deb"))
+                .isEmpty();
+    }
+
+    /** Throws {@link SetupException} if the host lacks apt or dpkg. */
+    static void check() {
+        if (!available()) {
+            throw new SetupException("found no apt to fetch Debian's packages with; "
+                    + "test your own kernel with check --linux TREE or check --kernel IMAGE");
+        }
+    }
+
+    /** The host's dpkg architecture name. */
+    static String host(Path scratch) {
+        return new Subprocess("dpkg", "--print-architecture")
+                .run(scratch, Duration.ofMinutes(1))
+                .orThrow("dpkg --print-architecture: ")
+                .strip();
+    }
+
+    /** Fetches the package lists once. apt verifies their signatures. */
+    private void update() {
+        if (updated) {
+            return;
+        }
+        progress.accept("fetching what " + suite.word() + " has");
+        configure();
+        Subprocess.Result result = apt("apt-get -q update --error-on=any", List.of(), directory);
+        if (!result.succeeded()) {
+            String hint = result.errorLine().contains(EXPIRED) ? "; use --allow-expired to accept it" : "";
+            throw notFetched(result.errorLine() + hint);
+        }
+        updated = true;
+    }
+
+    /** Whether a suite could not be read because its package list is past its Valid-Until date. */
+    static boolean isExpiry(SetupException failure) {
+        return String.valueOf(failure.getMessage()).contains(EXPIRED);
+    }
+
+    private SetupException notFetched(String reason) {
+        return new SetupException(
+                suite.word() + " at " + mirror.sites(shared()).main() + ": cannot be fetched, " + reason);
+    }
+
+    private void configure() {
+        try {
+            for (String subdirectory : List.of(
+                    "etc/apt.conf.d",
+                    "etc/preferences.d",
+                    "etc/sources.list.d",
+                    "etc/trusted.gpg.d",
+                    "state/lists/partial",
+                    "cache/archives/partial",
+                    "log")) {
+                Files.createDirectories(directory.resolve(subdirectory));
+            }
+            Files.write(directory.resolve("status"), new byte[0]);
+            Files.write(
+                    directory.resolve("etc/sources.list"),
+                    suite.lines(mirror.sites(shared()), keyring(), architecture));
+            Files.write(directory.resolve("apt.conf"), settings());
+        } catch (IOException e) {
+            throw Directories.failed(directory, e);
+        }
+    }
+
+    /** The directory for keys and templates, which are fetched once for all suites. */
+    private Path shared() {
+        return directory.resolveSibling("shared");
+    }
+
+    /**
+     * Returns a keyring with bookworm's keys, which sign all that we fetch. Ubuntu 22.04 lacks them, but can verify
+     * bullseye, whose keyring package has them.
+     */
+    private Path keyring() throws IOException {
+        Path host = mirror.keys(shared());
+        if (suite == Suite.BULLSEYE
+                || Files.readString(host, StandardCharsets.ISO_8859_1).contains(Suite.BOOKWORM.word())) {
+            return host;
+        }
+        Path newer = shared().resolve("newer-keys");
+        if (!Files.exists(newer)) {
+            new Apt(directory.resolveSibling("keys"), Suite.BULLSEYE, architecture, mirror, progress)
+                    .install(
+                            List.of(Mirror.KEYRING_PACKAGE),
+                            newer,
+                            (root, to) -> Files.copy(Path.of(root + "/" + Mirror.KEYRING), to.resolve("keys.gpg")));
+        }
+        return newer.resolve("keys.gpg");
+    }
+
+    private List<String> settings() {
+        List<String> lines = new ArrayList<>(List.of(
+                "APT::Architecture \"" + architecture + "\";",
+                "APT::Architectures { \"" + architecture + "\"; };",
+                "APT::Sandbox::User \"\";",
+                "Dir \"" + directory + "/\";",
+                "Dir::Etc \"" + directory + "/etc/\";",
+                "Dir::State \"" + directory + "/state/\";",
+                "Dir::State::status \"" + directory + "/status\";",
+                "Dir::Cache \"" + directory + "/cache/\";",
+                "Dir::Log \"" + directory + "/log/\";",
+                "Acquire::Languages \"none\";",
+                "Acquire::PDiffs \"false\";",
+                "Acquire::Retries \"1\";",
+                "Acquire::http::Timeout \"20\";",
+                "Acquire::https::Timeout \"20\";"));
+        if (mirror.expired()) {
+            lines.add("Acquire::Check-Valid-Until \"false\";");
+        }
+        String host = new Subprocess("apt-config", "dump").run(directory, LIMIT).out();
+        host.lines()
+                .filter(line -> line.matches("(?i)Acquire::https?::Proxy.*"))
+                .forEach(lines::add);
+        return lines;
+    }
+
+    private Subprocess.Result apt(String command, List<String> packages, Path in) {
+        List<String> words = new ArrayList<>(List.of(command.split(" ")));
+        words.addAll(packages);
+        return new Subprocess(words)
+                .with("APT_CONFIG", directory.resolve("apt.conf").toString())
+                .in(in)
+                .run(directory.resolve("log"), LIMIT);
+    }
+
+    /** Asks apt about packages. The answer for an unknown one is empty. */
+    private String query(String command, List<String> packages) {
+        update();
+        return apt(command, packages, directory).out();
+    }
+
+    /** The matches of a pattern whose groups are a name and a version. */
+    private static List<PackageVersion> packagesIn(String output, String pattern) {
+        return Pattern.compile(pattern, Pattern.MULTILINE)
+                .matcher(output)
+                .results()
+                .map(match -> new PackageVersion(String.valueOf(match.group(1)), String.valueOf(match.group(2))))
+                .toList();
+    }
+
+    /** These packages and their transitive dependencies. */
+    List<PackageVersion> closure(List<String> names) {
+        update();
+        Subprocess.Result plan = apt("apt-get -q -s --no-install-recommends install", names, directory);
+        return packagesIn(plan.orThrow(suite.word() + ": "), "^Inst (\\S+) .*?\\((\\S+) ");
+    }
+
+    /** Every version of the packages whose names match. A suite may keep several of a source tree. */
+    List<PackageVersion> named(Pattern names) {
+        Stream<String> kernelPackages =
+                query("apt-cache pkgnames linux-", List.of()).lines();
+        return packagesIn(
+                query(
+                        "apt-cache show",
+                        kernelPackages.filter(names.asMatchPredicate()).toList()),
+                SHOWN);
+    }
+
+    /** A package and its dependencies, filtered by name; empty if the package is unknown. */
+    List<PackageVersion> withKernelDependencies(String name, Pattern names) {
+        List<PackageVersion> found = new ArrayList<>();
+        List<String> seen = new ArrayList<>(List.of(name));
+        for (int i = 0; i < seen.size(); i++) {
+            String newest = query("apt-cache show --no-all-versions", List.of(seen.get(i)));
+            packagesIn(newest, SHOWN).stream().limit(1).forEach(found::add);
+            newest.lines()
+                    .filter(line -> line.startsWith("Depends: "))
+                    .flatMap(line -> Stream.of(line.split("[:,] ")))
+                    .map(dependency -> dependency.split(" ")[0])
+                    .filter(dependency -> dependency.startsWith("linux-") && !seen.contains(dependency))
+                    .forEach(seen::add);
+        }
+        found.removeIf(offered -> !names.matcher(offered.name()).matches());
+        return found;
+    }
+
+    /** The archive that has this exact version, such as {@code trixie-security}. */
+    private String archive(PackageVersion wanted) {
+        for (String line : query("apt-cache madison", List.of(wanted.name())).split("\n")) {
+            String[] columns = line.split("\\|");
+            if (columns.length == 3 && columns[1].strip().equals(wanted.version())) {
+                String[] words = columns[2].strip().split(" ");
+                return words.length > 1 ? words[1].replaceFirst("/.*", "") : suite.word();
+            }
+        }
+        return suite.word();
+    }
+
+    /** Fetches packages to a directory; apt compares each with the signed lists. */
+    private List<Path> download(List<String> versions, Path to) {
+        Subprocess.Result result = apt("apt-get -q download", versions, to);
+        List<Path> packages = Directories.files(to);
+        if (!result.succeeded() || packages.size() < versions.size()) {
+            throw notFetched(result.errorLine());
+        }
+        return packages;
+    }
+
+    /** Fills a directory from unpacked packages. */
+    @FunctionalInterface
+    interface Installer {
+        /** @throws IOException if the package's files cannot be copied */
+        void install(Path unpacked, Path to) throws IOException;
+    }
+
+    /** Downloads packages with their dependencies, and replaces a directory with what the installer keeps of them. */
+    Fetched install(List<String> names, Path target, Installer installer) {
+        List<PackageVersion> wanted = new ArrayList<>(closure(names));
+        wanted.sort(Comparator.comparing(offered -> !offered.name().equals(names.get(0))));
+        return installExactly(wanted, target, installer);
+    }
+
+    /**
+     * Downloads these versions without their dependencies, and replaces a directory with what the installer keeps of
+     * them. Messages name the first package.
+     *
+     * @throws SetupException if a package cannot be fetched or unpacked
+     */
+    Fetched installExactly(List<PackageVersion> wanted, Path target, Installer installer) {
+        PackageVersion main = wanted.get(0);
+        List<String> versions = wanted.stream()
+                .map(offered -> offered.name() + "=" + offered.version())
+                .toList();
+        long bytes = size(versions);
+        progress.accept("fetching " + main.name() + ", " + Directories.megabytes(bytes));
+        Directories.withTemporary(directory, work -> {
+            unpack(download(versions, work), work.resolve("root"), directory);
+            Directories.replaceAtomically(target, to -> installer.install(work.resolve("root"), to));
+        });
+        String more = wanted.size() == 1 ? "" : " and " + (wanted.size() - 1) + " more";
+        String line = main.name() + " " + main.version() + more + " from " + archive(main);
+        return new Fetched(line + ", " + Directories.megabytes(bytes), wanted.size(), bytes);
+    }
+
+    /** The download size in bytes. apt prints one line per file: URL, name, size and hash. */
+    private long size(List<String> versions) {
+        return query("apt-get -q download --print-uris", versions)
+                .lines()
+                .map(line -> line.split(" "))
+                .filter(words -> words.length > 2 && words[2].matches("\\d{1,18}"))
+                .mapToLong(words -> Long.parseLong(words[2]))
+                .sum();
+    }
+
+    /** Unpacks packages into one directory without installing them. */
+    static void unpack(List<Path> packages, Path to, Path scratch) {
+        for (Path archive : packages) {
+            new Subprocess("dpkg-deb", "-x", archive.toString(), to.toString())
+                    .run(scratch, Duration.ofMinutes(5))
+                    .orThrow(Directories.name(archive) + ": cannot be unpacked, ");
+        }
+    }
+}

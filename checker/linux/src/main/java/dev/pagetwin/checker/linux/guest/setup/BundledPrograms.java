@@ -1,0 +1,96 @@
+package dev.pagetwin.checker.linux.guest.setup;
+
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.host.SetupException;
+import dev.pagetwin.checker.common.host.Subprocess;
+import java.io.IOException;
+import java.nio.file.FileVisitOption;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** Bundles executables of the packages unpacked in {@code root} with their loader and libraries, so that they run on any distribution. */
+record BundledPrograms(Path root) {
+    /** A resolved library in the dynamic loader's listing. */
+    private static final Pattern FOUND = Pattern.compile("\\S+ => (.+) \\(0x[0-9a-f]+\\)");
+
+    /** The bundled dynamic loader. */
+    Path loader() {
+        try (Stream<Path> files = Files.find(
+                root.resolve("usr/lib"),
+                2,
+                (file, attributes) -> Directories.name(file).matches("ld-linux-[a-z0-9-]+\\.so\\.\\d")
+                        && attributes.isRegularFile())) {
+            return files.sorted()
+                    .findFirst()
+                    .orElseThrow(() -> new SetupException(root + ": found no dynamic loader, expected libc6's"));
+        } catch (IOException e) {
+            throw Directories.failed(root, e);
+        }
+    }
+
+    /** A program's shared libraries. Fails if one is missing. */
+    private List<Path> librariesOf(String program) {
+        String libraries = Directories.parent(loader()).toString();
+        String listing = new Subprocess(
+                        loader().toString(), "--list", "--library-path", libraries, root + "/" + program)
+                .run(root, Duration.ofMinutes(1))
+                .orThrow(program + ": does not load, ");
+        return FOUND.matcher(listing)
+                .results()
+                .map(match -> Path.of(String.valueOf(match.group(1))))
+                .toList();
+    }
+
+    /** Copies programs to {@code bin} and their libraries to {@code lib}. */
+    void take(List<String> programs, Path to) throws IOException {
+        Files.createDirectories(to.resolve("bin"));
+        Files.createDirectories(to.resolve("lib"));
+        copy(loader(), to.resolve("lib/ld.so"));
+        for (String program : programs) {
+            String name = Directories.name(Path.of(program));
+            for (Path library : librariesOf(program)) {
+                copy(library, to.resolve("lib").resolve(Directories.name(library)));
+            }
+            copy(root.resolve(program), to.resolve("bin").resolve(name));
+        }
+    }
+
+    private static void copy(Path from, Path to) throws IOException {
+        Files.copy(from.toRealPath(), to, StandardCopyOption.REPLACE_EXISTING, StandardCopyOption.COPY_ATTRIBUTES);
+    }
+
+    /** Writes the script that starts a program which {@link #take} has copied. {@code $here} is its directory. */
+    static void launcher(Path directory, String program, String options) throws IOException {
+        script(
+                directory.resolve(program),
+                "here=\"${0%/*}\"",
+                "exec \"$here/lib/ld.so\" --library-path \"$here/lib\" \"$here/bin/" + program + "\"" + options
+                        + " \"$@\"");
+    }
+
+    /** Writes a wrapper script. It should use {@code exec}, so that the program keeps the script's PID. */
+    static void script(Path file, String... lines) throws IOException {
+        Files.writeString(file, "#!/bin/sh\n" + String.join("\n", lines) + "\n");
+        Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwxr-xr-x"));
+    }
+
+    /** Copies a directory recursively, following symlinks and skipping dangling ones. */
+    static void copyAll(Path from, Path to) throws IOException {
+        try (Stream<Path> files = Files.walk(from, FileVisitOption.FOLLOW_LINKS)) {
+            for (Path source : files.toList()) {
+                Path target = to.resolve(from.relativize(source).toString());
+                if (Files.isDirectory(source)) {
+                    Files.createDirectories(target);
+                } else if (Files.isRegularFile(source)) {
+                    Files.copy(source, target, StandardCopyOption.COPY_ATTRIBUTES);
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,105 @@
+package dev.pagetwin.checker.linux.guest.setup;
+
+import dev.pagetwin.checker.common.host.AtomicFile;
+import dev.pagetwin.checker.common.host.Checksums;
+import dev.pagetwin.checker.common.host.Digest;
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.host.SetupException;
+import dev.pagetwin.checker.common.host.Subprocess;
+import dev.pagetwin.checker.linux.guest.vm.Disk;
+import dev.pagetwin.checker.linux.guest.vm.Protocol;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Builds a guest's initramfs and disk images. An initramfs is cached under a hash of its inputs. */
+record GuestFiles(KernelCache cache) {
+
+    private static final String UUID = "70616765-7477-496e-8000-000000000001";
+    private static final String IDENTITY = "-q -F -U " + UUID + " -E root_owner=0:0,hash_seed=" + UUID;
+
+    /** With the features that {@link #workDisk} selects, all metadata is at the start of the image. */
+    private static final int WORK_DISK_METADATA_BYTES = 1 << 20;
+
+    /**
+     * Returns the initramfs with an executor and the modules of a directory. Without mke2fs it has no disk image, and
+     * the guest then reports files on disk as a missing feature.
+     *
+     * @throws SetupException if a file cannot be read or written
+     */
+    Path initramfs(Path executor, Path modules) {
+        try {
+            Map<String, byte[]> members = new LinkedHashMap<>();
+            for (Path module : Modules.loadOrder(modules)) {
+                members.put(members.size() + ".ko", Directories.bytes(module));
+            }
+            members.put("init", Directories.bytes(executor));
+            Path mke2fs = mke2fs();
+            List<String> digests = members.values().stream().map(Digest::of).toList();
+            String key = Digest.of(digests.toString(), mke2fs == null ? "" : Disk.description());
+            Path initramfs = cache.guestDirectory().resolve("initramfs-" + key);
+            if (!Checksums.intact(initramfs)) {
+                AtomicFile.write(initramfs, pack(members, mke2fs));
+                Checksums.record(initramfs);
+            }
+            return initramfs;
+        } catch (IOException e) {
+            throw Directories.failed(cache.root(), e);
+        }
+    }
+
+    private byte[] pack(Map<String, byte[]> members, @Nullable Path mke2fs) {
+        Cpio archive = new Cpio();
+        members.forEach(archive::file);
+        if (mke2fs != null) {
+            for (Disk disk : Disk.values()) {
+                Directories.withTemporary(cache.scratch(), work -> {
+                    Path image = makeFileSystem(disk.image(), disk.arguments(), mke2fs, work);
+                    archive.file(disk.image(), Files.readAllBytes(image));
+                });
+            }
+        }
+        return archive.end();
+    }
+
+    /** Starts an archive with the disk for a user's program. Without mke2fs it has none, and the guest uses a tmpfs. */
+    Cpio workDisk() {
+        Cpio archive = new Cpio();
+        String arguments =
+                "-t ext4 -O none,extent,filetype,large_file,flex_bg,sparse_super2 -b 4096 -I 256 -N 2048 -m 0 disk "
+                        + Protocol.COMMAND_DISK_MEGABYTES + "M";
+        Path mke2fs = mke2fs();
+        if (mke2fs != null) {
+            Directories.withTemporary(cache.scratch(), work -> {
+                try (InputStream disk = Files.newInputStream(makeFileSystem("disk", arguments, mke2fs, work))) {
+                    archive.file(Protocol.COMMAND_DISK, disk.readNBytes(WORK_DISK_METADATA_BYTES));
+                }
+            });
+        }
+        return archive;
+    }
+
+    private static @Nullable Path mke2fs() {
+        Path system = Path.of("/sbin/mke2fs");
+        return Files.isExecutable(system) ? system : Subprocess.onPath("mke2fs");
+    }
+
+    /** Runs mke2fs, and returns the image. A fixed time, UUID and hash seed give the same bytes every time. */
+    private static Path makeFileSystem(String image, String arguments, Path mke2fs, Path work) {
+        List<String> command = new ArrayList<>(List.of(mke2fs.toString()));
+        command.addAll(List.of((IDENTITY + " " + arguments).split(" ")));
+        new Subprocess(command)
+                .with("E2FSPROGS_FAKE_TIME", "1700000000")
+                .in(work)
+                .run(work, Duration.ofMinutes(5))
+                .orThrow(mke2fs + ": ");
+        return work.resolve(image);
+    }
+}

@@ -1,0 +1,47 @@
+package dev.pagetwin.checker.linux.guest.setup;
+
+import dev.pagetwin.checker.common.host.Subprocess;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+
+/** Tells the user which packages have the programs that the host lacks. */
+public final class HostPackages {
+    /** The programs that kbuild runs. pagetwin does not fetch these. */
+    public static final List<String> KBUILD =
+            List.of("make", "gcc", "flex", "bison", "bc", "perl", "bash", "awk", "find", "setsid", "flock");
+
+    /** The packages of programs on all distributions. An unlisted program's package has the program's name. */
+    private static final Map<String, String> EVERYWHERE = Map.of(
+            "bwrap", "bubblewrap", "awk", "gawk", "find", "findutils", "setsid", "util-linux", "flock", "util-linux");
+
+    private static final Map<String, String> DEBIAN = Map.of("cc", "gcc libc6-dev", "gcc", "gcc libc6-dev");
+    private static final Map<String, String> FEDORA = Map.of("cc", "gcc", Compiler.PROGRAM, "gcc-aarch64-linux-gnu");
+    private static final Map<String, String> ARCH = Map.of("cc", "gcc");
+
+    private HostPackages() {}
+
+    /** Returns the programs that are not on PATH. */
+    public static List<String> missing(List<String> programs) {
+        return programs.stream().filter(name -> Subprocess.onPath(name) == null).toList();
+    }
+
+    /** One line that names the programs, and the command that installs them all. */
+    static String advice(List<String> programs) {
+        String names = String.join(", ", programs)
+                .replace(Qemu.PROGRAM, Qemu.PROGRAM + " (" + Qemu.OLDEST + " or newer, with plugins)");
+        String install = Apt.available()
+                ? "apt-get install " + packages(programs, DEBIAN)
+                : "dnf install " + packages(programs, FEDORA) + " (Fedora) or pacman -S " + packages(programs, ARCH)
+                        + " (Arch)";
+        return "found no working " + names + " on PATH; as root, run " + install;
+    }
+
+    private static String packages(List<String> programs, Map<String, String> distribution) {
+        return programs.stream()
+                .map(name -> distribution.getOrDefault(name, EVERYWHERE.getOrDefault(name, name)))
+                .map(name -> name.replace("ld.lld", "lld"))
+                .distinct()
+                .collect(Collectors.joining(" "));
+    }
+}

@@ -1,0 +1,147 @@
+package dev.pagetwin.checker.linux.guest.setup;
+
+import dev.pagetwin.checker.common.host.Checksums;
+import dev.pagetwin.checker.common.host.Digest;
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.host.SetupException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * The Debian packages of one kernel. Newer ones have the image in {@code linux-binary}, the modules in
+ * {@code linux-modules} and the config in {@code linux-base}. A part that was not named is looked for beside the first.
+ */
+final class KernelPackages {
+    /** The prefix before the release in the name of a package's file. */
+    private static final String KIND = "^linux-[a-z-]+?-(?=\\d)";
+
+    private static final Predicate<String> IMAGE = name -> name.startsWith("vmlinuz");
+    private static final Predicate<String> MODULE = name -> name.matches(".*\\.ko(\\.\\w+)?");
+    private static final Predicate<String> CONFIG = name -> name.matches("config(-\\d.*)?");
+
+    private final KernelCache cache;
+    private final Path first;
+    /** Each package, and where it is unpacked. */
+    private final Map<Path, Path> roots = new LinkedHashMap<>();
+
+    KernelPackages(KernelCache cache, List<Path> packages) {
+        this.cache = cache;
+        this.first = packages.get(0);
+        packages.forEach(archive -> roots.put(archive, unpack(cache, archive)));
+    }
+
+    static boolean isPackage(Path file) {
+        return Directories.name(file).endsWith(".deb") && !Files.isDirectory(file);
+    }
+
+    /**
+     * Unpacks a package, and returns its directory. That is named by content, since another run may be booting from it.
+     */
+    static Path unpack(KernelCache cache, Path archive) {
+        Path root = cache.ownKernelsDirectory().resolve(Digest.of(Directories.bytes(archive)));
+        if (!Checksums.intact(root)) {
+            Directories.replaceAtomically(root, to -> {
+                Apt.unpack(List.of(archive), to, cache.scratch());
+                Checksums.record(to);
+            });
+        }
+        return root;
+    }
+
+    /** Keeps the image, the config and the needed modules of a stock kernel, whose packages are all unpacked in one directory. */
+    static void keep(KernelCache cache, Path root, String release, Path to) throws IOException {
+        Path image = files(root, IMAGE)
+                .findFirst()
+                .orElseThrow(() -> new SetupException(release + ": found no image in its packages, expected one"));
+        Files.write(to.resolve("Image"), BuiltKernel.read(image));
+        Path modules = Stream.of("usr/lib/modules/", "lib/modules/")
+                .map(place -> root.resolve(place + release))
+                .filter(Files::isDirectory)
+                .findFirst()
+                .orElseThrow(() -> new SetupException(release + ": found no modules in its packages, expected some"));
+        new Modules(modules, release, cache.xz(), cache.scratch())
+                .take(Files.createDirectories(to.resolve("lib/modules/" + release)));
+        Optional<Path> config = files(root, CONFIG).findFirst();
+        if (config.isPresent()) {
+            Files.copy(config.get(), to.resolve("config"));
+        }
+        Files.writeString(to.resolve("release"), release + "\n");
+    }
+
+    Path image() {
+        Path root = packageWith(IMAGE, "binary", "binary-unsigned");
+        if (root == null) {
+            throw missing("kernel image", "binary");
+        }
+        return files(root, IMAGE).findFirst().orElseThrow();
+    }
+
+    /** The directory below which the modules are. Null if the kernel is one package, and has none. */
+    @Nullable
+    Path modules() {
+        Path root = packageWith(MODULE, "modules");
+        if (root == null
+                && roots.values().stream().noneMatch(unpacked -> has(unpacked, IMAGE) && has(unpacked, CONFIG))) {
+            throw missing("modules", "modules");
+        }
+        return root;
+    }
+
+    @Nullable
+    Path config() {
+        Path root = packageWith(CONFIG, "base");
+        return root == null ? null : files(root, CONFIG).findFirst().orElseThrow();
+    }
+
+    /**
+     * Returns the unpacked package that has a file with such a name, or null. After the named packages, the siblings of
+     * these kinds are tried.
+     */
+    private @Nullable Path packageWith(Predicate<String> name, String... kinds) {
+        List<Path> holders = roots.entrySet().stream()
+                .filter(entry -> has(entry.getValue(), name))
+                .<Path>map(Map.Entry::getKey)
+                .toList();
+        if (holders.size() > 1) {
+            throw new SetupException(holders.get(1) + ": found the same part of a kernel as in " + holders.get(0)
+                    + ", expected one image and its modules");
+        }
+        List<Path> candidates = new ArrayList<>(holders);
+        Stream.of(kinds).map(this::sibling).filter(Files::isRegularFile).forEach(candidates::add);
+        for (Path archive : candidates) {
+            Path root = roots.computeIfAbsent(archive, unused -> unpack(cache, archive));
+            if (has(root, name)) {
+                return root;
+            }
+        }
+        return null;
+    }
+
+    private Path sibling(String kind) {
+        return first.resolveSibling(Directories.name(first).replaceFirst(KIND, "linux-" + kind + "-"));
+    }
+
+    private SetupException missing(String part, String kind) {
+        Path sibling = sibling(kind);
+        return new SetupException(first + ": found no " + part + " in it, expected "
+                + (Files.exists(sibling) ? "the linux-" + kind + " package" : sibling.getFileName() + " beside it or")
+                + " as another --kernel");
+    }
+
+    private static boolean has(Path root, Predicate<String> name) {
+        return files(root, name).findAny().isPresent();
+    }
+
+    private static Stream<Path> files(Path root, Predicate<String> name) {
+        return Directories.files(root).stream().filter(file -> name.test(Directories.name(file)));
+    }
+}

@@ -1,0 +1,126 @@
+package dev.pagetwin.checker.linux.guest.setup;
+
+import dev.pagetwin.checker.common.host.SetupException;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/**
+ * A requested kernel: {@code 6.12}, {@code 6.12.43}, {@code newest} or {@code 6.12-16k}.
+ *
+ * @param version the version number, or {@code newest}
+ * @param pages empty for 4 KB pages, {@code -16k} for 16 KB pages
+ */
+record KernelVersion(String version, String pages) {
+    static final String EXPECTED = "expected newest or a number such as 6.12, 6.12.43 or 6.12-16k";
+    private static final Pattern ASKED = Pattern.compile("(\\d+\\.\\d+(?:\\.\\d+)?|newest)(-16k|)");
+
+    private static final Comparator<Apt.PackageVersion> BY_VERSION =
+            (a, b) -> KernelCache.byVersion(numbers(a.version()), numbers(b.version()));
+
+    static KernelVersion of(String asked) {
+        Matcher matcher = ASKED.matcher(asked);
+        if (!matcher.matches()) {
+            throw new SetupException("kernel '" + asked + "': " + EXPECTED);
+        }
+        return new KernelVersion(String.valueOf(matcher.group(1)), String.valueOf(matcher.group(2)));
+    }
+
+    boolean newest() {
+        return version.equals("newest");
+    }
+
+    /** Matches the image packages of the smallest available flavour. */
+    Pattern images() {
+        return Pattern.compile("linux-image-\\d.*" + flavour());
+    }
+
+    /** Packages that hold the image, its modules and its configuration. */
+    Pattern parts() {
+        return Pattern.compile("linux-(image|binary|modules|base)-\\d.*" + flavour());
+    }
+
+    private String flavour() {
+        return pages.isEmpty() ? "-cloud-arm64" : "-arm64-16k";
+    }
+
+    /** The suites that may have this version, the likeliest first. */
+    List<Suite> suites() {
+        if (isInSeries("6.1")) {
+            return List.of(Suite.BOOKWORM);
+        }
+        return isInSeries("6.12")
+                ? List.of(Suite.TRIXIE, Suite.BOOKWORM_BACKPORTS)
+                : List.of(Suite.TRIXIE_BACKPORTS, Suite.SID);
+    }
+
+    private boolean isInSeries(String series) {
+        return (version + ".").startsWith(series + ".");
+    }
+
+    /** A package and the suite that offers it. */
+    record Offer(Suite suite, Apt.PackageVersion offered) {}
+
+    /**
+     * Returns the newest package of this version. A suite whose list has expired is left out, with a line in the log.
+     *
+     * @throws SetupException if no valid suite has one, or a list cannot be fetched
+     */
+    Offer offer(Function<Suite, List<Apt.PackageVersion>> packages, Consumer<String> log) {
+        Map<Suite, SetupException> expired = new EnumMap<>(Suite.class);
+        Offer best = null;
+        for (Suite suite : suites()) {
+            List<Apt.PackageVersion> listed;
+            try {
+                listed = packages.apply(suite);
+            } catch (SetupException e) {
+                if (!Apt.isExpiry(e)) {
+                    throw e;
+                }
+                expired.put(suite, e);
+                continue;
+            }
+            Apt.PackageVersion candidate =
+                    listed.stream().filter(this::covers).max(BY_VERSION).orElse(null);
+            if (candidate != null && (best == null || BY_VERSION.compare(best.offered(), candidate) < 0)) {
+                best = new Offer(suite, candidate);
+            }
+            if (best != null && !newest()) {
+                break;
+            }
+        }
+        if (best == null && !expired.isEmpty()) {
+            throw expired.values().iterator().next();
+        }
+        if (best == null) {
+            String searchedSuites = suites().stream().map(Suite::word).collect(Collectors.joining(", "));
+            throw new SetupException(
+                    "kernel " + version + pages + ": found none in " + searchedSuites + ", " + EXPECTED);
+        }
+        for (Suite suite : expired.keySet()) {
+            log.accept("kernel " + version + pages + ": passing over " + suite.word()
+                    + ", whose package list has expired; --allow-expired accepts it");
+        }
+        return best;
+    }
+
+    private boolean covers(Apt.PackageVersion candidate) {
+        return newest() || (numbers(candidate.version()) + ".").startsWith(version + ".");
+    }
+
+    /** The upstream part of a Debian version. */
+    private static String numbers(String version) {
+        return version.replaceFirst("[^\\d.].*", "");
+    }
+
+    /** The kernel's name in the cache, given its package version. */
+    String name(String found) {
+        return (newest() ? found.replaceFirst("^(\\d+\\.\\d+).*", "$1") : version) + pages;
+    }
+}

@@ -1,0 +1,93 @@
+package dev.pagetwin.checker.linux.guest.setup;
+
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.host.Sandbox;
+import dev.pagetwin.checker.common.host.SetupException;
+import dev.pagetwin.checker.common.host.Subprocess;
+import dev.pagetwin.checker.common.result.BadInput;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * The clang and lld that build a kernel. The other tools make no code, so binutils serve for both compilers.
+ *
+ * @param variable the value of kbuild's {@code LLVM}, with an absolute directory
+ */
+public record Llvm(String variable, Path clang, Path lld) {
+    /** The compiler flags for every C file of a kernel. Older binutils misread clang's DWARF 5. */
+    public static final String FLAGS = "-gdwarf-4 -g1";
+
+    /** A script that compiles and links for arm64. Its arguments are clang and lld. */
+    private static final String TRIAL = """
+            echo 'void _start(void) { asm(".arch armv8.5-a+memtag; ldg x0, [x0]"); }' >trial.c
+            "$0" --target=aarch64-linux-gnu -c trial.c
+            "$1" trial.o
+            """;
+
+    /**
+     * Finds the tools as kbuild does: {@code 1} for those on PATH, a suffix such as {@code -19}, or a directory that ends with a slash.
+     *
+     * @throws BadInput if the value has another form, or a tool is missing
+     */
+    public static Llvm find(String value) {
+        if (value.endsWith("/")) {
+            return inDirectory(value);
+        }
+        if (!value.matches("1|-[\\w.-]+")) {
+            throw new BadInput(
+                    "LLVM: found '" + value + "', expected 1, a suffix such as -19, or a directory that ends with /");
+        }
+        String suffix = value.equals("1") ? "" : value;
+        Path clang = Subprocess.onPath("clang" + suffix);
+        Path lld = Subprocess.onPath("ld.lld" + suffix);
+        if (clang == null || lld == null) {
+            List<String> missing = HostPackages.missing(List.of("clang" + suffix, "ld.lld" + suffix));
+            throw new BadInput("LLVM=" + value + ": " + HostPackages.advice(missing)
+                    + ", or name other tools with LLVM=-VERSION or LLVM=DIRECTORY/");
+        }
+        return new Llvm(value, clang, lld);
+    }
+
+    private static Llvm inDirectory(String value) {
+        Path directory = Path.of(value).toAbsolutePath().normalize();
+        if (!directory.toString().matches(Toolchain.KBUILD_PATH)) {
+            throw new BadInput(
+                    "LLVM=" + directory + "/: found a space or special character, expected a path that kbuild accepts");
+        }
+        Llvm llvm = new Llvm(directory + "/", directory.resolve("clang"), directory.resolve("ld.lld"));
+        for (Path tool : List.of(llvm.clang, llvm.lld)) {
+            if (!Files.isExecutable(tool)) {
+                throw new BadInput("LLVM=" + value + ": found no " + Directories.name(tool)
+                        + ", expected a directory with clang and ld.lld");
+            }
+        }
+        return llvm;
+    }
+
+    /** Returns a toolchain that builds kernels with these tools, or throws {@link SetupException} if they do not work in its sandbox. */
+    Toolchain addTo(Toolchain gnu, Path scratch) {
+        Sandbox sandbox = gnu.sandbox().running(clang).running(lld);
+        Directories.withTemporary(scratch, directory -> {
+            List<String> command = List.of("sh", "-ec", TRIAL, clang.toString(), lld.toString());
+            new Subprocess(sandbox.writing(directory).wrap(command))
+                    .in(directory)
+                    .run(scratch, Duration.ofMinutes(5))
+                    .orThrow("LLVM=" + variable + ": cannot build a kernel, ");
+        });
+        return new Toolchain(gnu.prefix(), sandbox, this);
+    }
+
+    /** The versions of clang and lld, in one line without paths. */
+    String version(Path scratch) {
+        return version(clang, scratch) + ", " + version(lld, scratch);
+    }
+
+    private static String version(Path tool, Path scratch) {
+        String output = new Subprocess(tool.toString(), "--version")
+                .run(scratch, Duration.ofMinutes(5))
+                .orThrow(tool + ": does not tell its version, ");
+        return output.lines().findFirst().orElse("");
+    }
+}

@@ -1,0 +1,104 @@
+package dev.pagetwin.checker.linux.guest.setup;
+
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.host.SetupException;
+import dev.pagetwin.checker.common.host.Subprocess;
+import dev.pagetwin.checker.linux.guest.vm.Protocol;
+import dev.pagetwin.checker.linux.guest.vm.QemuVersion;
+import dev.pagetwin.checker.linux.guest.vm.VmConfig;
+import dev.pagetwin.checker.linux.guest.vm.VmHost;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Provides the QEMU executable: Debian's, or one that the user names. */
+final class Qemu {
+    /** The oldest usable major version. Older ones stored one tag byte per page. */
+    static final int OLDEST = QemuVersion.OLDEST.major();
+
+    private static final Pattern VERSION = Pattern.compile("version (\\d+)(\\.\\d+)*");
+    static final String PROGRAM = "qemu-system-aarch64";
+    static final String TRIAL_IMAGE = "trial-image";
+    private static final int TRIAL_MEGABYTES = 8;
+
+    /** The hypercall, which makes the plugin look for registers and memory, and PSCI's SYSTEM_OFF. */
+    private static final List<Integer> TRIAL = List.of(
+            Protocol.HYPERCALL,
+            0x52800100 /* mov w0, 8 */,
+            0x72b08000 /* movk w0, 0x8400, lsl 16 */,
+            0xd4000003 /* smc 0 */);
+
+    private Qemu() {}
+
+    /** Returns QEMU's version. Fails if it is too old or cannot load plugins. */
+    static String version(Path program, Path scratch) {
+        Subprocess.Result result = new Subprocess(program.toString(), "--version").run(scratch, Duration.ofMinutes(1));
+        Matcher matcher = VERSION.matcher(result.out());
+        if (!result.succeeded() || !matcher.find()) {
+            throw new SetupException(program + ": found no version of QEMU, " + result.errorLine());
+        }
+        String version = matcher.group().replaceFirst("version ", "");
+        if (QemuVersion.parse(version).major() < OLDEST) {
+            throw new SetupException(program + ": found QEMU " + version + ", expected " + OLDEST
+                    + " or newer: older versions store one tag byte per page instead of one tag per granule");
+        }
+        // Only a build with plugin support has this log item.
+        if (!new Subprocess(program.toString(), "-d", "help")
+                .run(scratch, Duration.ofMinutes(1))
+                .out()
+                .contains("plugin")) {
+            throw new SetupException(program + ": found no plugin support, expected a build with --enable-plugins");
+        }
+        return version;
+    }
+
+    /** Whether PATH has a QEMU that {@link #version} accepts. */
+    static boolean isInstalled(Path scratch) {
+        Path program = Subprocess.onPath(PROGRAM);
+        try {
+            return program != null && !version(program, scratch).isEmpty();
+        } catch (SetupException unusable) {
+            return false;
+        }
+    }
+
+    /** Throws {@link SetupException} unless this machine starts, with the plugin, and runs a few instructions. */
+    static void trial(VmHost host, Path scratch) throws IOException {
+        VmConfig vm = new VmConfig(host, scratch.resolve(TRIAL_IMAGE), scratch.resolve("initramfs"), TRIAL_MEGABYTES);
+        Files.write(vm.initramfs(), new byte[Integer.BYTES]);
+        ByteBuffer code = ByteBuffer.allocate(TRIAL.size() * Integer.BYTES).order(ByteOrder.LITTLE_ENDIAN);
+        TRIAL.forEach(code::putInt);
+        Files.write(vm.image(), code.array());
+        // The plugin reads the changed instructions, and reports its coverage when QEMU ends.
+        List<String> command = new ArrayList<>(List.of("sh", "-c", "exec \"$@\" </dev/zero", "sh"));
+        command.addAll(vm.confinedCommand());
+        // QEMU opens the console by name, and here stderr is a file outside the sandbox.
+        command.replaceAll(word -> word.equals("file:/dev/stderr") ? "null" : word);
+        Subprocess.Result result = new Subprocess(command).run(scratch, Duration.ofMinutes(1));
+        if (!result.succeeded() || result.out().isEmpty()) {
+            throw new SetupException(host.qemu() + ": does not run the plugin, " + result.errorLine());
+        }
+    }
+
+    /** Makes the user's QEMU the cached one. */
+    static void use(Path program, Path directory) {
+        Directories.replaceAtomically(directory, to -> Files.createSymbolicLink(to.resolve(PROGRAM), program));
+    }
+
+    /** Downloads Debian's QEMU with its libraries, and xz for decompressing modules. */
+    static Apt.Fetched fetch(Apt apt, Path directory) {
+        return apt.install(List.of("qemu-system-arm", "xz-utils"), directory, (root, to) -> {
+            new BundledPrograms(root).take(List.of("usr/bin/" + PROGRAM, "usr/bin/xz"), to);
+            BundledPrograms.copyAll(root.resolve("usr/share/qemu"), to.resolve("share"));
+            BundledPrograms.launcher(to, PROGRAM, " -L \"$here/share\"");
+            BundledPrograms.launcher(to, "xz", "");
+        });
+    }
+}

@@ -1,0 +1,510 @@
+package dev.pagetwin.checker.linux.guest.setup;
+
+import dev.pagetwin.checker.common.host.Checksums;
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.host.Sandbox;
+import dev.pagetwin.checker.common.host.SetupException;
+import dev.pagetwin.checker.common.host.Subprocess;
+import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.linux.guest.vm.Protocol;
+import dev.pagetwin.checker.linux.guest.vm.QemuVersion;
+import dev.pagetwin.checker.linux.guest.vm.ToolVersions;
+import dev.pagetwin.checker.linux.guest.vm.VmConfig;
+import dev.pagetwin.checker.linux.guest.vm.VmHost;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Fetches and builds what a guest needs, unless it is cached. */
+public final class Setup {
+    /** The memory of a NUMA node that suffices for a distribution's kernel. */
+    public static final int DEFAULT_MEGABYTES = 192;
+
+    private static final int PMD_MEGABYTES = 384;
+
+    /** The offset of the flags in the header of an arm64 Image. Bits 1 and 2 give the page size. */
+    private static final int IMAGE_FLAGS = 24;
+
+    private static final int PAGE_SIZE_MASK = 3 << 1;
+    private static final int PAGE_SIZE_16K = 2 << 1;
+
+    private final Stop stop;
+    private final KernelCache cache;
+    private final Mirror mirror;
+    private final Consumer<String> log;
+    private final Consumer<String> progress;
+    private final Map<String, Apt> apts = new HashMap<>();
+    private final List<Apt.Fetched> fetched = new ArrayList<>();
+
+    /** Names this run's directory for apt. The apt of a killed run may still lock and write its own. */
+    private final String aptSession = UUID.randomUUID().toString();
+
+    private boolean usesPath = true;
+    private @Nullable Sandbox sandbox;
+    private @Nullable VmHost host;
+    private @Nullable Toolchain toolchain;
+    private @Nullable Llvm llvm;
+    private GuestProgram.@Nullable Binary executor;
+
+    /**
+     * @param log receives one line per item fetched or built
+     * @param progress receives progress messages
+     * @param stop ends the wait for another run that is filling the cache
+     */
+    public Setup(KernelCache cache, Mirror mirror, Consumer<String> log, Consumer<String> progress, Stop stop) {
+        this.stop = stop;
+        this.cache = cache;
+        this.mirror = mirror;
+        this.log = log;
+        this.progress = progress;
+    }
+
+    public KernelCache cache() {
+        return cache;
+    }
+
+    /** Turns the sandbox off for builds and guests. */
+    public Setup withoutSandbox() {
+        sandbox = Sandbox.NONE;
+        return this;
+    }
+
+    /** Builds kernels with clang and lld, or with gcc if {@code llvm} is null. */
+    public Setup buildingWith(@Nullable Llvm llvm) {
+        this.llvm = llvm;
+        toolchain = null;
+        return this;
+    }
+
+    /** Fetches QEMU, the cross compiler and bubblewrap even if PATH has them. */
+    public Setup ignoringPath() {
+        usesPath = false;
+        return this;
+    }
+
+    /**
+     * Fills the cache.
+     *
+     * @param kernels versions such as {@code 6.12} or {@code newest}
+     * @param qemu a QEMU executable to use instead of Debian's, or null
+     * @throws SetupException if a tool or a kernel cannot be had
+     */
+    public void run(List<String> kernels, @Nullable Path qemu) {
+        List<KernelVersion> flavours =
+                kernels.stream().map(KernelVersion::of).distinct().toList();
+        locked(() -> {
+            if (qemu != null) {
+                tryQemu(qemu.toAbsolutePath(), plugin());
+                Qemu.use(qemu.toAbsolutePath(), cache.qemuDirectory());
+            }
+            if (!missing(true).isEmpty()) {
+                // Report all missing tools together, so that the user installs them in one go.
+                require(missingForBuilds());
+            }
+            Path program = host().qemu();
+            for (KernelVersion flavour : flavours) {
+                KernelImage image = kernel(flavour);
+                configure(image, DEFAULT_MEGABYTES);
+                log.accept("kernel " + image.name() + ": " + image.release() + " is ready");
+            }
+            log.accept("QEMU: version " + Qemu.version(program, cache.scratch()) + ", " + program);
+            log.accept("compiler: " + compiler().prefix() + "gcc");
+            log.accept("sandbox: " + (sandbox().confines() ? sandbox().bubblewrap() : "none"));
+            return program;
+        });
+        reportTotal();
+    }
+
+    /** A kernel that is ready to boot. */
+    public record Prepared(KernelImage image, VmConfig vm) {}
+
+    /**
+     * Prepares a stock version, or paths as {@link BuiltKernel#at} takes them.
+     *
+     * @throws SetupException if the kernel or a tool cannot be had
+     */
+    public Prepared prepare(List<String> kernel, @Nullable Path modules) {
+        return locked(() -> {
+            require(missing(GuestProgram.executor(cache).anyBuild().isEmpty()));
+            if (BuiltKernel.names(kernel)) {
+                KernelImage own =
+                        new BuiltKernel(cache).at(kernel.stream().map(Path::of).toList(), modules);
+                return new Prepared(own, configure(own, DEFAULT_MEGABYTES));
+            }
+            KernelVersion version = KernelVersion.of(kernel.get(0));
+            // A fetched QEMU brings the xz that unpacks the modules.
+            host();
+            KernelImage stock = kernel(version);
+            return new Prepared(stock, configure(stock, DEFAULT_MEGABYTES));
+        });
+    }
+
+    /**
+     * Returns the guest for an image, with this much memory in each NUMA node. The image's module directory need not
+     * exist.
+     *
+     * @throws SetupException if QEMU, the plugin or the executor cannot be had
+     */
+    public VmConfig vm(KernelImage image, int megabytes) {
+        return locked(() -> configure(image, megabytes));
+    }
+
+    /**
+     * Returns another machine's guest with local copies of its files, and this machine's QEMU and plugin.
+     *
+     * @throws SetupException if QEMU or the plugin cannot be had
+     */
+    public VmConfig adopt(VmConfig vm, Path image, Path initramfs) {
+        if (!vm.host().sandbox().confines()) {
+            withoutSandbox();
+        }
+        return locked(() -> vm.on(host(), image, initramfs));
+    }
+
+    /**
+     * Returns the tools that build a kernel.
+     *
+     * @throws SetupException if no cross compiler or no sandbox works
+     */
+    public Toolchain toolchain() {
+        return locked(this::compiler);
+    }
+
+    /**
+     * Starts the archive of a user's program, with {@link Protocol#COMMAND_DISK}.
+     *
+     * @throws SetupException if mke2fs fails
+     */
+    public Cpio programArchive() {
+        return locked(new GuestFiles(cache)::workDisk);
+    }
+
+    /**
+     * Returns a sysroot with Debian's arm64 libc and the libraries of mm's selftests. Without apt it may not exist.
+     *
+     * @throws SetupException if the download fails
+     */
+    public Path libc() {
+        return locked(() -> {
+            Path directory = cache.root().resolve("libc");
+            if (!Files.exists(directory) && Apt.available()) {
+                List<String> packages = List.of("libc6-dev", "libcap-dev", "libnuma-dev", "liburing-dev", "libstdc++6");
+                reportFetched("libc", apt(Suite.TRIXIE, "arm64").install(packages, directory, (root, to) -> {
+                    Files.move(root.resolve("usr"), to.resolve("usr"));
+                    Files.createSymbolicLink(to.resolve("lib"), Path.of("usr/lib"));
+                }));
+            }
+            return directory;
+        });
+    }
+
+    /**
+     * Unpacks Debian's kernel sources, which are GPL-2.0, as a new directory. Returns the version of their package.
+     *
+     * @param directories the parts of the tree to keep; all if there are none
+     * @throws SetupException if the version cannot be found, fetched or unpacked
+     */
+    public String sources(String version, Path tree, List<String> directories) {
+        return locked(() -> {
+            KernelVersion.Offer offer = KernelVersion.of(version)
+                    .offer(suite -> apt(suite, "arm64").named(Pattern.compile("linux-source-\\d.*")), log);
+            String name = offer.offered().name();
+            apt(offer.suite(), "arm64").installExactly(List.of(offer.offered()), tree, (root, to) -> {
+                progress.accept("unpacking " + name);
+                String archive = root + "/usr/src/" + name + ".tar.xz";
+                List<String> tar =
+                        new ArrayList<>(List.of("tar", "--strip-components=1", "-I" + cache.xz(), "-xf", archive));
+                directories.forEach(directory -> tar.add(name + "/" + directory));
+                new Subprocess(tar).in(to).run(root, Duration.ofMinutes(15)).orThrow(name + ": cannot be unpacked, ");
+                // Debian's packaging makes git ignore the whole tree. A partial tree has no such file.
+                new Subprocess("sed", "-i", "/^# Debian packaging/,$d", to + "/.gitignore")
+                        .run(root, Duration.ofMinutes(1));
+            });
+            return offer.offered().version();
+        });
+    }
+
+    /**
+     * Checks that this host can build and boot a kernel.
+     *
+     * @throws SetupException with all that the user must install
+     */
+    public void checkHost() {
+        require(locked(this::missingForBuilds));
+    }
+
+    private List<String> missingForBuilds() {
+        List<String> missing = missing(true);
+        missing.addAll(HostPackages.missing(List.of("patch")));
+        missing.addAll(HostPackages.missing(HostPackages.KBUILD));
+        return missing;
+    }
+
+    /** The programs that a guest needs, and that are not installed, cached or within apt's reach. */
+    private List<String> missing(boolean crossCompiler) {
+        List<String> missing = new ArrayList<>();
+        if (!Apt.available()) {
+            if (sandbox == null && !Files.exists(cache.bubblewrapDirectory())) {
+                missing.addAll(HostPackages.missing(List.of(Bubblewrap.PROGRAM)));
+            }
+            if (!Files.exists(cache.qemuDirectory()) && !Qemu.isInstalled(cache.scratch())) {
+                missing.add(Qemu.PROGRAM);
+            }
+            if (crossCompiler
+                    && !Files.exists(cache.compilerDirectory())
+                    && Compiler.onPath().isEmpty()) {
+                missing.add(Compiler.PROGRAM);
+            }
+        }
+        if (GuestProgram.plugin(cache).anyBuild().isEmpty()) {
+            missing.addAll(HostPackages.missing(List.of("cc")));
+        }
+        return missing;
+    }
+
+    private static void require(List<String> missing) {
+        if (!missing.isEmpty()) {
+            throw new SetupException(HostPackages.advice(missing));
+        }
+    }
+
+    private VmConfig configure(KernelImage image, int megabytes) {
+        VmHost qemu = host();
+        GuestProgram.Binary init = executor();
+        Path initramfs = new GuestFiles(cache).initramfs(init.file(), image.modules());
+        ToolVersions versions = qemu.versions().withExecutorCompiler(init.compiler());
+        return new VmConfig(
+                qemu.withVersions(versions), image.image(), initramfs, megabytes + roomForPmds(image.image()));
+    }
+
+    private GuestProgram.Binary executor() {
+        GuestProgram.Binary binary = executor;
+        if (binary == null) {
+            // A compiler that is still to be fetched must not be stood in for by the one on PATH.
+            List<Path> installed = usesPath ? Compiler.installed(cache) : List.of(crossGcc());
+            binary = GuestProgram.executor(cache).get(installed, this::crossGcc);
+            executor = binary;
+        }
+        return binary;
+    }
+
+    private Path crossGcc() {
+        return Path.of(compiler().prefix() + "gcc");
+    }
+
+    private GuestProgram.Binary plugin() {
+        return GuestProgram.plugin(cache).get(onPath(List.of("cc")), () -> {
+            require(HostPackages.missing(List.of("cc")));
+            return onPath(List.of("cc")).get(0);
+        });
+    }
+
+    /**
+     * Returns the extra megabytes that an image needs. With 16K pages a PMD maps 32 MB, and a program may hold twenty.
+     */
+    private static int roomForPmds(Path image) {
+        try (InputStream in = Files.newInputStream(image)) {
+            byte[] header = in.readNBytes(IMAGE_FLAGS + 1);
+            boolean has16kPages =
+                    header.length > IMAGE_FLAGS && (header[IMAGE_FLAGS] & PAGE_SIZE_MASK) == PAGE_SIZE_16K;
+            return has16kPages ? PMD_MEGABYTES : 0;
+        } catch (IOException e) {
+            throw Directories.failed(image, e);
+        }
+    }
+
+    private <T> T locked(Supplier<T> work) {
+        try {
+            return new SetupLock(cache, progress, stop).run(work);
+        } finally {
+            apts.clear();
+        }
+    }
+
+    private void reportTotal() {
+        long bytes = fetched.stream().mapToLong(Apt.Fetched::bytes).sum();
+        String downloads = fetched.isEmpty()
+                ? "nothing fetched, everything is cached"
+                : "fetched "
+                        + fetched.stream().mapToInt(Apt.Fetched::packages).sum() + " packages, "
+                        + Directories.megabytes(bytes);
+        log.accept(downloads + "; " + cache.root() + " has " + Directories.megabytes(Directories.size(cache.root())));
+    }
+
+    private Apt apt(Suite suite, String architecture) {
+        Apt.check();
+        return apts.computeIfAbsent(
+                suite.word() + "-" + architecture,
+                name -> new Apt(
+                        cache.aptDirectory().resolve(aptSession).resolve(name), suite, architecture, mirror, progress));
+    }
+
+    private Apt hostApt() {
+        Apt.check();
+        return apt(Suite.TRIXIE, Apt.host(cache.scratch()));
+    }
+
+    static List<Path> onPath(List<String> names) {
+        List<Path> programs = new ArrayList<>();
+        for (String name : names) {
+            Path program = Subprocess.onPath(name);
+            if (program != null) {
+                programs.add(program);
+            }
+        }
+        return programs;
+    }
+
+    /**
+     * A program that passes its trial: the cached one, or else one from PATH. If those fail, one is fetched. The cache has
+     * one only if the user chose it, or those on PATH would not do.
+     */
+    private <T> T choose(
+            String name, Path cached, List<Path> onPath, Function<Path, T> trial, Supplier<Apt.Fetched> fetch) {
+        List<Path> candidates = new ArrayList<>();
+        if (Files.exists(cached)) {
+            candidates.add(cached);
+        } else if (usesPath) {
+            candidates.addAll(onPath);
+        }
+        for (Path program : candidates) {
+            try {
+                return trial.apply(program);
+            } catch (SetupException e) {
+                if (trialsMustFail()) {
+                    throw e;
+                }
+                log.accept(name + ": passing over " + e.getMessage());
+            }
+        }
+        if (usesPath && !Apt.available()) {
+            String program = Directories.name(cached);
+            throw new SetupException(
+                    candidates.isEmpty()
+                            ? HostPackages.advice(List.of(program))
+                            : "found no working " + program + ", and no apt to fetch another");
+        }
+        reportFetched(name, fetch.get());
+        return trial.apply(cached);
+    }
+
+    /** After Ctrl-C or on a full disk every trial fails, which says nothing about the program. */
+    private boolean trialsMustFail() {
+        return stop.requested() || DiskSpace.shortage(cache.root()).isPresent();
+    }
+
+    private Sandbox sandbox() {
+        if (sandbox != null) {
+            return sandbox;
+        }
+        Path directory = cache.bubblewrapDirectory();
+        try {
+            sandbox = choose(
+                    "sandbox",
+                    directory.resolve(Bubblewrap.PROGRAM),
+                    onPath(List.of(Bubblewrap.PROGRAM)),
+                    program -> Bubblewrap.trial(program, cache.scratch()),
+                    () -> Bubblewrap.fetch(hostApt(), directory));
+            return sandbox;
+        } catch (SetupException e) {
+            if (!trialsMustFail()) {
+                Bubblewrap.discard(directory);
+            }
+            throw new SetupException(
+                    "no sandbox can be made: " + e.getMessage() + "; " + Bubblewrap.advice(Bubblewrap.RESTRICTION), e);
+        }
+    }
+
+    /** A sandbox in which this program runs. {@code bundle} is the directory that it is in if it was fetched. */
+    private Sandbox sandboxFor(Path program, Path bundle) {
+        return program.startsWith(bundle) && !Files.isSymbolicLink(program)
+                ? sandbox().reading(bundle)
+                : sandbox().running(program);
+    }
+
+    /** A QEMU that has passed its trial, and the sandbox in which it did. */
+    private VmHost host() {
+        if (host == null) {
+            // Neither a missing sandbox nor a missing host compiler is a reason to fetch another QEMU.
+            sandbox();
+            GuestProgram.Binary plugin = plugin();
+            host = choose(
+                    "QEMU",
+                    cache.qemuDirectory().resolve(Qemu.PROGRAM),
+                    onPath(List.of(Qemu.PROGRAM)),
+                    program -> tryQemu(program, plugin),
+                    () -> Qemu.fetch(hostApt(), cache.qemuDirectory()));
+        }
+        return host;
+    }
+
+    private VmHost tryQemu(Path program, GuestProgram.Binary plugin) {
+        String version = Qemu.version(program, cache.scratch());
+        VmHost candidate = new VmHost(
+                sandboxFor(program, cache.qemuDirectory()), program, QemuVersion.parse(version), plugin.file());
+        Directories.withTemporary(cache.scratch(), work -> Qemu.trial(candidate, work));
+        return candidate.withVersions(
+                new ToolVersions(version, ToolVersions.UNKNOWN.executorCompiler(), plugin.compiler()));
+    }
+
+    private Toolchain compiler() {
+        if (toolchain == null) {
+            sandbox();
+            Path directory = cache.compilerDirectory();
+            Toolchain gnu = choose(
+                    "compiler",
+                    Compiler.in(directory),
+                    Compiler.onPath(),
+                    gcc -> Compiler.trial(gcc, sandboxFor(gcc, directory), cache.scratch()),
+                    () -> Compiler.fetch(hostApt(), directory));
+            toolchain = llvm == null ? gnu : llvm.addTo(gnu, cache.scratch());
+        }
+        return toolchain;
+    }
+
+    private KernelImage kernel(KernelVersion wanted) {
+        String asked = wanted.version() + wanted.pages();
+        for (KernelImage image : cache.kernels()) {
+            Path directory = cache.directoryOf(image.name());
+            if (image.name().equals(asked) || Files.exists(directory.resolve(asked))) {
+                if (Checksums.intact(directory)) {
+                    return image;
+                }
+                log.accept("kernel " + image.name() + ": the cached copy is damaged or outdated");
+            }
+        }
+        return fetchKernel(wanted, asked);
+    }
+
+    private KernelImage fetchKernel(KernelVersion wanted, String asked) {
+        KernelVersion.Offer offer = wanted.offer(suite -> apt(suite, "arm64").named(wanted.images()), log);
+        Apt apt = apt(offer.suite(), "arm64");
+        Apt.PackageVersion image = offer.offered();
+        String name = wanted.name(image.version());
+        List<Apt.PackageVersion> parts = apt.withKernelDependencies(image.name(), wanted.parts());
+        reportFetched("kernel " + name, apt.installExactly(parts, cache.directoryOf(name), (root, to) -> {
+            KernelPackages.keep(cache, root, image.name().substring("linux-image-".length()), to);
+            Checksums.record(to);
+            // Records which version "newest" is, for offline runs.
+            Files.createFile(to.resolve(asked));
+        }));
+        return cache.kernel(name);
+    }
+
+    private void reportFetched(String label, Apt.Fetched download) {
+        fetched.add(download);
+        log.accept(label + ": " + download.line());
+    }
+}

@@ -1,0 +1,28 @@
+package dev.pagetwin.checker.linux.guest.setup;
+
+import dev.pagetwin.checker.common.result.Output;
+import java.nio.file.Path;
+import java.util.List;
+
+/** A Debian suite and its security suite, as named in sources.list. */
+enum Suite {
+    /** This suite is used only for its signing keys. */
+    BULLSEYE,
+    BOOKWORM,
+    BOOKWORM_BACKPORTS,
+    TRIXIE,
+    TRIXIE_BACKPORTS,
+    SID;
+
+    String word() {
+        return Output.lower(this).replace('_', '-');
+    }
+
+    /** Lines of sources.list for one architecture. */
+    List<String> lines(Mirror.Sites sites, Path keyring, String architecture) {
+        String head = "deb [arch=" + architecture + " signed-by=" + keyring + "] ";
+        String own = head + sites.main() + " " + word() + " main";
+        String security = head + sites.security() + " " + word() + "-security main";
+        return this == BOOKWORM || this == TRIXIE ? List.of(own, security) : List.of(own);
+    }
+}

@@ -1,0 +1,94 @@
+package dev.pagetwin.checker.linux.guest.vm;
+
+import dev.pagetwin.checker.common.host.Resource;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+
+/** The sources of pagetwin's own C programs, which are resources of this module. */
+public enum CSources {
+    EXECUTOR("executor"),
+    PLUGIN("plugin");
+
+    /** The header that {@link Protocol#header} generates. */
+    public static final String PROTOCOL_HEADER = "protocol.h";
+
+    private static final Pattern LOCAL_INCLUDE = Pattern.compile("(?m)^#include \"(.+)\"\n");
+
+    private final String program;
+
+    CSources(String program) {
+        this.program = program;
+    }
+
+    /** The program's name, which is also that of its directory and of its main file. */
+    public String program() {
+        return program;
+    }
+
+    /** Returns the text of one of the program's files. */
+    public String text(String file) {
+        return file.equals(PROTOCOL_HEADER) ? Protocol.header() : Resource.text(CSources.class, resource(file));
+    }
+
+    /** Returns a file's text without its local includes and its include guard, for pasting into a single C file. */
+    public String body(String file) {
+        return LOCAL_INCLUDE
+                .matcher(text(file))
+                .replaceAll("")
+                .replace("#pragma once\n", "")
+                .replace("\n\n\n", "\n\n");
+    }
+
+    /** Returns the names of a file and of all that it includes. Each file comes after those that it includes. */
+    public List<String> withIncludes(String file) {
+        List<String> ordered = new ArrayList<>();
+        addAfterIncludes(file, new HashSet<>(), ordered);
+        return ordered;
+    }
+
+    /** Returns, by name, the text of the main file, of its headers, and of the C file beside each header. */
+    public SortedMap<String, String> files() {
+        SortedMap<String, String> files = new TreeMap<>();
+        addTranslationUnit(program + ".c", files);
+        return files;
+    }
+
+    /** Returns the program's headers that a file includes directly. */
+    List<String> includes(String file) {
+        return LOCAL_INCLUDE
+                .matcher(text(file))
+                .results()
+                .map(include -> String.valueOf(include.group(1)))
+                .toList();
+    }
+
+    private void addAfterIncludes(String file, Set<String> visited, List<String> ordered) {
+        if (visited.add(file)) {
+            for (String header : includes(file)) {
+                addAfterIncludes(header, visited, ordered);
+            }
+            ordered.add(file);
+        }
+    }
+
+    private void addTranslationUnit(String source, Map<String, String> files) {
+        if (files.containsKey(source) || CSources.class.getResource(resource(source)) == null) {
+            return;
+        }
+        files.put(source, text(source));
+        for (String file : withIncludes(source)) {
+            files.put(file, text(file));
+            addTranslationUnit(file.replace(".h", ".c"), files);
+        }
+    }
+
+    private String resource(String file) {
+        return "/" + program + "/" + file;
+    }
+}

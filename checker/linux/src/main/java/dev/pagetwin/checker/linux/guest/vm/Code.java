@@ -1,0 +1,101 @@
+package dev.pagetwin.checker.linux.guest.vm;
+
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.stream.IntStream;
+
+/**
+ * An immutable set of kernel instructions, numbered as by {@link Trace#instruction} and stored as maximal runs. So it
+ * does not depend on where interrupts have cut QEMU's blocks. {@code equals} does not compare the contents.
+ *
+ * @param bounds the first instruction of each run and the one after its last, ascending
+ */
+public record Code(int[] bounds) {
+    public static final Code NONE = new Code(new int[0]);
+
+    /** Merges ranges, each with its start in the upper half and its end in the lower. The array is sorted in place. */
+    static Code of(long[] ranges) {
+        Arrays.sort(ranges);
+        int[] bounds = new int[2 * ranges.length];
+        int count = 0;
+        for (long range : ranges) {
+            int start = (int) (range >>> Integer.SIZE);
+            int end = (int) range;
+            if (count > 0 && start <= bounds[count - 1]) {
+                bounds[count - 1] = Math.max(bounds[count - 1], end);
+            } else if (start < end) {
+                bounds[count++] = start;
+                bounds[count++] = end;
+            }
+        }
+        return new Code(Arrays.copyOf(bounds, count));
+    }
+
+    public static Code of(BitSet instructions) {
+        IntStream.Builder bounds = IntStream.builder();
+        int start = instructions.nextSetBit(0);
+        while (start >= 0) {
+            int end = instructions.nextClearBit(start);
+            bounds.add(start).add(end);
+            start = instructions.nextSetBit(end);
+        }
+        return new Code(bounds.build().toArray());
+    }
+
+    public boolean isEmpty() {
+        return bounds.length == 0;
+    }
+
+    /** Returns the intersection of two sets, which is fast if {@code other} has few runs. */
+    public Code within(Code other) {
+        int[] intersection = new int[8];
+        int count = 0;
+        for (int j = 0; j < other.bounds.length; j += 2) {
+            for (int i = firstRunEndingAfter(other.bounds[j]);
+                    i < bounds.length && bounds[i] < other.bounds[j + 1];
+                    i += 2) {
+                if (count == intersection.length) {
+                    intersection = Arrays.copyOf(intersection, 2 * count);
+                }
+                intersection[count++] = Math.max(bounds[i], other.bounds[j]);
+                intersection[count++] = Math.min(bounds[i + 1], other.bounds[j + 1]);
+            }
+        }
+        return new Code(Arrays.copyOf(intersection, count));
+    }
+
+    /** Returns the index in {@code bounds} of the start of the first run that has this instruction or a later one. */
+    private int firstRunEndingAfter(int instruction) {
+        int found = Arrays.binarySearch(bounds, instruction);
+        int nextBound = found < 0 ? -found - 1 : found + 1;
+        return nextBound - nextBound % 2;
+    }
+
+    /** Adds these instructions to a set, and returns whether one was new there. */
+    public boolean addTo(BitSet known) {
+        boolean added = false;
+        for (int i = 0; i < bounds.length; i += 2) {
+            if (known.nextClearBit(bounds[i]) < bounds[i + 1]) {
+                known.set(bounds[i], bounds[i + 1]);
+                added = true;
+            }
+        }
+        return added;
+    }
+
+    /** Counts the runs that have an instruction outside {@code known}. */
+    public int missingIn(BitSet known) {
+        int count = 0;
+        for (int i = 0; i < bounds.length; i += 2) {
+            if (known.nextClearBit(bounds[i]) < bounds[i + 1]) {
+                count++;
+            }
+        }
+        return count;
+    }
+
+    /** A hash that is 0 only for no instructions. */
+    public int path() {
+        return isEmpty() ? 0 : Arrays.hashCode(bounds) << 1 | 1;
+    }
+}

@@ -1,0 +1,53 @@
+package dev.pagetwin.checker.linux.guest.vm;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+
+/** Drains QEMU's stderr, which carries the kernel's console, and cuts it into one piece for each request. */
+final class Console {
+    /** The most characters kept for one request, so that a kernel that prints without end cannot fill the heap. */
+    private static final int MAX_PIECE = 1 << 20;
+
+    private final BlockingQueue<String> pieces = new LinkedBlockingQueue<>();
+
+    private Console() {}
+
+    static Console of(InputStream stream) {
+        Console console = new Console();
+        Thread reader = new Thread(() -> console.drain(stream), "guest console");
+        reader.setDaemon(true);
+        reader.start();
+        return console;
+    }
+
+    private void drain(InputStream stream) {
+        StringBuilder piece = new StringBuilder();
+        try (stream) {
+            for (int c = stream.read(); c >= 0; c = stream.read()) {
+                if (c == Protocol.END_OF_CONSOLE) {
+                    pieces.add(piece.toString());
+                    piece.setLength(0);
+                } else if (c != '\r' && piece.length() < MAX_PIECE) {
+                    piece.append(c == '\n' || c == '\t' || c >= ' ' && c <= '~' ? (char) c : '?');
+                }
+            }
+        } catch (IOException e) {
+            piece.append('\n');
+        }
+        // One piece for the request in progress, and one for a request that finds QEMU gone.
+        pieces.addAll(List.of(piece.toString(), ""));
+    }
+
+    /** Waits for the end of the current request, or of QEMU. */
+    String next() {
+        try {
+            return pieces.take();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new GuestException("interrupted");
+        }
+    }
+}

@@ -1,0 +1,40 @@
+package dev.pagetwin.checker.linux.guest.vm;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The kernel memory that all threads have read and written during a call, in order. Stacks, their own tasks, per-CPU data
+ * and interrupt handlers are left out. The plugin's {@code footprint.c} records the first 65,536 touches.
+ */
+public record Footprint(List<Touch> touches) {
+    /** The time of every touch after the CPU was first idle, from when on instructions no longer measure time. */
+    public static final int NO_TIME = -1;
+
+    public static final Footprint NONE = new Footprint(List.of());
+
+    static final int MAX_TOUCHES = 1 << 16;
+
+    /**
+     * One access to data or tags.
+     *
+     * @param time in instructions from the start of the call to the end of the access
+     * @param section equal for touches between which the thread cannot be preempted
+     * @param instruction numbered as by {@link Trace#instruction}
+     */
+    public record Touch(int time, int section, int instruction) {}
+
+    /** Returns whether the footprint covers the whole call, with the time of each touch. */
+    public boolean complete() {
+        return !touches.isEmpty() && touches.size() < MAX_TOUCHES && touches.get(touches.size() - 1).time != NO_TIME;
+    }
+
+    static Footprint decode(ByteBuffer in) {
+        List<Touch> touches = new ArrayList<>();
+        while (in.hasRemaining()) {
+            touches.add(new Touch(in.getInt(), in.getInt(), in.getInt()));
+        }
+        return new Footprint(touches);
+    }
+}

@@ -1,0 +1,117 @@
+package dev.pagetwin.checker.linux.guest.vm;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.StringJoiner;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * The addresses, offsets and constants by which the plugin reads a kernel's pages and swap slots. A build finds them with
+ * {@code layout.c}.
+ */
+public record Layout(Map<String, Long> values) {
+    /** The empty layout of a kernel that pagetwin has not built. */
+    public static final Layout NONE = new Layout(Map.of());
+
+    private static final Pattern LINE = Pattern.compile("(?m)^([A-Z_]+) (?:0x(\\p{XDigit}{16})|(-?\\d{1,18}))$");
+
+    /** The values that tell task context from interrupts, and private memory from shared. */
+    private static final List<String> CONTEXTS = List.of(
+            "PREEMPT_COUNT", "INTERRUPT_MASK", "TASK_BYTES", "STACK_BYTES", "__PER_CPU_START", "PCPU_UNIT_SIZE");
+
+    /**
+     * A function that the page allocator calls. Without it, a frame that is freed too early shows only if it is also
+     * filled.
+     */
+    private static final String ALLOCATOR_HOOK = "__PAGE_TABLE_CHECK_ZERO";
+
+    /** A mask of page flags; 0 without {@code CONFIG_MEMORY_FAILURE}. */
+    private static final String POISON = "POISON_MASK";
+
+    /** The parts of the kernel's state that the plugin can read. Each part needs those before it. */
+    public enum Part {
+        PAGES("INIT_TASK TASK_LIST TASK_MM TASK_STATE TASK_FLAGS TASK_NAME TASK_WAITS KERNEL_THREAD MM_PGD"
+                + " PRESENT_INVALID SPECIAL MEMSTART_ADDR VMEMMAP PAGE_BYTES PAGE_HEAD PAGE_MAPCOUNT FOLIO_REFCOUNT"
+                + " FOLIO_MAPPING FOLIO_ORDER FOLIO_ENTIRE_MAPCOUNT FOLIO_SWAP MAPPING_ANON PIN_BIAS PG_HEAD PG_LRU"
+                + " PG_DIRTY PG_SWAPBACKED PG_SWAPCACHE PG_EXCLUSIVE PG_TAGGED PG_TAG_LOCK"),
+        /** The counts are in {@code swap_map}, or in the swap table of Linux 7. */
+        SWAP_SLOTS(
+                "SWAP_INFO SWAP_TYPES SWAP_SLOTS SWAP_TYPE_SHIFT PTE_TYPE_SHIFT PTE_TYPE_BITS PTE_OFFSET_SHIFT"
+                        + " PTE_OFFSET_BITS PTE_EXCLUSIVE",
+                "SWAP_MAP SWAP_CACHED SWAP_SHMEM SWAP_COUNT_MAX",
+                "CLUSTERS CLUSTER_BYTES CLUSTER_TABLE CLUSTER_SLOTS TABLE_COUNT_SHIFT TABLE_COUNT_MAX SHMEM_SWAPLIST"),
+        SAVED_TAGS("MTE_PAGES XARRAY_HEAD NODE_SHIFT NODE_SLOTS NODE_SIZE");
+
+        private final List<List<String>> groups;
+
+        /** A part needs all names of its first group and, if there are more groups, all names of one of them. */
+        Part(String... groups) {
+            this.groups =
+                    Stream.of(groups).map(names -> List.of(names.split(" "))).toList();
+        }
+    }
+
+    /** Parses lines of {@code NAME VALUE}. The first line for a name counts, and lines of another form are ignored. */
+    public static Layout parse(String text) {
+        Map<String, Long> values = new TreeMap<>();
+        Matcher line = LINE.matcher(text);
+        while (line.find()) {
+            String address = line.group(2);
+            long value = address == null
+                    ? Long.parseLong(String.valueOf(line.group(3)))
+                    : Long.parseUnsignedLong(address, 16);
+            values.putIfAbsent(String.valueOf(line.group(1)), value);
+        }
+        return new Layout(values);
+    }
+
+    /** The names that keep a part from being read. */
+    public List<String> missing(Part part) {
+        List<String> missing = new ArrayList<>();
+        for (Part needed : List.of(Part.values()).subList(0, part.ordinal() + 1)) {
+            missing.addAll(missing(needed.groups.get(0)));
+            needed.groups.stream()
+                    .skip(1)
+                    .map(this::missing)
+                    .min(Comparator.comparingInt(List::size))
+                    .ifPresent(missing::addAll);
+        }
+        return missing;
+    }
+
+    /** The names that keep a {@link Footprint} from being recorded. */
+    public List<String> missingForFootprints() {
+        return missing(CONTEXTS);
+    }
+
+    private List<String> missing(List<String> names) {
+        return names.stream().filter(name -> !values.containsKey(name)).toList();
+    }
+
+    /** Returns all names, in the order of their values in {@link #argument}. */
+    static Stream<String> names() {
+        return Stream.concat(
+                        Stream.of(Part.values()).flatMap(part -> part.groups.stream()),
+                        Stream.of(CONTEXTS, List.of(POISON, ALLOCATOR_HOOK)))
+                .flatMap(List::stream);
+    }
+
+    /** Returns the value of the plugin's {@code layout} option. The values of an unusable group are 0. */
+    String argument() {
+        StringJoiner argument = new StringJoiner(":");
+        for (Part part : Part.values()) {
+            for (List<String> group : part.groups) {
+                boolean usable = missing(part).isEmpty() && missing(group).isEmpty();
+                group.forEach(name -> argument.add(Long.toHexString(usable ? values.getOrDefault(name, 0L) : 0)));
+            }
+        }
+        Stream.concat(CONTEXTS.stream(), Stream.of(POISON, ALLOCATOR_HOOK))
+                .forEach(name -> argument.add(Long.toHexString(values.getOrDefault(name, 0L))));
+        return argument.toString();
+    }
+}

@@ -1,0 +1,92 @@
+package dev.pagetwin.checker.linux.guest.vm;
+
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The memory options that a kernel's config turns on by default. Guests boot without them, unless pagetwin has built the kernel with them.
+ *
+ * @param cmaMegabytes the size of the CMA area; 0 if there is none
+ */
+public record MemoryOptions(boolean initOnAlloc, int cmaMegabytes, boolean mglru, boolean hardwareKasan) {
+    private static final MemoryOptions NONE =
+            new MemoryOptions(/* initOnAlloc= */ false, 0, /* mglru= */ false, /* hardwareKasan= */ false);
+
+    /** The kernel says what it has turned on at the level KERN_INFO. The sysctl takes effect just before init starts. */
+    private static final String VERBOSE_BOOT = "loglevel=7 sysctl.kernel.printk=5 ";
+
+    private static final Pattern CMA_OPTION = Pattern.compile("CONFIG_CMA_SIZE_MBYTES=(\\d{1,5})\\b");
+    private static final Pattern CMA_MESSAGE = Pattern.compile("cma: Reserved (\\d+) MiB");
+    private static final Pattern KASAN_MESSAGE = Pattern.compile("kasan: .*\\(hw-tags, mode=(\\w+)");
+
+    /** Reads the text of a .config. */
+    public static MemoryOptions of(String config) {
+        Matcher cma = CMA_OPTION.matcher(config);
+        return new MemoryOptions(
+                config.contains("CONFIG_INIT_ON_ALLOC_DEFAULT_ON=y"),
+                cma.find() ? Integer.parseInt(String.valueOf(cma.group(1))) : 0,
+                config.contains("CONFIG_LRU_GEN_ENABLED=y"),
+                config.contains("CONFIG_KASAN_HW_TAGS=y"));
+    }
+
+    /**
+     * Enlarges the CMA area to the size of its node's other memory. The page allocator takes from CMA first only while that has most of the free pages.
+     */
+    public MemoryOptions beside(int otherMegabytes) {
+        int enlarged = cmaMegabytes == 0 ? 0 : Math.max(cmaMegabytes, otherMegabytes);
+        return new MemoryOptions(initOnAlloc, enlarged, mglru, hardwareKasan);
+    }
+
+    /** The kernel parameters that override those of {@link VmConfig}, each followed by a space. */
+    public String parameters(int nodeMegabytes) {
+        StringBuilder words = new StringBuilder(equals(NONE) ? "" : VERBOSE_BOOT);
+        if (initOnAlloc) {
+            // Page poisoning would turn it off again.
+            words.append("init_on_alloc=1 page_poison=0 ");
+        }
+        if (cmaMegabytes > 0) {
+            // By default the CMA area lies in the last node, but programs get their pages from the first.
+            int start = VmConfig.RAM_BASE_MEGABYTES;
+            words.append("cma=" + cmaMegabytes + "M@" + start + "M-" + (start + nodeMegabytes) + "M ");
+        }
+        if (mglru) {
+            // The executor reads this one.
+            words.append("keep_mglru=1 ");
+        }
+        if (hardwareKasan) {
+            // The stack depot grows with each new path to an allocator, which would count as a leak.
+            words.append("kasan.stacktrace=off ");
+        }
+        return words.toString();
+    }
+
+    /** Whether a guest that has booted with {@link #parameters} checks the tags of the kernel's own memory. */
+    public static boolean checksKernelTags(Vm vm) {
+        return KASAN_MESSAGE.matcher(vm.bootTrace().console()).find();
+    }
+
+    /** Whether a guest boots with any of these options. */
+    public static boolean anyIn(VmConfig guest) {
+        return guest.parameters().contains(VERBOSE_BOOT);
+    }
+
+    /** Asks such a guest, in its initial state, which options are on. Returns a phrase for each option. */
+    public static List<String> inForce(Vm vm) {
+        return inForce(
+                vm.bootTrace().console(),
+                vm.read("/sys/kernel/mm/lru_gen/enabled").text(),
+                vm.read("/proc/swaps").text());
+    }
+
+    static List<String> inForce(String bootLog, String lruGen, String swaps) {
+        Matcher cma = CMA_MESSAGE.matcher(bootLog);
+        Matcher kasan = KASAN_MESSAGE.matcher(bootLog);
+        return List.of(
+                bootLog.contains("heap alloc:on") ? "init_on_alloc" : "no init_on_alloc",
+                cma.find() ? cma.group(1) + " MB of CMA" : "no CMA",
+                lruGen.strip().matches("0x\\p{XDigit}*[13579bdf]") ? "MGLRU" : "no MGLRU by default",
+                swaps.contains("/zram") ? "swap on zram" : "no zram",
+                kasan.find() ? "KASAN with hardware tags (" + kasan.group(1) + ")" : "no KASAN with hardware tags");
+    }
+}

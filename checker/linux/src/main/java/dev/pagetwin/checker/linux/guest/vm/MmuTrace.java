@@ -1,0 +1,268 @@
+package dev.pagetwin.checker.linux.guest.vm;
+
+import dev.pagetwin.checker.linux.guest.vm.Protocol.Event;
+import dev.pagetwin.spec.monitor.ContpteRule;
+import dev.pagetwin.spec.monitor.Descriptor;
+import dev.pagetwin.spec.monitor.Exemption;
+import dev.pagetwin.spec.monitor.MmuChecks;
+import dev.pagetwin.spec.monitor.MmuEvent;
+import dev.pagetwin.spec.monitor.MmuEvent.Barrier;
+import dev.pagetwin.spec.monitor.MmuEvent.Invalidated;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.IntStream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Decodes the plugin's events into those of the specification. Descriptors, TLBI and DSB are as in the Arm ARM. */
+public final class MmuTrace {
+    /** The offsets in {@code struct event}. */
+    private static final int SHIFT = 1, CPU = 2, CPUS = 3, ATOMIC = 4, BBM_LEVEL = 5, PAGE_BITS = 6;
+
+    private static final int ASID = 8, THREAD = 16, ADDRESS = 24, WAS = 32, NOW = 40, STACK = 48;
+    static final int SIZE = STACK + Protocol.EVENT_FRAMES * Long.BYTES;
+
+    /** The index of the tagged memory type in Linux's MAIR_EL1, since 5.13. */
+    private static final int TAGGED = 1;
+
+    /** Memory type, shareability and not-global. Privileged execute-never joins them as bit 0. */
+    private static final long ATTRIBUTES = 7 << 2 | 3 << 8 | 1 << 11;
+
+    /** No larger block exists with 48 address bits. */
+    private static final int MAX_BLOCK_BITS = 30;
+
+    /** Set in a page or table descriptor, and clear in a block descriptor. */
+    static final long PAGE_OR_TABLE = 1 << 1;
+
+    private static final int VALID_BIT = 0;
+    private static final int USER_BIT = 6;
+    private static final int READ_ONLY_BIT = 7;
+    private static final int ACCESSED_BIT = 10;
+    private static final int DBM_BIT = 51;
+    private static final int CONTIGUOUS_BIT = 52;
+    private static final int PXN_BIT = 53;
+    private static final int UXN_BIT = 54;
+    private static final int SOFTWARE_DIRTY_BIT = 55;
+    private static final int SPECIAL_BIT = 56;
+    private static final int ADDRESS_BITS = 48;
+
+    private static final Event[] TYPES = Event.values();
+
+    private record Message(int call, int firstEvent, ByteBuffer bytes) {}
+
+    private final List<Message> messages = new ArrayList<>();
+    private final List<MmuEvent> events = new ArrayList<>();
+
+    /**
+     * Where an event comes from.
+     *
+     * @param call the next call that returned, or 0 if none did
+     * @param stack the instruction, the link register and return addresses; empty for a barrier or a return
+     * @param pageSize in bytes
+     * @param bbmLevel the level of FEAT_BBM that the CPU reports
+     */
+    public record Origin(int call, long[] stack, int pageSize, int bbmLevel) {}
+
+    void add(int call, ByteBuffer bytes) {
+        messages.add(new Message(call, events.size(), bytes));
+        for (int at = 0; at < bytes.limit(); at += SIZE) {
+            events.add(decode(bytes, at));
+        }
+    }
+
+    /** Checks the events against the specification's rules for page tables and TLBs. */
+    public MmuChecks check(Set<Exemption> granted) {
+        return MmuChecks.of(events, bbmLevel(), granted);
+    }
+
+    /** The CPU's level of FEAT_BBM; 0 if there is no event. */
+    public int bbmLevel() {
+        return messages.isEmpty() ? 0 : messages.get(0).bytes.get(BBM_LEVEL);
+    }
+
+    public List<MmuEvent> events() {
+        return events;
+    }
+
+    /**
+     * Returns where an event comes from. The event is found by identity, since equal events may have other origins.
+     *
+     * @throws java.util.NoSuchElementException if the event is not one of this trace
+     */
+    public Origin origin(MmuEvent event) {
+        return origin(IntStream.range(0, events.size())
+                .filter(i -> events.get(i) == event)
+                .findFirst()
+                .orElseThrow());
+    }
+
+    /** Returns where the event with this index in {@link #events} comes from. */
+    public Origin origin(int index) {
+        Message message = messages.stream()
+                .filter(candidate -> candidate.firstEvent <= index)
+                .reduce((earlier, later) -> later)
+                .orElseThrow();
+        int at = (index - message.firstEvent) * SIZE;
+        long[] stack = IntStream.range(0, Protocol.EVENT_FRAMES)
+                .mapToLong(i -> message.bytes.getLong(at + STACK + i * Long.BYTES))
+                .takeWhile(address -> address < 0)
+                .toArray();
+        return new Origin(Math.max(0, message.call), stack, 1 << message.bytes.get(at + PAGE_BITS), bbmLevel());
+    }
+
+    private static MmuEvent decode(ByteBuffer bytes, int at) {
+        int pageBits = bytes.get(at + PAGE_BITS);
+        int cpu = bytes.get(at + CPU);
+        int asid = (int) bytes.getLong(at + ASID);
+        long thread = bytes.getLong(at + THREAD);
+        long page = bytes.getLong(at + ADDRESS) >>> pageBits;
+        long was = bytes.getLong(at + WAS);
+        long now = bytes.getLong(at + NOW);
+        boolean atomic = bytes.get(at + ATOMIC) != 0;
+        int shift = bytes.get(at + SHIFT);
+        return switch (TYPES[bytes.get(at)]) {
+            case STORE ->
+                new MmuEvent.Stored(
+                        entry(asid, page, pageBits, shift),
+                        descriptor(was, pageBits, shift),
+                        descriptor(now, pageBits, shift),
+                        atomic,
+                        bytes.get(at + CPUS),
+                        thread);
+            case PLACEHOLDER -> new MmuEvent.Placeholder(entry(asid, page, pageBits, shift), now != 0, thread);
+            case TLBI -> tlbi((int) was, now, pageBits, cpu);
+            case DSB -> dsb((int) was, cpu);
+            case REVOKE -> new MmuEvent.Revoking(asid, page, page + pagesRoundedUp(now, pageBits), atomic, thread);
+            case RETURN -> new MmuEvent.Returned(asid, thread, now == 0);
+            case ORDER -> new MmuEvent.Ordered();
+            case CLEAN_FOLIO -> new MmuEvent.CleanFolio(page, thread);
+            case UNLOCK -> new MmuEvent.Unlocked(thread);
+            case END -> new MmuEvent.Ended(asid);
+            case IDLE -> new MmuEvent.Idle();
+            case FILL -> new MmuEvent.Filled(page, thread);
+            case RECYCLE -> new MmuEvent.Recycled(page, 1L << now);
+            case TAG_FILL -> new MmuEvent.TagsFilled(page, atomic, thread);
+        };
+    }
+
+    private static MmuEvent.Entry entry(int asid, long page, int pageBits, int shift) {
+        return new MmuEvent.Entry(asid, page, 1L << shift - pageBits, ContpteRule.blockSize(pageBits, shift));
+    }
+
+    /** A PTE, or a PMD mapping as if it were one. Null for an invalid one. {@code pageSize} is in bytes. */
+    public static @Nullable Descriptor leaf(long bits, int pageSize) {
+        int pageBits = Integer.numberOfTrailingZeros(pageSize);
+        return descriptor(bits | PAGE_OR_TABLE, pageBits, pageBits);
+    }
+
+    /**
+     * Decodes a descriptor, or returns null if it is invalid.
+     *
+     * @param shift the log2 of the bytes that its entry covers
+     */
+    static @Nullable Descriptor descriptor(long bits, int pageBits, int shift) {
+        long frame = field(bits, pageBits, ADDRESS_BITS - pageBits);
+        boolean leaf = shift == pageBits;
+        boolean block = (bits & PAGE_OR_TABLE) == 0;
+        if (!bit(bits, VALID_BIT) || block && (leaf || shift > MAX_BLOCK_BITS)) {
+            return null;
+        }
+        if (!leaf && !block) {
+            return Descriptor.ofTable(frame);
+        }
+        long memoryType = field(bits, 2, 3);
+        boolean dirty = !bit(bits, READ_ONLY_BIT);
+        return new Descriptor(
+                frame,
+                /* table= */ false,
+                bit(bits, CONTIGUOUS_BIT),
+                memoryType == TAGGED,
+                bit(bits, USER_BIT),
+                !bit(bits, UXN_BIT),
+                dirty || bit(bits, DBM_BIT),
+                dirty,
+                bit(bits, SOFTWARE_DIRTY_BIT),
+                bit(bits, ACCESSED_BIT),
+                bit(bits, SPECIAL_BIT),
+                (int) (bits & ATTRIBUTES | field(bits, PXN_BIT, 1)));
+    }
+
+    static Invalidated tlbi(int instruction, long operand, int pageBits, int cpu) {
+        long crm = field(instruction, 8, 4);
+        long op2 = field(instruction, 5, 3);
+        boolean range = crm == 2 || crm == 5 || crm == 6;
+        boolean local = crm >= 6;
+        boolean everyAsid = op2 == 0 || op2 % 4 == 3;
+        boolean everyAddress = op2 % 2 == 0;
+        boolean lastLevelOnly = op2 >= 4;
+        int asid = everyAsid ? Invalidated.ANY : (int) (operand >>> ADDRESS_BITS);
+        if (everyAddress) {
+            return new Invalidated(asid, 0, Long.MAX_VALUE, Invalidated.ANY, /* lastLevel= */ false, local, cpu);
+        }
+        TlbiOperand pages = range ? TlbiOperand.ofRange(operand, pageBits) : TlbiOperand.ofAddress(operand, pageBits);
+        return new Invalidated(
+                asid, pages.first(), pages.end(), pages.hintedPages(pageBits), lastLevelOnly, local, cpu);
+    }
+
+    /**
+     * The pages that a TLBI names. An instruction for another translation granule need not do anything, so its {@code
+     * end} is 0.
+     *
+     * @param level the hinted level of the leaf entry; 0 for no hint
+     */
+    private record TlbiOperand(long first, long end, long level) {
+        private static final int LAST_LEVEL = 3;
+        private static final int DESCRIPTOR_SHIFT = 3;
+        private static final int SHIFT_4K = 12;
+
+        static TlbiOperand ofRange(long operand, int pageBits) {
+            long first = field(operand, 0, 37);
+            long level = field(operand, 37, 2);
+            long num = field(operand, 39, 5);
+            long scale = field(operand, 44, 2);
+            long granule = field(operand, 46, 2);
+            long pages = (num + 1) << (5 * scale + 1);
+            return new TlbiOperand(first, pageBitsOf(granule) == pageBits ? first + pages : 0, level);
+        }
+
+        static TlbiOperand ofAddress(long operand, int pageBits) {
+            long page = field(operand, 0, 44) >> (pageBits - SHIFT_4K);
+            long level = field(operand, 44, 2);
+            long granule = field(operand, 46, 2);
+            if (granule == 0) {
+                return new TlbiOperand(page, page + 1, 0);
+            }
+            return new TlbiOperand(page, pageBitsOf(granule) == pageBits ? page + 1 : 0, level);
+        }
+
+        /** Decodes a granule, which is 1, 2 or 3 for 4K, 16K or 64K. */
+        private static long pageBitsOf(long granule) {
+            return SHIFT_4K + 2 * (granule - 1);
+        }
+
+        /** Returns the pages that an entry of the hinted level maps. */
+        long hintedPages(int pageBits) {
+            return level == 0 ? Invalidated.ANY : 1L << ((LAST_LEVEL - level) * (pageBits - DESCRIPTOR_SHIFT));
+        }
+    }
+
+    /** Decodes a DSB. The plugin reports no barrier that orders only loads. */
+    static Barrier dsb(int instruction, int cpu) {
+        boolean ordersLoads = bit(instruction, 8);
+        boolean nonShareable = field(instruction, 10, 2) == 1;
+        return new Barrier(ordersLoads, nonShareable, cpu);
+    }
+
+    private static long pagesRoundedUp(long bytes, int pageBits) {
+        return -(-bytes >> pageBits);
+    }
+
+    private static long field(long bits, int lowest, int width) {
+        return bits >>> lowest & (1L << width) - 1;
+    }
+
+    private static boolean bit(long bits, int position) {
+        return field(bits, position, 1) != 0;
+    }
+}

@@ -1,0 +1,383 @@
+package dev.pagetwin.checker.linux.guest.vm;
+
+import dev.pagetwin.spec.monitor.ContpteRule;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Content;
+import dev.pagetwin.spec.syscall.Memory;
+import dev.pagetwin.spec.syscall.Observation;
+import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.spec.syscall.ThreadAbi;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.StringJoiner;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** The format that Java, the QEMU plugin and the executor share. The C side gets it as the generated {@code protocol.h}. */
+public final class Protocol {
+    /** The most calls in a program, with its setup. */
+    public static final int MAX_CALLS = 4096;
+
+    /** Coverage numbers kernel instructions by their address, modulo this. */
+    public static final int TEXT_INSTRUCTIONS = 1 << 24;
+
+    /** A call that runs for this many instructions has stalled. */
+    public static final int STALL_INSTRUCTIONS = 250_000_000;
+
+    /** The instruction by which the executor calls the plugin: {@code movz xzr, 0x7e57}, which does nothing. */
+    public static final int HYPERCALL = 0xd28fcaff;
+
+    /** The initial value of every byte of a free page, and of a loop device's slots. */
+    public static final int STALE_DATA = 99;
+
+    /** The tag of every granule of a free page in the initial state. */
+    public static final int STALE_TAG = 9;
+
+    /** How many pages {@code observe} reports: the first, a middle and the last one of its range. */
+    public static final int SAMPLES = 3;
+
+    /** A pseudo path. Reading it makes the plugin count the kernel's own page tables. */
+    public static final String KERNEL_PAGE_TABLES = "/plugin/kernel_page_tables";
+
+    /** A pseudo length of a block, which reports the outcome of the changed branch at its start. */
+    static final int BRANCH_NOT_TAKEN = 1 << 16;
+
+    static final int BRANCH_TAKEN = 2 << 16;
+    /** The initramfs file with the environment variables, absolute path and arguments of a user's program, each followed by a NUL. */
+    public static final String COMMAND_FILE = "command";
+
+    /** The most bytes in {@link #COMMAND_FILE}. */
+    public static final int COMMAND_SIZE = 2048;
+
+    /** The initramfs file with the start of an ext4 image, which is the working directory of a user's program. */
+    public static final String COMMAND_DISK = "work.img";
+
+    public static final int COMMAND_DISK_MEGABYTES = 512;
+
+    /** The guest time that a user's program may take. */
+    public static final int COMMAND_SECONDS = 300;
+
+    /** The size of the swap device for a hibernation image. */
+    static final int IMAGE_MEGABYTES = 512;
+
+    static final int EVENT_FRAMES = 6;
+    static final int RAM_BASE = 1 << 30;
+    static final int NO_CALL = -1;
+    public static final int MAX_SETTINGS = 64;
+    static final int SETTING_PATH_SIZE = 200;
+    static final int SETTING_LINE_SIZE = 800;
+    static final int NODES = 2;
+    static final int END_OF_CONSOLE = 0x1e;
+
+    private static final int PATH_SIZE = 112;
+
+    /** The integer fields of {@code struct request}. */
+    private static final int REQUEST_INTS = 5;
+
+    private static final Arg[] ARGS = Arg.values();
+
+    private static final String STRUCTS = """
+            typedef unsigned char u8;
+            typedef unsigned short u16;
+            typedef unsigned int u32;
+            typedef unsigned long u64;
+
+
+            struct request { int type, calls, races, profile, argument; char path[PATH_SIZE]; };
+            struct setting { char path[SETTING_PATH_SIZE], line[SETTING_LINE_SIZE]; };
+            struct access { u8 fault, data[GRANULES], tags[GRANULES]; };
+            struct result { long value, start, end, injected; };
+            struct range { u64 address, size; };
+            struct block { u32 first, count; };
+            struct point { u32 delay, mark, context; };
+            struct touch { int time, section, instruction; };
+            struct cost { u64 instructions, invalidations, interrupts, faults, local_invalidations; };
+            struct event {
+            \tu8 type, shift, cpu, cpus, atomic, bbm_level, page_bits, unused;
+            \tu64 asid, thread, address, was, now, stack[EVENT_FRAMES];
+            };
+            struct frame { u64 pfn, flags, mapcount, references, slot; };
+            struct slot { u64 entry, use, count, saved_tags; };
+            struct mapping { u64 process, address, descriptor, pfn, slot, exclusive, block_folios; };
+            struct page_state { long pagemap, flags, count, resident, node, order; };
+
+            /* Aligned to its size, so that it lies in one page. */
+            struct message {
+            \tu32 type, index, size, done;
+            \tunion {
+            \t\tstruct request request;
+            \t\tstruct setting setting;
+            \t\tstruct call call;
+            \t\tstruct access access;
+            \t\tstruct result result;
+            \t\tstruct range range;
+            \t\tstruct page_state pages[SAMPLES];
+            \t\tchar text[1008];
+            \t};
+            } __attribute__((aligned(1024)));
+            """;
+
+    enum Request {
+        /** Pauses before the call whose number is the argument. A paused program continues with these calls. */
+        RUN,
+        SETTLE,
+        READ,
+        /** Fills recently freed pages with data, and with tags if the argument is 1. */
+        SCRIBBLE,
+        /** See {@link Vm#execute}. */
+        EXECUTE,
+        PROCEED,
+        /** Saves the {@link Snapshot} that the argument names. There is no answer. */
+        SAVE,
+        /** Restores a {@link Snapshot}, without an answer. No other request may follow a panic or a stall. */
+        RESTORE,
+        /** {@link Hooks} for the next request. Their number follows, and the instruction and kind of each. No answer. */
+        HOOKS
+    }
+
+    enum Snapshot {
+        INITIAL,
+        POINT
+    }
+
+    /** On the way to Java a message is its type, the index of its call, its size and its payload. */
+    enum Message {
+        READY,
+        FETCH_SETTING,
+        REFUSED_SETTING,
+        STEP,
+        FETCH,
+        BEGIN,
+        ACCESS,
+        RESULT,
+        PAGE_TABLES,
+        PAGE_STATES,
+        COST,
+        POINT,
+        INTERRUPT,
+        FOOTPRINT,
+        TEXT,
+        COVERAGE,
+        EVENTS,
+        /** A {@link GuestState}; empty if the kernel was not at rest. */
+        STATE,
+        WORK,
+        DIED,
+        STALL,
+        RESET,
+        /** What this QEMU lacks for snapshots. */
+        LACKING,
+        /** The plugin has installed the fast paths of {@code fastpath.c}. */
+        FAST_PATHS,
+        /** The sequence number of a record of the kernel log, and its text so far. */
+        LOG,
+        /** A {@link Hooks.Entry}: a word that is 0 in another thread, and the addresses of the stack. */
+        ENTRY,
+        /** The guest waits for gdb. */
+        STOPPED
+    }
+
+    /** The types of {@code struct event}. The event of a TLBI or a DSB has the instruction in {@code was}, and its operand in {@code now}. */
+    enum Event {
+        STORE,
+        /** An invalid PTE was set to another invalid value, {@code now}. */
+        PLACEHOLDER,
+        TLBI,
+        DSB,
+        /** {@code now} has the length of the range in bytes, and {@code atomic} says whether reads are revoked too. */
+        REVOKE,
+        /** {@code now} is 1 if the result is an error. */
+        RETURN,
+        IDLE,
+        FILL,
+        TAG_FILL,
+        ORDER,
+        CLEAN_FOLIO,
+        UNLOCK,
+        /** {@code now} has the order of the pages. */
+        RECYCLE,
+        END
+    }
+
+    private Protocol() {}
+
+    /** The text of {@code protocol.h}. */
+    public static String header() {
+        StringBuilder text = new StringBuilder("/* Generated by Protocol.java. */\n#pragma once\n");
+        appendMacros(text);
+        appendConstants(text);
+        appendEnums(text);
+        appendCall(text);
+        return text.append(STRUCTS).toString();
+    }
+
+    private static void appendMacros(StringBuilder text) {
+        text.append("#define HYPERCALL 0x" + Integer.toHexString(HYPERCALL) + "\n");
+        text.append("#define COMMAND_DISK \"" + COMMAND_DISK + "\"\n");
+        text.append("#define COMMAND_FILE \"" + COMMAND_FILE + "\"\n");
+        text.append("#define KERNEL_PAGE_TABLES \"" + KERNEL_PAGE_TABLES + "\"\n");
+        text.append(IntStream.of(12, 14, 16)
+                .mapToObj(bits -> "(page_bits) == " + bits + " ? " + ContpteRule.blockSize(bits, bits) + " : ")
+                .collect(Collectors.joining("", "#define CONT_PTES(page_bits) (", "0)\n")));
+    }
+
+    private static void appendConstants(StringBuilder text) {
+        text.append(enumeration(
+                "",
+                Stream.of(
+                        "MAX_CALLS = " + MAX_CALLS,
+                        "TEXT_INSTRUCTIONS = " + TEXT_INSTRUCTIONS,
+                        "STALL_INSTRUCTIONS = " + STALL_INSTRUCTIONS,
+                        "STALE_DATA = " + STALE_DATA,
+                        "STALE_TAG = " + STALE_TAG,
+                        "SAMPLES = " + SAMPLES,
+                        "COMMAND_DISK_MEGABYTES = " + COMMAND_DISK_MEGABYTES,
+                        "COMMAND_SIZE = " + COMMAND_SIZE,
+                        "COMMAND_SECONDS = " + COMMAND_SECONDS,
+                        "BRANCH_NOT_TAKEN = " + BRANCH_NOT_TAKEN,
+                        "BRANCH_TAKEN = " + BRANCH_TAKEN,
+                        "IMAGE_MEGABYTES = " + IMAGE_MEGABYTES,
+                        "EVENT_FRAMES = " + EVENT_FRAMES,
+                        "RAM_BASE = " + RAM_BASE,
+                        "MAX_TOUCHES = " + Footprint.MAX_TOUCHES,
+                        "MAX_ENTRIES = " + Hooks.MAX_ENTRIES,
+                        "NO_TIME = " + Footprint.NO_TIME,
+                        "NO_CALL = " + NO_CALL,
+                        "SNAPSHOTS = " + Snapshot.values().length,
+                        "NODES = " + NODES,
+                        "END_OF_CONSOLE = " + END_OF_CONSOLE,
+                        "PATH_SIZE = " + PATH_SIZE,
+                        "MAX_SETTINGS = " + MAX_SETTINGS,
+                        "SETTING_PATH_SIZE = " + SETTING_PATH_SIZE,
+                        "SETTING_LINE_SIZE = " + SETTING_LINE_SIZE,
+                        "PROCESSES = " + Memory.PROCESSES,
+                        "GRANULES = " + Content.GRANULES,
+                        "TAGS = " + Content.TAGS,
+                        "MEMORY_TAG = " + ThreadAbi.MEMORY_TAG,
+                        "SHORT_BUFFER = " + ThreadAbi.SHORT_BUFFER,
+                        "TORN = " + Content.TORN,
+                        "COPIED = " + Content.COPIED,
+                        "NOISE = " + Content.NOISE,
+                        "CALL_TYPES = " + CallType.values().length,
+                        "FIRST_INVISIBLE_CALL = "
+                                + Stream.of(CallType.values())
+                                        .takeWhile(type -> !type.invisible())
+                                        .count())));
+    }
+
+    private static void appendEnums(StringBuilder text) {
+        text.append(enumeration("CALL_", Stream.of(CallType.values())));
+        text.append(enumeration("FAULT_", Stream.of(Observation.Fault.values())));
+        text.append(enumeration("EFFECT_", Stream.of(ThreadAbi.Effect.values())));
+        text.append(enumeration("REQUEST_", Stream.of(Request.values())));
+        text.append(enumeration("SNAPSHOT_", Stream.of(Snapshot.values())));
+        text.append(enumeration("MESSAGE_", Stream.of(Message.values())));
+        text.append(enumeration("HOOK_", Stream.of(Hooks.Kind.values())));
+        text.append(enumeration("EVENT_", Stream.of(Event.values())));
+        text.append(enumeration("LAYOUT_", Stream.concat(Layout.names(), Stream.of("VALUES"))));
+        text.append(enumeration("FRAME_", Stream.of(GuestState.Flag.values())));
+        text.append(enumeration("SLOT_", Stream.of(GuestState.Use.values())));
+    }
+
+    /** Appends {@code struct call}, and the named values of its fields. */
+    private static void appendCall(StringBuilder text) {
+        StringJoiner fields = new StringJoiner(", ", "struct call { int type, ", "; };\n");
+        for (Arg arg : ARGS) {
+            fields.add(arg.name().toLowerCase(Locale.ROOT));
+            if (!arg.words().isEmpty()) {
+                text.append(
+                        enumeration("ARG_" + arg + "_", arg.words().stream().map(word -> word.replaceAll("\\W", "_"))));
+            }
+        }
+        text.append(fields);
+    }
+
+    private static String enumeration(String prefix, Stream<?> names) {
+        return names.map(name -> prefix + String.valueOf(name).toUpperCase(Locale.ROOT))
+                .collect(Collectors.joining(", ", "enum { ", " };\n"));
+    }
+
+    /** Encodes the plugin's first input: the changed instructions and the settings, each after its size in bytes. */
+    static byte[] boot(BitSet changedCode, List<Setting> settings) {
+        byte[] bits = changedCode.toByteArray();
+        int size = settings.size() * (SETTING_PATH_SIZE + SETTING_LINE_SIZE);
+        ByteBuffer bytes = buffer(new byte[2 * Integer.BYTES + bits.length + size]);
+        bytes.putInt(bits.length).put(bits).putInt(size);
+        for (Setting setting : settings) {
+            bytes.put(padded(setting.path(), SETTING_PATH_SIZE)).put(padded(setting.line(), SETTING_LINE_SIZE));
+        }
+        return bytes.array();
+    }
+
+    private static byte[] padded(String text, int size) {
+        return Arrays.copyOf(text.getBytes(StandardCharsets.US_ASCII), size);
+    }
+
+    static byte[] request(Request type, int argument) {
+        return request(type, 0, /* races= */ false, /* profile= */ false, argument, "")
+                .array();
+    }
+
+    static byte[] hooks(Hooks hooks) {
+        byte[] request = request(Request.HOOKS, hooks.call());
+        ByteBuffer bytes = buffer(
+                new byte
+                        [request.length
+                                + Integer.BYTES * (1 + 2 * hooks.points().size())]);
+        bytes.put(request).putInt(hooks.points().size());
+        hooks.points().forEach((instruction, kind) -> bytes.putInt(instruction).putInt(kind.ordinal()));
+        return bytes.array();
+    }
+
+    static byte[] read(String path) {
+        return request(Request.READ, 0, /* races= */ false, /* profile= */ false, 0, path)
+                .array();
+    }
+
+    /**
+     * Encodes the request to run a program.
+     *
+     * @param pause the number of the call before which the program pauses, or {@link #NO_CALL}
+     * @throws GuestException if the program is too long for the executor
+     */
+    static byte[] run(Program program, boolean profile, int pause) {
+        if (program.calls().size() >= MAX_CALLS) {
+            throw new GuestException(
+                    "found " + program.calls().size() + " calls, the executor takes fewer than " + MAX_CALLS);
+        }
+        ByteBuffer bytes = request(Request.RUN, 1 + program.calls().size(), program.uses(Arg.RACE), profile, pause, "");
+        put(bytes, program.setup());
+        program.calls().forEach(call -> put(bytes, call));
+        return bytes.array();
+    }
+
+    private static ByteBuffer request(
+            Request type, int calls, boolean races, boolean profile, int argument, String path) {
+        return buffer(new byte[Integer.BYTES * (REQUEST_INTS + calls * (1 + ARGS.length)) + PATH_SIZE])
+                .putInt(type.ordinal())
+                .putInt(calls)
+                .putInt(races ? 1 : 0)
+                .putInt(profile ? 1 : 0)
+                .putInt(argument)
+                .put(padded(path, PATH_SIZE));
+    }
+
+    private static void put(ByteBuffer bytes, Call call) {
+        bytes.putInt(call.type().ordinal());
+        for (Arg arg : ARGS) {
+            bytes.putInt(call.get(arg));
+        }
+    }
+
+    static ByteBuffer buffer(byte[] bytes) {
+        return ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
+    }
+}

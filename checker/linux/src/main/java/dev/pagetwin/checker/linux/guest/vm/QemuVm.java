@@ -1,0 +1,242 @@
+package dev.pagetwin.checker.linux.guest.vm;
+
+import dev.pagetwin.checker.linux.guest.vm.Protocol.Request;
+import dev.pagetwin.checker.linux.guest.vm.Protocol.Snapshot;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.ArrayList;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** A kernel in QEMU. It goes back by the plugin's snapshots. Without them it boots again and repeats the requests. */
+final class QemuVm implements Vm {
+    /** The warm-up program. A bug that it meets has no counterexample, so it runs as little of the kernel as it can. */
+    private static final Program EMPTY = new Program(Call.of(CallType.SETUP), List.of());
+
+    /** A paused program, after this many calls. */
+    private record Pause(Program program, int calls, Trace trace) {
+        boolean isContinuedBy(Program next) {
+            return next.setup().equals(program.setup())
+                    && next.uses(Arg.RACE) == program.uses(Arg.RACE)
+                    && next.calls().size() >= calls
+                    && next.calls().subList(0, calls).equals(program.calls().subList(0, calls));
+        }
+    }
+
+    /** A state, by the requests that lead to it from the initial one. */
+    private record State(
+            @Nullable State before,
+            byte[] request,
+            @Nullable Pause pause) {}
+
+    /** Results of a short run, which depend on memory, the clock, timers and interrupts. */
+    private record Sample(String completion, long runInstructions, long settleInstructions, Trace.End end) {}
+
+    private static final State INITIAL = new State(null, new byte[0], null);
+
+    private final VmConfig config;
+    private final @Nullable String slowBecause;
+    private Guest guest;
+    private State state = INITIAL;
+    private State saved = INITIAL;
+
+    QemuVm(VmConfig config, Guest guest, @Nullable String slowBecause) {
+        this.config = config;
+        this.guest = guest;
+        this.slowBecause = slowBecause;
+    }
+
+    /** Boots, and tests the snapshots. */
+    static QemuVm boot(VmConfig config) {
+        Guest guest = initialState(config);
+        String lacking = guest.lacking();
+        if (lacking != null) {
+            return new QemuVm(config, guest, "QEMU lacks " + lacking + "; also, only 8 MB of free pages hold tags");
+        }
+        String failure = guest.alive() ? testSnapshots(config, guest) : null;
+        if (failure == null) {
+            return new QemuVm(config, guest, null);
+        }
+        guest.close();
+        return new QemuVm(config, initialState(config), "QEMU's snapshots failed their test: " + failure);
+    }
+
+    /**
+     * Boots a guest, runs the warm-up program for swapon and one-time allocations, and fills free pages with stale
+     * data.
+     */
+    static Guest initialState(VmConfig config) {
+        Guest guest = Guest.boot(config);
+        for (byte[] request : List.of(
+                Protocol.run(EMPTY, /* profile= */ false, Protocol.NO_CALL),
+                Protocol.request(Request.SETTLE, 0),
+                Protocol.request(Request.SCRIBBLE, guest.lacking() == null ? 0 : 1))) {
+            if (guest.alive()) {
+                guest.exchange(request, guest.bootTrace());
+            }
+        }
+        return guest;
+    }
+
+    /** Saves the initial state, and returns what is wrong with it, or null. */
+    private static @Nullable String testSnapshots(VmConfig config, Guest guest) {
+        try {
+            guest.send(Protocol.request(Request.SAVE, Snapshot.INITIAL.ordinal()));
+            QemuVm vm = new QemuVm(config, guest, null);
+            return vm.sample().equals(vm.sample()) ? null : "two runs from one snapshot differ";
+        } catch (GuestException e) {
+            return String.valueOf(e.getMessage());
+        }
+    }
+
+    /** Runs the warm-up program, and returns to the initial state. */
+    private Sample sample() {
+        Trace run = run(EMPTY, /* profile= */ false);
+        Trace settled = guest.alive() ? settle() : run;
+        reset();
+        return new Sample(String.valueOf(run.completion(0)), run.instructions(), settled.instructions(), settled.end());
+    }
+
+    @Override
+    public Trace bootTrace() {
+        return guest.bootTrace();
+    }
+
+    @Override
+    public int pageSize() {
+        return guest.pageSize();
+    }
+
+    @Override
+    public void reset() {
+        saved = INITIAL;
+        restore();
+    }
+
+    @Override
+    public void save() {
+        if (slowBecause == null && state != saved && state != INITIAL) {
+            guest.send(Protocol.request(Request.SAVE, Snapshot.POINT.ordinal()));
+        }
+        saved = state;
+    }
+
+    @Override
+    public void restore() {
+        if (state == saved) {
+            return;
+        }
+        state = saved;
+        if (slowBecause == null) {
+            guest.restore(saved == INITIAL ? Snapshot.INITIAL : Snapshot.POINT);
+            return;
+        }
+        guest.close();
+        guest = initialState(config);
+        List<byte[]> requests = new ArrayList<>();
+        for (State at = saved; at != null && at != INITIAL; at = at.before()) {
+            requests.add(0, at.request());
+        }
+        requests.forEach(request -> guest.exchange(request, new Trace()));
+    }
+
+    /** @throws IllegalArgumentException if a program is paused, and this one does not continue it */
+    @Override
+    public Trace run(Program program, boolean profile) {
+        return exchange(Protocol.run(program, profile, Protocol.NO_CALL), traceSoFar(program));
+    }
+
+    /** @throws IllegalArgumentException if a program is paused, and this one does not continue it */
+    @Override
+    public Trace run(Program program, Hooks hooks) {
+        guest.install(hooks);
+        return run(program, /* profile= */ false);
+    }
+
+    /**
+     * @throws IllegalArgumentException if {@code calls} is not the end of a later step, or the program does not
+     *     continue the paused one
+     */
+    @Override
+    public Trace runTo(Program program, int calls, boolean profile) {
+        Pause earlier = state.pause();
+        if (earlier != null && calls <= earlier.calls() || !endsStep(program, calls)) {
+            throw new IllegalArgumentException("found call " + calls + ", expected the end of a later step");
+        }
+        Trace trace = exchange(Protocol.run(program, profile, calls + 1), traceSoFar(program));
+        if (trace.end() == Trace.End.PAUSED) {
+            state = new State(state.before(), state.request(), new Pause(program, calls, trace));
+        }
+        return trace;
+    }
+
+    /** Returns whether a program can pause after this many calls, which it cannot within a race. */
+    private static boolean endsStep(Program program, int calls) {
+        int end = 0;
+        while (end < Math.min(calls, program.calls().size())) {
+            end += 1 + program.calls().get(end).get(Arg.RACE);
+        }
+        return end == calls;
+    }
+
+    private Trace traceSoFar(Program program) {
+        Pause pause = state.pause();
+        if (pause == null) {
+            return new Trace();
+        }
+        if (!pause.isContinuedBy(program)) {
+            throw new IllegalArgumentException("found another program, expected a continuation of the paused one");
+        }
+        return new Trace(pause.trace());
+    }
+
+    @Override
+    public Trace settle() {
+        return betweenPrograms(Protocol.request(Request.SETTLE, 0));
+    }
+
+    @Override
+    public Trace read(String path) {
+        return betweenPrograms(Protocol.read(path));
+    }
+
+    @Override
+    public Trace execute(int delay) {
+        return betweenPrograms(Protocol.request(Request.EXECUTE, delay));
+    }
+
+    @Override
+    public Trace proceed() {
+        // Nothing is saved in mid-run, so there is no need to remember each slice.
+        return guest.exchange(Protocol.request(Request.PROCEED, 0), new Trace());
+    }
+
+    private Trace betweenPrograms(byte[] request) {
+        if (state.pause() != null) {
+            throw new IllegalStateException("a program is paused");
+        }
+        return exchange(request, new Trace());
+    }
+
+    private Trace exchange(byte[] request, Trace trace) {
+        state = new State(state, request, null);
+        return guest.exchange(request, trace);
+    }
+
+    @Override
+    public boolean hasEnded() {
+        return guest.hasEnded();
+    }
+
+    @Override
+    public @Nullable String slowBecause() {
+        return slowBecause;
+    }
+
+    @Override
+    public void close() {
+        guest.close();
+    }
+}

@@ -1,0 +1,87 @@
+package dev.pagetwin.checker.linux.guest.vm;
+
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Output;
+import java.util.List;
+import java.util.regex.Pattern;
+
+/** A value that the guest writes to a sysfs, sysctl, debugfs or cgroup file at boot, before it makes swap devices. */
+public record Setting(String path, String value) {
+    /** The punctuation allowed in a setting, which is safe between quotes in C and in a shell. */
+    private static final String PUNCTUATION = "_./=+,:@~^!-";
+
+    private static final Pattern PLAIN = Pattern.compile("[A-Za-z0-9 " + PUNCTUATION + "]*");
+    private static final Pattern PATH = Pattern.compile("((/proc)?/sys|/cgroup/programs)(/(?!\\.\\.?(/|$))[^/ ]+)+");
+
+    /**
+     * The files that the executor writes for a program's setup or calls. The specification and the counterexamples
+     * rely on their values. Several have more than one path, so they are known by its end.
+     */
+    private static final Pattern RESERVED = Pattern.compile(".*/("
+            + String.join(
+                    "|",
+                    "khugepaged/scan_sleep_millisecs",
+                    "ksm/run",
+                    "lru_gen/enabled",
+                    "zswap/parameters/enabled",
+                    "swap/vma_ra_enabled",
+                    "vm/page-cluster",
+                    "kernel/numa_balancing",
+                    "nr_(overcommit_)?hugepages(_mempolicy)?",
+                    "zram[01]/disksize",
+                    "make-it-fail")
+            + ")");
+
+    /**
+     * Parses the arguments of {@code --set}.
+     *
+     * @throws BadInput if there are too many, or one is malformed or names a file that programs set themselves
+     */
+    public static List<Setting> parse(List<String> arguments) {
+        if (arguments.size() > Protocol.MAX_SETTINGS) {
+            throw new BadInput("--set: found " + arguments.size() + ", expected at most " + Protocol.MAX_SETTINGS);
+        }
+        return arguments.stream().map(Setting::parse).toList();
+    }
+
+    private static Setting parse(String text) {
+        String[] parts = text.split("=", 2);
+        if (parts.length < 2 || !PLAIN.matcher(text).matches()) {
+            throw refused(text, "expected PATH=VALUE of letters, digits, spaces and " + PUNCTUATION);
+        }
+        Setting setting = new Setting(parts[0], parts[1]);
+        if (setting.path.length() >= Protocol.SETTING_PATH_SIZE
+                || setting.line().length() >= Protocol.SETTING_LINE_SIZE) {
+            throw refused(
+                    text,
+                    "too long, expected a path of at most " + (Protocol.SETTING_PATH_SIZE - 1)
+                            + " characters and a value of at most " + (Protocol.SETTING_LINE_SIZE - 2));
+        }
+        if (!PATH.matcher(setting.path).matches()) {
+            throw refused(text, "expected a plain path below /sys or /proc/sys, or /cgroup/programs");
+        }
+        if (RESERVED.matcher(setting.path).matches()) {
+            throw refused(text, "pagetwin's programs set this file themselves, so the value would not hold");
+        }
+        return setting;
+    }
+
+    private static BadInput refused(String text, String reason) {
+        return new BadInput(Output.oneLine("--set " + text + ": " + reason));
+    }
+
+    /** Whether this is the switch of a THP size. The executor then leaves that switch alone, whatever a program asks for. */
+    public boolean pinsThp() {
+        return path.matches(".*/transparent_hugepage/(hugepages-\\w+/)?(shmem_)?enabled");
+    }
+
+    /** The text to write: the value as {@code echo} prints it. */
+    public String line() {
+        return value + "\n";
+    }
+
+    @Override
+    public String toString() {
+        return path + "=" + value;
+    }
+}

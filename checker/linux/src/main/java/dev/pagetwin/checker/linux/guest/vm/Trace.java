@@ -1,0 +1,427 @@
+package dev.pagetwin.checker.linux.guest.vm;
+
+import dev.pagetwin.spec.syscall.Content;
+import dev.pagetwin.spec.syscall.Observation;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.LongStream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** A guest's reply to one request. */
+public final class Trace {
+    /** See {@link #interrupt}. */
+    public static final int NO_INTERRUPT = -1;
+
+    /** How a request ended. After a stall or a panic the guest must be reset or restored. */
+    public enum End {
+        DONE,
+        /** See {@link Vm#runTo}. */
+        PAUSED,
+        /** A process of the program ended before its time; see {@link Trace#waitStatus()}. */
+        DIED,
+        STALLED,
+        PANICKED
+    }
+
+    /**
+     * A moment at which a lock was dropped or changed code ran.
+     *
+     * @param delay in instructions from the start of the call
+     * @param instruction the changed instruction, or 0
+     * @param context a hash of the innermost frames of the kernel stack
+     */
+    public record Point(int delay, int instruction, int context) {
+        public boolean inPatch() {
+            return instruction != 0;
+        }
+    }
+
+    /**
+     * A call that has returned.
+     *
+     * @param start guest time in nanoseconds
+     * @param injected whether {@code fail-nth} made something fail
+     */
+    public record Completion(Observation seen, long start, long end, boolean injected) {
+        /** Whether another call began during this one. */
+        public boolean overlaps(Completion later) {
+            return start < later.start && later.start < end;
+        }
+    }
+
+    /**
+     * The CPUs' work from the start of a call to its end.
+     *
+     * @param invalidations TLBI instructions
+     * @param faults the aborts that a CPU took at the pages of the call
+     * @param localInvalidations the TLBI instructions that are not broadcast
+     */
+    public record Cost(long instructions, long invalidations, long interrupts, long faults, long localInvalidations) {}
+
+    /** One outcome of a conditional branch among the changed instructions. */
+    public record Branch(int instruction, boolean taken) {}
+
+    /** Blocks of kernel code that had not run since the request began. */
+    private record Reached(int call, long[] blocks) {}
+
+    private final Map<Integer, List<Observation.Access>> accesses = new HashMap<>();
+    private final Map<Integer, Completion> completions = new HashMap<>();
+    private final Map<Integer, long[]> pageTables = new HashMap<>();
+    private final Map<Integer, List<Point>> points = new HashMap<>();
+    private final Map<Integer, Integer> interrupts = new HashMap<>();
+    private final Map<Integer, Footprint> footprints = new HashMap<>();
+    private final Map<Integer, long[]> pageStates = new HashMap<>();
+    private final Map<Integer, Cost> costs = new HashMap<>();
+    private final Map<Integer, StringBuilder> texts = new TreeMap<>();
+    private final List<Reached> reached = new ArrayList<>();
+    private final SortedMap<Integer, Long> refusedSettings = new TreeMap<>();
+    private final SortedMap<Integer, GuestState> states = new TreeMap<>();
+    private final SortedMap<Long, Hooks.Logged> log = new TreeMap<>();
+    private final List<Hooks.Entry> entries = new ArrayList<>();
+    private final MmuTrace mmu = new MmuTrace();
+    private @Nullable Trace earlier;
+    private @Nullable BitSet coverage;
+    private long[] stack = {};
+    private long waitStatus;
+    private long instructions;
+    private long earlierInstructions;
+    private int earlierReached;
+    private int firstCall;
+    private int busyStates;
+    private boolean fastPaths;
+    private End end = End.DONE;
+    private String console = "";
+
+    Trace() {}
+
+    /** A trace that continues an earlier one, at the end of a step. */
+    Trace(Trace earlier) {
+        this.earlier = earlier;
+        completions.putAll(earlier.completions);
+        pageTables.putAll(earlier.pageTables);
+        points.putAll(earlier.points);
+        interrupts.putAll(earlier.interrupts);
+        pageStates.putAll(earlier.pageStates);
+        costs.putAll(earlier.costs);
+        texts.putAll(earlier.texts);
+        reached.addAll(earlier.reached);
+        refusedSettings.putAll(earlier.refusedSettings);
+        instructions = earlier.instructions;
+        earlierInstructions = instructions;
+        earlierReached = reached.size();
+        firstCall = completions.size();
+        console = earlier.console;
+    }
+
+    /** The number that coverage gives to the kernel instruction at an address. */
+    public static int instruction(long address) {
+        return (int) ((address >>> 2) % Protocol.TEXT_INSTRUCTIONS);
+    }
+
+    /** The trace up to the last pause, or null. */
+    public @Nullable Trace earlier() {
+        return earlier;
+    }
+
+    /** The number of the first call since the last pause. */
+    public int firstCall() {
+        return firstCall;
+    }
+
+    /** Returns the result of a call, or null if it has not returned. Calls count from 1, and call 0 is the setup. */
+    public @Nullable Completion completion(int call) {
+        return completions.get(call);
+    }
+
+    /** For each base page under test, the caller's last-level descriptor after the step that this call starts. */
+    public long @Nullable [] pageTables(int call) {
+        return pageTables.get(call);
+    }
+
+    /** The pages that {@code observe} has reported: for each, the words of {@code struct page_state}. */
+    public long @Nullable [] pageStates(int call) {
+        return pageStates.get(call);
+    }
+
+    /** Returns the cost of a call, or null if it has not returned or a racing call began after it. */
+    public @Nullable Cost cost(int call) {
+        return costs.get(call);
+    }
+
+    /** Returns the preemption points of a call, which only a profiled program has. */
+    public List<Point> points(int call) {
+        return points.getOrDefault(call, List.of());
+    }
+
+    /**
+     * When a CPU first took an interrupt during a profiled call, on the clock of {@link Point#delay}, or {@link
+     * #NO_INTERRUPT}. Like the points, it is recorded only until a call reports an access or a racing call begins.
+     */
+    public int interrupt(int call) {
+        return interrupts.getOrDefault(call, NO_INTERRUPT);
+    }
+
+    /**
+     * Returns the memory accesses of a call that was profiled since the last pause, on a VM of {@link
+     * Vm.Image#recording}. Any other call has none.
+     */
+    public Footprint footprint(int call) {
+        return footprints.getOrDefault(call, Footprint.NONE);
+    }
+
+    /** Returns the negative errno of each setting that a boot could not write, by the setting's index. */
+    public SortedMap<Integer, Long> refusedSettings() {
+        return refusedSettings;
+    }
+
+    /** Returns whether the plugin has installed its fast paths during this boot. */
+    boolean fastPaths() {
+        return fastPaths;
+    }
+
+    /** The kernel's operations on user page tables and TLBs since the last pause. */
+    public MmuTrace mmu() {
+        return mmu;
+    }
+
+    /** Since the last pause: the state after each step, by its first call. */
+    public SortedMap<Integer, GuestState> states() {
+        return states;
+    }
+
+    /** The number of states that were not read, because the kernel was still at work on user memory. */
+    public int busyStates() {
+        return busyStates;
+    }
+
+    /** The kernel instructions that ran. */
+    public BitSet coverage() {
+        BitSet executed = coverage;
+        if (executed == null) {
+            executed = new BitSet();
+            add(reached, executed);
+            coverage = executed;
+        }
+        return executed;
+    }
+
+    /** Adds the kernel instructions that ran since the last pause, and returns whether one was new there. */
+    public boolean addCoverageTo(BitSet executed) {
+        return add(sincePause(), executed);
+    }
+
+    private static boolean add(List<Reached> batches, BitSet executed) {
+        boolean added = false;
+        for (Reached batch : batches) {
+            for (long block : batch.blocks()) {
+                if (executed.nextClearBit(start(block)) < end(block)) {
+                    executed.set(start(block), end(block));
+                    added = true;
+                }
+            }
+        }
+        return added;
+    }
+
+    private List<Reached> sincePause() {
+        return reached.subList(earlierReached, reached.size());
+    }
+
+    /** The outcomes of changed branches since the last pause. */
+    public List<Branch> branches() {
+        return branches(Integer.MIN_VALUE, Integer.MAX_VALUE);
+    }
+
+    /** Returns the outcomes of changed branches that first occurred in the calls {@code first} to {@code last}. */
+    public List<Branch> branches(int first, int last) {
+        List<Branch> branches = new ArrayList<>();
+        for (Reached batch : sincePause(first, last)) {
+            for (long block : batch.blocks()) {
+                if (length(block) == 0) {
+                    branches.add(new Branch(start(block), block >>> Integer.SIZE == Protocol.BRANCH_TAKEN));
+                }
+            }
+        }
+        return branches;
+    }
+
+    /** The same instructions as {@link #coverage}. */
+    public Code code() {
+        return Code.of(coverage());
+    }
+
+    /** The instructions that some calls ran. Those that had run before them, since the last pause, may be left out. */
+    public Code code(int first, int last) {
+        return Code.of(sincePause(first, last).stream()
+                .flatMapToLong(batch -> LongStream.of(batch.blocks()))
+                .map(block -> (long) start(block) << Integer.SIZE | end(block))
+                .toArray());
+    }
+
+    private List<Reached> sincePause(int first, int last) {
+        return sincePause().stream()
+                .filter(batch -> first <= batch.call() && batch.call() <= last)
+                .toList();
+    }
+
+    /** The files that {@code observe} has read. */
+    public String text(int call) {
+        return String.valueOf(texts.getOrDefault(call, new StringBuilder()));
+    }
+
+    /** A file that was read, or the kernel stack of a process that sleeps forever. */
+    public String text() {
+        return String.join("", texts.values());
+    }
+
+    /** The return addresses of a kernel that spins forever. */
+    public long[] stack() {
+        return stack.clone();
+    }
+
+    /** The number of instructions that the guest ran. */
+    public long instructions() {
+        return instructions;
+    }
+
+    public long instructionsSincePause() {
+        return instructions - earlierInstructions;
+    }
+
+    public long waitStatus() {
+        return waitStatus;
+    }
+
+    public End end() {
+        return end;
+    }
+
+    /** The kernel's console output. */
+    public String console() {
+        return console;
+    }
+
+    /** The kernel log of every level, if {@link Hooks} have read it. */
+    public List<Hooks.Logged> log() {
+        return List.copyOf(log.values());
+    }
+
+    /** The entries of functions with {@link Hooks}, in order. */
+    public List<Hooks.Entry> entries() {
+        return entries;
+    }
+
+    void finish(End end, String console) {
+        this.end = end;
+        this.console += console;
+    }
+
+    void add(Protocol.Message type, int call, ByteBuffer payload) {
+        switch (type) {
+            case ACCESS -> addAccess(call, payload);
+            case RESULT -> addCompletion(call, payload);
+            case PAGE_TABLES -> pageTables.put(call, longs(payload));
+            case POINT ->
+                points.computeIfAbsent(call, unused -> new ArrayList<>())
+                        .add(new Point(payload.getInt(), payload.getInt(), payload.getInt()));
+            case INTERRUPT -> interrupts.put(call, (int) payload.getLong());
+            case FOOTPRINT -> footprints.put(call, Footprint.decode(payload));
+            case REFUSED_SETTING -> refusedSettings.put(call, payload.getLong());
+            case WORK -> instructions += payload.getLong();
+            case PAGE_STATES -> pageStates.merge(call, longs(payload), Trace::concat);
+            case COST ->
+                costs.put(
+                        call,
+                        new Cost(
+                                payload.getLong(),
+                                payload.getLong(),
+                                payload.getLong(),
+                                payload.getLong(),
+                                payload.getLong()));
+            case TEXT ->
+                texts.computeIfAbsent(call, unused -> new StringBuilder())
+                        .append(new String(payload.array(), StandardCharsets.ISO_8859_1));
+            case COVERAGE -> reached.add(new Reached(call, longs(payload)));
+            case EVENTS -> mmu.add(call, payload);
+            case STATE -> {
+                if (payload.hasRemaining()) {
+                    states.put(call, GuestState.decode(payload));
+                } else {
+                    busyStates++;
+                }
+            }
+            case LOG -> addLogRecord(call, payload);
+            case ENTRY -> addEntry(call, payload);
+            case FAST_PATHS -> fastPaths = true;
+            case STEP -> end = End.PAUSED;
+            case RESET -> end = End.PANICKED;
+            case DIED -> {
+                waitStatus = payload.getLong();
+                end = End.DIED;
+            }
+            case STALL -> {
+                stack = longs(payload);
+                end = End.STALLED;
+            }
+            case READY, FETCH_SETTING, FETCH, BEGIN, LACKING, STOPPED ->
+                throw new IllegalArgumentException(type.name());
+        }
+    }
+
+    private void addAccess(int call, ByteBuffer payload) {
+        Observation.Fault fault = Observation.Fault.values()[payload.get()];
+        Content content = Content.of(payload.array(), payload.position());
+        accesses.computeIfAbsent(call, unused -> new ArrayList<>()).add(new Observation.Access(fault, content));
+    }
+
+    private void addCompletion(int call, ByteBuffer payload) {
+        Observation seen = new Observation(payload.getLong(), accesses.getOrDefault(call, List.of()));
+        long startTime = payload.getLong();
+        long endTime = payload.getLong();
+        boolean injected = payload.getLong() != 0;
+        completions.put(call, new Completion(seen, startTime, endTime, injected));
+    }
+
+    private void addLogRecord(int call, ByteBuffer payload) {
+        long sequence = payload.getLong();
+        String text = StandardCharsets.ISO_8859_1.decode(payload).toString();
+        log.put(sequence, new Hooks.Logged(call, text.replaceAll("[^\n\t -~]", "?")));
+    }
+
+    private void addEntry(int call, ByteBuffer payload) {
+        boolean ownThread = payload.getLong() != 0;
+        int[] frames =
+                LongStream.of(longs(payload)).mapToInt(Trace::instruction).toArray();
+        entries.add(new Hooks.Entry(call, ownThread, frames));
+    }
+
+    private static long[] concat(long[] first, long[] second) {
+        return LongStream.concat(LongStream.of(first), LongStream.of(second)).toArray();
+    }
+
+    /** Returns the first instruction of a {@code struct block}, which has that in its lower half and a count in its upper. */
+    private static int start(long block) {
+        return (int) block & Protocol.TEXT_INSTRUCTIONS - 1;
+    }
+
+    private static int end(long block) {
+        return start(block) + length(block);
+    }
+
+    private static int length(long block) {
+        return (char) (block >>> Integer.SIZE);
+    }
+
+    private static long[] longs(ByteBuffer payload) {
+        long[] longs = new long[payload.remaining() / Long.BYTES];
+        payload.asLongBuffer().get(longs);
+        return longs;
+    }
+}

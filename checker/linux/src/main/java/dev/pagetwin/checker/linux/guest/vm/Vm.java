@@ -1,0 +1,125 @@
+package dev.pagetwin.checker.linux.guest.vm;
+
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.BitSet;
+import java.util.function.Supplier;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * A booted kernel that can go back in time. What it answers is a function of the requests since its initial state.
+ * Not thread-safe. Every method may throw {@link GuestException}.
+ */
+public interface Vm extends AutoCloseable {
+    /** A kernel that can be booted. */
+    interface Image {
+        /** Boots with those settings of a program's setup that are decided at boot. See {@link Vm#bootTrace()}. */
+        Vm boot(Call setup);
+
+        /**
+         * Returns the text of {@code /proc/kallsyms}. The given VM is in its initial state, and may be used to read it.
+         */
+        default String symbols(Vm vm) {
+            return vm.read("/proc/kallsyms").text();
+        }
+
+        /** Computes something that depends only on this kernel. An image may remember one value of each type. */
+        default <T extends Record> T remembered(Class<T> type, Supplier<T> compute) {
+            return compute.get();
+        }
+
+        /** Takes back a VM that was booted for this setup. */
+        default void release(Call setup, Vm vm) {
+            vm.close();
+        }
+
+        /** The instructions that a patch has changed; in its base, those that it changes or deletes. Empty if unknown. */
+        default BitSet changedCode() {
+            return new BitSet();
+        }
+
+        /** The same kernel in slower VMs, whose profiles have a {@link Footprint}. Null if its layout does not allow that. */
+        default @Nullable Image recording() {
+            return null;
+        }
+
+        /**
+         * The same kernel in VMs whose traces have a {@link GuestState} after each step.
+         *
+         * @param stockLayout asked only if the kernel came without a layout. An image may remember the answer.
+         */
+        default Image readingState(Supplier<Layout> stockLayout) {
+            return this;
+        }
+
+        /** Whether the {@link GuestState}s of this image have a part. */
+        default boolean reads(Layout.Part part) {
+            return true;
+        }
+
+        /** Why runs on two CPUs would not repeat, or null if they do. */
+        default @Nullable String oneCpuBecause() {
+            return null;
+        }
+    }
+
+    /** The trace of the boot, which may end in a crash. */
+    Trace bootTrace();
+
+    /** The kernel's page size in bytes. */
+    int pageSize();
+
+    /** Returns to the initial state, also after a panic or a stall, and drops the saved point. */
+    void reset();
+
+    /** Remembers the present state, in place of an earlier saved point. */
+    void save();
+
+    /** Returns to the saved point, or without one to the initial state, also after a panic or a stall. */
+    void restore();
+
+    /** Runs a program; with {@code profile} it also records the preemption points of each call. */
+    Trace run(Program program, boolean profile);
+
+    /** Runs a whole program with hooks. A VM that runs no kernel code has no use for them. */
+    default Trace run(Program program, Hooks hooks) {
+        return run(program, /* profile= */ false);
+    }
+
+    /**
+     * Runs a program's setup and its first calls, and pauses it: the trace then ends in {@link Trace.End#PAUSED}. A
+     * paused program can be saved and restored. This method and {@link #run} continue it, and their traces begin with
+     * what it has done so far. They take any program that has the same calls up to there, and that has a race if and
+     * only if the paused one has.
+     *
+     * @param calls how many calls of the program have been made when it pauses; it cannot pause within a race
+     */
+    Trace runTo(Program program, int calls, boolean profile);
+
+    /** Starts the user's program that {@link Protocol#COMMAND_FILE} names, after {@code delay} microseconds. */
+    Trace execute(int delay);
+
+    /**
+     * Lets the user's program run for some million instructions. The trace's text is its output. The last trace has a
+     * completion of call 0, whose result is the wait status, or negative after {@link Protocol#COMMAND_SECONDS}.
+     */
+    Trace proceed();
+
+    /** Lets the kernel finish deferred work and drain its caches. */
+    Trace settle();
+
+    /** Reads a file of the guest; its text is empty if there is none. A path that ends in "/" lists the files below. */
+    Trace read(String path);
+
+    /** Whether the VM is beyond a reset, such as after QEMU was killed. */
+    default boolean hasEnded() {
+        return false;
+    }
+
+    /** Why going back costs a boot, or null if it does not. */
+    @Nullable
+    String slowBecause();
+
+    @Override
+    void close();
+}

@@ -1,2 +1,0 @@
-/** Runs the cases of a litmus test on a kernel, with each injected failure and preemption point. */
-package dev.pagetwin.checker.linux.litmus;

@@ -1,2 +1,0 @@
-/** A guest's page states and counters, as values. */
-package dev.pagetwin.checker.linux.observe;

@@ -1,0 +1,142 @@
+package dev.pagetwin.checker.linux.oracle.conform;
+
+import dev.pagetwin.checker.common.stop.Unsupported;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** The structures and enumerations in a kernel's BPF Type Format data, as {@code /sys/kernel/btf/vmlinux} has it. */
+final class Btf {
+    private static final short MAGIC = (short) 0xeb9f;
+
+    /** The offsets of the header's fields, and its least size. */
+    private static final int HEADER_LENGTH = 4, TYPES_START = 8, TYPES_LENGTH = 12, NAMES_START = 16, HEADER_BYTES = 24;
+
+    /** The kinds of type whose record is followed by more data. */
+    private static final int INT = 1,
+            ARRAY = 3,
+            STRUCT = 4,
+            UNION = 5,
+            ENUM = 6,
+            PROTOTYPE = 13,
+            VARIABLE = 14,
+            SECTION = 15,
+            DECLARATION_TAG = 17,
+            ENUM64 = 19;
+
+    private static final int TYPE_BYTES = 12, MEMBER_BYTES = 12, ENUMERATOR_BYTES = 8;
+
+    /** Above these bits of a member's offset is the width of a bit field. */
+    private static final int BIT_OFFSET_MASK = 0xffffff;
+
+    /** @param items where its {@code count} members or enumerators start in the data */
+    private record Type(int kind, int size, int count, int items) {
+        int end() {
+            return items
+                    + switch (kind) {
+                        case INT, VARIABLE, DECLARATION_TAG -> Integer.BYTES;
+                        case ARRAY -> 3 * Integer.BYTES;
+                        case STRUCT, UNION, SECTION, ENUM64 -> count * MEMBER_BYTES;
+                        case ENUM, PROTOTYPE -> count * ENUMERATOR_BYTES;
+                        default -> 0;
+                    };
+        }
+    }
+
+    private final ByteBuffer data;
+    private final int namesStart;
+
+    /** The type with id 1 comes first. */
+    private final List<Type> types = new ArrayList<>();
+
+    private final Map<String, Type> structs = new HashMap<>();
+    private final Map<String, Long> enumerators = new HashMap<>();
+
+    private Btf(ByteBuffer data, int namesStart) {
+        this.data = data;
+        this.namesStart = namesStart;
+    }
+
+    /** @throws Unsupported if the bytes are no little-endian BTF */
+    static Btf parse(byte[] bytes) {
+        ByteBuffer data = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
+        if (bytes.length < HEADER_BYTES || data.getShort(0) != MAGIC) {
+            throw new Unsupported("found a kernel without BTF, expected CONFIG_DEBUG_INFO_BTF");
+        }
+        int body = data.getInt(HEADER_LENGTH);
+        Btf btf = new Btf(data, body + data.getInt(NAMES_START));
+        int at = body + data.getInt(TYPES_START);
+        int end = at + data.getInt(TYPES_LENGTH);
+        while (at < end) {
+            at = btf.addType(at).end();
+        }
+        return btf;
+    }
+
+    private Type addType(int at) {
+        int info = data.getInt(at + Integer.BYTES);
+        int kind = info >> 24 & 0x1f;
+        int count = info & 0xffff;
+        Type type = new Type(kind, data.getInt(at + 2 * Integer.BYTES), count, at + TYPE_BYTES);
+        types.add(type);
+        if (kind == STRUCT) {
+            structs.putIfAbsent(name(at), type);
+        } else if (kind == ENUM) {
+            for (int item = type.items(); item < type.end(); item += ENUMERATOR_BYTES) {
+                enumerators.putIfAbsent(name(item), (long) data.getInt(item + Integer.BYTES));
+            }
+        }
+        return type;
+    }
+
+    /** The name of the type, member or enumerator whose record starts here. */
+    private String name(int record) {
+        StringBuilder name = new StringBuilder();
+        for (int at = namesStart + data.getInt(record); data.get(at) != 0; at++) {
+            name.append((char) data.get(at));
+        }
+        return name.toString();
+    }
+
+    /** The value of an enumerator, or null if there is none. */
+    @Nullable
+    Long enumerator(String name) {
+        return enumerators.get(name);
+    }
+
+    /** The size of a structure in bytes, or null if there is none. */
+    @Nullable
+    Long sizeOf(String struct) {
+        Type type = structs.get(struct);
+        return type == null ? null : Long.valueOf(type.size());
+    }
+
+    /** The offset of a member in bytes, also within anonymous structures and unions, or null if there is none. */
+    @Nullable
+    Long offsetOf(String struct, String member) {
+        Type type = structs.get(struct);
+        return type == null ? null : offsetOf(type, member);
+    }
+
+    private @Nullable Long offsetOf(Type type, String member) {
+        if (type.kind() != STRUCT && type.kind() != UNION) {
+            return null;
+        }
+        for (int item = type.items(); item < type.end(); item += MEMBER_BYTES) {
+            long offset = (data.getInt(item + 2 * Integer.BYTES) & BIT_OFFSET_MASK) / Byte.SIZE;
+            String name = name(item);
+            if (name.equals(member)) {
+                return offset;
+            }
+            Long inner = name.isEmpty() ? offsetOf(types.get(data.getInt(item + Integer.BYTES) - 1), member) : null;
+            if (inner != null) {
+                return offset + inner;
+            }
+        }
+        return null;
+    }
+}

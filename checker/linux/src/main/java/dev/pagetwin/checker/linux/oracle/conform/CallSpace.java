@@ -1,0 +1,123 @@
+package dev.pagetwin.checker.linux.oracle.conform;
+
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Profile;
+import dev.pagetwin.spec.plan.CallPlans;
+import dev.pagetwin.spec.plan.FolioSizes;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * A start, and the calls that are made in every order after it. {@code spaces.txt} and {@link LitmusSpaces} have them.
+ *
+ * @param start the setup and the first calls. Addresses and lengths count pages of the model
+ * @param depth the most calls after the start
+ * @param everyPolicy whether the model may make any choice of policy. If not, it makes those of a litmus test
+ * @param recorded whether CI runs the space, and its arrows are recorded
+ */
+public record CallSpace(
+        String name, Program start, List<Call> calls, int depth, boolean everyPolicy, boolean recorded) {
+    /** The order of a contpte block. A larger folio has two pages in the model. */
+    private static final int CONT_ORDER = 4;
+
+    /** In a space of at most this many pages, each page is compared. */
+    private static final int FEW_PAGES = 4;
+
+    /** The spaces of {@code spaces.txt}, in its order. */
+    public static List<CallSpace> standard() {
+        return Section.read("spaces.txt").stream().map(CallSpace::parse).toList();
+    }
+
+    private static CallSpace parse(Section section) {
+        Program start = Program.parse(String.join(";", section.values("start")));
+        String[] calls = String.join(";", section.values("calls")).split(";");
+        int depth = Integer.parseInt(section.values("depth").get(0));
+        boolean everyPolicy = !section.values("policy").contains("usual");
+        boolean recorded = !section.values("runs").contains("nightly");
+        return new CallSpace(
+                section.heading(), start, Stream.of(calls).map(Call::parse).toList(), depth, everyPolicy, recorded);
+    }
+
+    private List<Call> allCalls() {
+        return start.then(calls).calls();
+    }
+
+    /** The parent, and at least one child. */
+    int processes() {
+        return 1 + allCalls().stream().mapToInt(call -> call.get(Arg.CHILD)).reduce(1, Math::max);
+    }
+
+    /** The virtual pages of each process in the model. */
+    int pages() {
+        return start.setup().get(Arg.PAGES);
+    }
+
+    /** The pages whose states are compared: if there are many, the first and the last of each range that a call names. */
+    List<Integer> comparedPages() {
+        if (pages() <= FEW_PAGES) {
+            return IntStream.range(0, pages()).boxed().toList();
+        }
+        Set<Integer> ends = new TreeSet<>();
+        for (Call call : allCalls()) {
+            for (Arg address : List.of(Arg.VA, Arg.TO)) {
+                if (call.type().takes(address)) {
+                    ends.addAll(List.of(call.get(address), call.get(address) + call.len() - 1));
+                }
+            }
+        }
+        return List.copyOf(ends);
+    }
+
+    /** The names of the compared pages of all processes, such as {@code A0}. */
+    List<String> addresses() {
+        List<String> addresses = new ArrayList<>();
+        for (MmId mm : MmId.first(processes())) {
+            comparedPages().forEach(page -> addresses.add(mm.symbol() + page));
+        }
+        return addresses;
+    }
+
+    /** The real pages that one page of the model stands for. */
+    int scale() {
+        return scale(start.setup());
+    }
+
+    static int scale(Call setup) {
+        int order = setup.get(Arg.ORDER);
+        return order > CONT_ORDER ? 1 << order - 1 : 1;
+    }
+
+    CallPlans plans() {
+        boolean pmd = start.setup().get(Arg.ORDER) == Bounds.MAX_ORDER;
+        return new CallPlans(new FolioSizes(bounds().order(), /* smaller= */ false, pmd), List.of(0));
+    }
+
+    boolean asynchronous() {
+        return start.setup().is(Arg.SWAP, "loop");
+    }
+
+    /** A model that does not run out of frames or slots. A freed slot belongs to no page, so the slot cache is off. */
+    Bounds bounds() {
+        Profile.Device device = asynchronous() ? Profile.Device.ASYNC : Profile.Device.SYNC;
+        Profile profile = new Profile(Profile.SaveAt.WRITEBACK, /* slotCache= */ false, device);
+        int order = scale() > 1 ? 1 : start.setup().get(Arg.ORDER);
+        int mapped = start.calls().stream()
+                .filter(call -> call.type() == CallType.MMAP)
+                .mapToInt(Call::len)
+                .sum();
+        int ample = (processes() + 2) * Math.max(2, mapped);
+        return new Bounds(processes(), pages(), 2 * ample, ample, 1, 16, CallPlans.DATA_VALUES, profile)
+                .withOffsets(start.then(calls).uses(Arg.MAP) ? pages() : 0)
+                .withOrder(order)
+                .withCont(order == CONT_ORDER ? 1 << CONT_ORDER : 0);
+    }
+}

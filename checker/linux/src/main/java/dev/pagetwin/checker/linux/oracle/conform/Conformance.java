@@ -1,0 +1,257 @@
+package dev.pagetwin.checker.linux.oracle.conform;
+
+import dev.pagetwin.checker.common.result.Progress;
+import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.model.diagram.SeenOnLinux;
+import dev.pagetwin.checker.model.diagram.Sighting;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.page.AbstractPage;
+import dev.pagetwin.spec.page.AbstractPage.Flag;
+import dev.pagetwin.spec.plan.Choosing;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Memory;
+import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.spec.syscall.Step;
+import dev.pagetwin.spec.syscall.Vma;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.BinaryOperator;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Runs Linux and the model side by side, breadth first. After each call, some result of the model must have the same
+ * state in every compared page. The search goes on from those results alone, so the model must follow the whole
+ * sequence of calls, not only each change by itself.
+ */
+public final class Conformance {
+    /** A page before and after a call that has changed it. */
+    record PageChange(AbstractPage before, CallType call, AbstractPage after) {}
+
+    /** The states and changes that one side has shown. */
+    record Seen(Set<AbstractPage> states, Set<PageChange> changes) {
+        Seen() {
+            this(new HashSet<>(), new HashSet<>());
+        }
+
+        void add(List<AbstractPage> before, Call call, List<AbstractPage> after) {
+            states.addAll(after);
+            for (int i = 0; i < after.size(); i++) {
+                if (!before.get(i).equals(after.get(i))) {
+                    changes.add(new PageChange(before.get(i), call.type(), after.get(i)));
+                }
+            }
+        }
+    }
+
+    /** @param exhausted whether the last calls led to no new state */
+    record Searched(String space, int states, int calls, int depth, boolean exhausted) {
+        /** Adds another case of the same test. */
+        Searched plus(Searched other) {
+            return new Searched(
+                    space,
+                    states + other.states,
+                    calls + other.calls,
+                    Math.max(depth, other.depth),
+                    exhausted && other.exhausted);
+        }
+    }
+
+    /**
+     * A state in which both sides agree.
+     *
+     * @param memory the state of the system call specification, which tells what calls are defined
+     * @param ignored the {@link Mismatch#MINOR} flags in which an earlier call has differed
+     */
+    private record Node(
+            List<Call> calls, Memory memory, List<AbstractPage> pages, Set<SpaceModel.State> model, Set<Flag> ignored) {
+        Identity identity() {
+            List<Vma> vmas = new ArrayList<>();
+            for (int mm = 0; mm < Memory.PROCESSES; mm++) {
+                for (int va = 0; memory.alive(mm) && va < memory.pages(); va++) {
+                    vmas.add(memory.vma(mm, va));
+                }
+            }
+            Machine sample = model.iterator().next().machine();
+            List<Boolean> holes = sample.bounds().offsetIds().stream()
+                    .map(offset -> !sample.file().entries().has(offset))
+                    .toList();
+            // Dirty bits would multiply the states, and they decide the fate only of a lazyfree page.
+            List<AbstractPage> relevant = pages.stream()
+                    .map(page -> page.folio() == AbstractPage.Backing.LAZYFREE ? page : page.without(DIRTY))
+                    .toList();
+            return new Identity(
+                    relevant, vmas, holes, sample.mms().sum(mm -> mm.pins().size()));
+        }
+    }
+
+    /** The search visits one node of each identity. Pins and the file's holes matter, but no page's state has them. */
+    private record Identity(List<AbstractPage> pages, List<Vma> vmas, List<Boolean> holes, int pins) {}
+
+    private static final Set<Flag> DIRTY = Set.of(Flag.DIRTY_PTE, Flag.DIRTY_FOLIO);
+
+    private static final BinaryOperator<Program> SHORTER = BinaryOperator.minBy(
+            Comparator.comparingInt(program -> program.calls().size()));
+
+    final Seen inLinux = new Seen();
+    final Seen inModel = new Seen();
+    final Map<String, Searched> searched = new LinkedHashMap<>();
+
+    /** What the model lacks for the calls that were left out. */
+    final Set<String> lacking = new TreeSet<>();
+
+    /** For each space whose start did not run to its end on both sides, the call at which it stopped. */
+    final Map<String, Call> cutShort = new TreeMap<>();
+
+    /** The mismatches by their title, each list in the order of the search. */
+    final Map<String, List<Mismatch>> mismatches = new LinkedHashMap<>();
+
+    private final Map<Sighting, Program> sightings = new HashMap<>();
+    private final PageSource linux;
+    private final Choosing release;
+    private final Progress progress;
+    private int compared;
+
+    /** @param release the operations and the usual policy of the kernel */
+    public Conformance(PageSource linux, Choosing release, Progress progress) {
+        this.linux = linux;
+        this.release = release;
+        this.progress = progress;
+    }
+
+    /**
+     * Makes every call of a space in every state, down to the space's depth. A sequence ends at its first mismatch, unless that is a minor one.
+     *
+     * @throws Unsupported if the kernel's state cannot be read
+     */
+    public void search(CallSpace space) {
+        int comparedBefore = compared;
+        SpaceModel model = new SpaceModel(space, release);
+        List<Node> level = List.of(new Node(
+                List.of(),
+                Memory.initial(space.start().setup()),
+                model.pages(model.boot()),
+                Set.of(model.boot()),
+                Set.of()));
+        for (Call call : space.start().calls()) {
+            level = expand(model, level, List.of(call), new HashSet<>());
+            if (level.isEmpty() && space.depth() > 0) {
+                cutShort.putIfAbsent(space.name(), call);
+            }
+        }
+        Set<Identity> visited = new HashSet<>();
+        level.forEach(node -> visited.add(node.identity()));
+        int depth = 0;
+        for (; depth < space.depth() && !level.isEmpty(); depth++) {
+            level = expand(model, level, space.calls(), visited);
+        }
+        searched.merge(
+                space.name(),
+                new Searched(
+                        space.name(), visited.size(), compared - comparedBefore, depth, depth > 0 && level.isEmpty()),
+                Searched::plus);
+    }
+
+    private List<Node> expand(SpaceModel model, List<Node> level, List<Call> calls, Set<Identity> visited) {
+        List<Node> next = new ArrayList<>();
+        for (Node node : level) {
+            for (Call call : calls) {
+                Node child = compare(model, node, call);
+                if (child != null && visited.add(child.identity())) {
+                    next.add(child);
+                }
+            }
+        }
+        return next;
+    }
+
+    /** Makes a call on both sides. Returns null if it is not defined in this state, if the model lacks it, or if they differ. */
+    private @Nullable Node compare(SpaceModel model, Node node, Call call) {
+        Memory memory = new Step(call).predict(node.memory());
+        if (memory == null) {
+            return null;
+        }
+        SpaceModel.Ends ends = model.after(node.model(), call);
+        if (ends.arrows().isEmpty() && !ends.lacking().isEmpty()) {
+            lacking.addAll(ends.lacking());
+            return null;
+        }
+        CallSpace space = model.space();
+        compared++;
+        progress.at(space.name() + ", " + Phrases.count(compared, "call"), 0, 0);
+        Program program = new Program(space.start().setup(), node.calls()).then(List.of(call));
+        List<AbstractPage> observed;
+        try {
+            observed = without(node.ignored(), linux.after(space, program.calls()));
+        } catch (PageSource.KernelFailure failure) {
+            add(Mismatch.ofFailure(program, String.valueOf(failure.getMessage())));
+            return null;
+        }
+        inLinux.add(node.pages(), call, observed);
+
+        Map<List<AbstractPage>, Set<SpaceModel.State>> results = results(model, ends, node.ignored());
+        results.keySet().forEach(result -> inModel.add(node.pages(), call, result));
+        Set<SpaceModel.State> agreeing = results.get(observed);
+        if (agreeing == null) {
+            Mismatch mismatch = Mismatch.closest(
+                    program, space.addresses(), node.pages(), observed, new LinkedHashSet<>(results.keySet()));
+            add(mismatch);
+            Set<Flag> ignored = new HashSet<>(node.ignored());
+            Mismatch.MINOR.stream().filter(mismatch::concerns).forEach(ignored::add);
+            Set<SpaceModel.State> close = results(model, ends, ignored).get(without(ignored, observed));
+            return close == null ? null : new Node(program.calls(), memory, without(ignored, observed), close, ignored);
+        }
+        // A call that has changed no page is no evidence of the steps within it.
+        if (!without(DIRTY, observed).equals(without(DIRTY, node.pages()))) {
+            for (Sighting sighting : ends.surelyTaken(agreeing)) {
+                sightings.merge(sighting, program, SHORTER);
+            }
+        }
+        return new Node(program.calls(), memory, observed, agreeing, node.ignored());
+    }
+
+    private void add(Mismatch mismatch) {
+        mismatches
+                .computeIfAbsent(mismatch.title(), unused -> new ArrayList<>())
+                .add(mismatch);
+    }
+
+    /** The states in which a call may end, by the pages that they show. */
+    private static Map<List<AbstractPage>, Set<SpaceModel.State>> results(
+            SpaceModel model, SpaceModel.Ends ends, Set<Flag> ignored) {
+        Map<List<AbstractPage>, Set<SpaceModel.State>> results = new LinkedHashMap<>();
+        for (SpaceModel.State state : ends.arrows().keySet()) {
+            results.computeIfAbsent(without(ignored, model.pages(state)), unused -> new LinkedHashSet<>())
+                    .add(state);
+        }
+        return results;
+    }
+
+    /** Also leaves out {@code PG_dirty} of an anonymous folio outside the swap cache, which reclaim writes in any case. */
+    private static List<AbstractPage> without(Set<Flag> flags, List<AbstractPage> pages) {
+        List<AbstractPage> compared = new ArrayList<>();
+        for (AbstractPage page : pages) {
+            boolean alwaysWritten = page.folio() == AbstractPage.Backing.ANON && !page.has(Flag.SWAP_CACHE);
+            compared.add((alwaysWritten ? page.with(Flag.DIRTY_FOLIO, false) : page).without(flags));
+        }
+        return compared;
+    }
+
+    /** The arrows of the state diagrams that Linux has taken so far, for a kernel with this {@code uname -r}. */
+    public SeenOnLinux arrows(String kernel) {
+        Map<Sighting, String> programs = new HashMap<>();
+        sightings.forEach((sighting, program) ->
+                programs.put(sighting, program.toString().strip().replace("\n", "; ")));
+        return new SeenOnLinux(kernel, programs);
+    }
+}

@@ -1,0 +1,168 @@
+package dev.pagetwin.checker.linux.oracle.conform;
+
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.report.Colours;
+import dev.pagetwin.checker.common.report.Table;
+import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.common.text.Wrap;
+import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.spec.monitor.HardwareRules;
+import dev.pagetwin.spec.page.AbstractPage;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+
+/** The result of a {@link Conformance} search. It fails on a difference that is no limit, and on a limit that is no difference. */
+public record ConformanceReport(Conformance search, List<ModelLimit> limits) {
+    /** This report for a search of only some spaces, which need not show every limit. */
+    public ConformanceReport withoutUnseenLimits() {
+        List<ModelLimit> seen = new ArrayList<>();
+        for (ModelLimit limit : limits) {
+            List<String> titles = limit.titles().stream()
+                    .filter(title -> !mismatches(title).isEmpty())
+                    .toList();
+            if (!titles.isEmpty()) {
+                seen.add(new ModelLimit(limit.reason(), titles));
+            }
+        }
+        return new ConformanceReport(search, seen);
+    }
+
+    private List<String> listed() {
+        return limits.stream().flatMap(limit -> limit.titles().stream()).toList();
+    }
+
+    /** The titles of the differences that no limit explains. */
+    List<String> unlisted() {
+        List<String> titles = new ArrayList<>(search.mismatches.keySet());
+        titles.removeAll(listed());
+        titles.removeAll(knownBreaches());
+        return titles;
+    }
+
+    /** The titles of the runs that a known bug of Linux has ended. They say nothing about the model. */
+    private List<String> knownBreaches() {
+        return search.mismatches.keySet().stream()
+                .filter(title -> isKnownBreach(mismatches(title).get(0).failure()))
+                .toList();
+    }
+
+    /** Whether a failure names a hardware rule and a function, and is in {@code counterexamples/known}. Other titles fit many bugs. */
+    static boolean isKnownBreach(String failure) {
+        return HardwareRules.rationale(failure.split(" in ", 2)[0]) != null
+                && Directories.files(Counterexamples.directory().resolve("known")).stream()
+                        .anyMatch(file -> Directories.text(file).lines().anyMatch(failure::equals));
+    }
+
+    /** The titles among the limits that Linux did not show. */
+    List<String> stale() {
+        return listed().stream()
+                .filter(title -> !search.mismatches.containsKey(title))
+                .toList();
+    }
+
+    public Verdict verdict() {
+        return unlisted().isEmpty() && stale().isEmpty() ? Verdict.PASS : Verdict.FAIL;
+    }
+
+    /** The last line, for a kernel with this {@code uname -r}. */
+    public String conclusion(String kernel) {
+        if (verdict() == Verdict.FAIL) {
+            return "FAIL: " + Phrases.count(unlisted().size(), "new difference") + " from Linux " + kernel + ", and "
+                    + Phrases.count(stale().size(), "stale limit") + ".";
+        }
+        int calls = search.searched.values().stream()
+                .mapToInt(Conformance.Searched::calls)
+                .sum();
+        int differing = search.mismatches.values().stream().mapToInt(List::size).sum();
+        return "PASS: the model follows Linux " + kernel + " in " + Phrases.count(calls - differing, "call")
+                + ". It differs in " + differing + ", by " + Phrases.count(limits.size(), "known limit") + ".";
+    }
+
+    /** Every page state that either side has shown, one in a line. */
+    public List<String> states() {
+        Map<String, String> sides = new TreeMap<>();
+        search.inModel.states().forEach(state -> sides.put(state.toString(), "model  "));
+        for (AbstractPage state : search.inLinux.states()) {
+            sides.put(state.toString(), search.inModel.states().contains(state) ? "both   " : "Linux  ");
+        }
+        List<String> lines = new ArrayList<>();
+        sides.forEach((state, side) -> lines.add(side + state));
+        lines.add("");
+        return lines;
+    }
+
+    /** What was searched, how much each side has shown, and each difference. */
+    public List<String> lines(Colours colours) {
+        Table spaces = new Table("space", ">states", ">calls", ">depth", "exhausted");
+        for (Conformance.Searched space : search.searched.values()) {
+            spaces.row(space.space(), space.states(), space.calls(), space.depth(), space.exhausted() ? "yes" : "no");
+        }
+        Table sides = new Table("of one page", ">Linux", ">model", ">only Linux", ">only model");
+        addCounts(sides, "states", search.inLinux.states(), search.inModel.states());
+        addCounts(sides, "changes", search.inLinux.changes(), search.inModel.changes());
+
+        List<List<String>> paragraphs = new ArrayList<>(List.of(spaces.lines(colours), sides.lines(colours)));
+        if (!search.lacking.isEmpty()) {
+            paragraphs.add(Wrap.words("not modelled: ", String.join("; ", search.lacking)));
+        }
+        if (!search.cutShort.isEmpty()) {
+            List<String> ends = new ArrayList<>();
+            search.cutShort.forEach(
+                    (space, call) -> ends.add(space + " at " + call.type().text()));
+            paragraphs.add(Wrap.words("cut short: ", String.join("; ", ends)));
+        }
+        knownBreaches().forEach(title -> paragraphs.add(Wrap.words("known: ", title)));
+        limits.forEach(limit -> paragraphs.add(describe(limit)));
+        unlisted().forEach(title -> paragraphs.add(describe(mismatches(title))));
+        List<String> lines = new ArrayList<>();
+        for (List<String> paragraph : paragraphs) {
+            lines.addAll(paragraph);
+            lines.add("");
+        }
+        return lines;
+    }
+
+    private static <T extends Record> void addCounts(Table table, String name, Set<T> linux, Set<T> model) {
+        long inBoth = linux.stream().filter(model::contains).count();
+        table.row(name, linux.size(), model.size(), linux.size() - inBoth, model.size() - inBoth);
+    }
+
+    private List<Mismatch> mismatches(String title) {
+        return search.mismatches.getOrDefault(title, List.of());
+    }
+
+    private List<String> describe(ModelLimit limit) {
+        List<String> lines = new ArrayList<>(Wrap.words("limit: ", limit.reason()));
+        for (String title : limit.titles()) {
+            int calls = mismatches(title).size();
+            lines.addAll(Wrap.words(
+                    "  ", title + " (" + (calls == 0 ? "stale: not seen" : Phrases.count(calls, "call")) + ")"));
+        }
+        return lines;
+    }
+
+    private static List<String> describe(List<Mismatch> alike) {
+        Mismatch shortest = Collections.min(
+                alike,
+                Comparator.comparingInt(mismatch -> mismatch.program().calls().size()));
+        List<String> lines = new ArrayList<>();
+        lines.add("difference: " + shortest.title() + " (" + Phrases.count(alike.size(), "call") + ")");
+        if (!shortest.failure().isEmpty()) {
+            // The calls may reproduce a security bug of a released kernel.
+            return lines;
+        }
+        lines.addAll(Wrap.words("  calls      ", shortest.program().toString().replace("\n", "; ")));
+        lines.addAll(Wrap.words(
+                "  " + shortest.address() + " before  ", shortest.before().toString()));
+        lines.addAll(Wrap.words("  Linux      ", shortest.linux().toString()));
+        lines.addAll(Wrap.words("  model      ", Objects.toString(shortest.model(), "no result")));
+        return lines;
+    }
+}

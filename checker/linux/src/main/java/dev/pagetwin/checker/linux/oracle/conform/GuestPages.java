@@ -1,0 +1,133 @@
+package dev.pagetwin.checker.linux.oracle.conform;
+
+import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.linux.guest.observe.PageState;
+import dev.pagetwin.checker.linux.guest.vm.GuestState;
+import dev.pagetwin.checker.linux.guest.vm.MmuTrace;
+import dev.pagetwin.spec.monitor.Descriptor;
+import dev.pagetwin.spec.page.AbstractPage;
+import dev.pagetwin.spec.page.AbstractPage.Backing;
+import dev.pagetwin.spec.page.AbstractPage.Entry;
+import dev.pagetwin.spec.page.AbstractPage.Flag;
+import java.util.Arrays;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Turns what the plugin and the executor have read in an {@code observe} call into an {@link AbstractPage}. */
+public final class GuestPages {
+    /** The page size of a conformance run. The bits of a descriptor that matter here are the same for every size. */
+    static final int PAGE_SIZE = 4096;
+
+    private static final int CONT_PTES = 16;
+    private static final long PTE_RDONLY = 1L << 7;
+    private static final long PTE_WRITE = 1L << 51;
+    private static final long PTE_DIRTY = 1L << 55;
+
+    private GuestPages() {}
+
+    /** Adds the dirty bits of a mapped page. As {@code ptep_get} does, this gathers the PTE's from its whole contpte block. */
+    static AbstractPage withDirtyBits(AbstractPage page, PageState procfs, long[] descriptors) {
+        if (page.mapcount() == 0) {
+            return page;
+        }
+        int block = procfs.has("cont") ? CONT_PTES : 1;
+        int first = procfs.page() / block * block;
+        boolean dirty = Arrays.stream(descriptors, first, first + block)
+                .anyMatch(pte -> (pte & PTE_DIRTY) != 0 || (pte & (PTE_WRITE | PTE_RDONLY)) == PTE_WRITE);
+        return page.with(Flag.DIRTY_PTE, dirty).with(Flag.DIRTY_FOLIO, procfs.has("dirty"));
+    }
+
+    /**
+     * As {@link #find}, for a stock kernel with 4K pages.
+     *
+     * @throws Unsupported if the plugin and procfs disagree, which means that the kernel's layout is wrong
+     */
+    static AbstractPage of(GuestState state, PageState procfs, long descriptor) {
+        AbstractPage page = find(state, procfs, descriptor, PAGE_SIZE);
+        if (page == null) {
+            throw new Unsupported(
+                    "found no page like " + procfs + " in the kernel's memory, expected the layout of a stock kernel");
+        }
+        return page;
+    }
+
+    /**
+     * The part of a page's state that needs no plugin: all but the exclusive bit, the swap cache and the slot. Every
+     * entry that is not present counts as a swap entry.
+     *
+     * @param descriptor the page's last-level descriptor
+     */
+    public static AbstractPage fromProcfs(PageState procfs, long descriptor) {
+        if (descriptor == 0 || !procfs.has("present")) {
+            return AbstractPage.absent(descriptor == 0 ? Entry.NO_PTE : Entry.SWAP_ENTRY, procfs.has("resident"));
+        }
+        if (procfs.has("zero")) {
+            return present(descriptor, Backing.ZERO_PAGE).with(Flag.PMD, procfs.has("thp"));
+        }
+        Backing anonymous = procfs.has("swapbacked") ? Backing.ANON : Backing.LAZYFREE;
+        return present(descriptor, procfs.has("anon") ? anonymous : Backing.SHMEM)
+                .with(Flag.PMD, procfs.has("block"))
+                .with(Flag.LARGE, procfs.has("head") || procfs.has("tail"))
+                .with(Flag.MTE_TAGGED, procfs.has("mte-tagged"))
+                .withMapcount((int) procfs.mapcount());
+    }
+
+    /**
+     * The whole state of a page, or null if the plugin's reading has no page that agrees with procfs.
+     *
+     * @param descriptor the page's last-level descriptor
+     * @param pageSize in bytes
+     */
+    public static @Nullable AbstractPage find(GuestState state, PageState procfs, long descriptor, int pageSize) {
+        AbstractPage page = fromProcfs(procfs, descriptor);
+        if (descriptor == 0 || procfs.has("zero")) {
+            return page;
+        }
+        for (GuestState.Mapping mapping : state.mappings()) {
+            if (mapping.descriptor() == descriptor && isAt(mapping, procfs, pageSize)) {
+                return mapping.slot() == GuestState.NO_SLOT
+                        ? withFrame(page.with(Flag.PMD, mapping.pmd()), mapping.pfn(), state)
+                        : withSlot(page.with(Flag.EXCLUSIVE, mapping.exclusive()), mapping.slot(), state);
+            }
+        }
+        return null;
+    }
+
+    /** The pages of a THP under a PMD share their descriptor, and so are told apart by their addresses. */
+    private static boolean isAt(GuestState.Mapping mapping, PageState procfs, int pageSize) {
+        int pmdPages = pageSize / Long.BYTES;
+        return !mapping.pmd()
+                || procfs.has("huge")
+                || mapping.address() / pageSize % pmdPages == procfs.page() % pmdPages;
+    }
+
+    private static AbstractPage present(long descriptor, Backing folio) {
+        Descriptor bits = MmuTrace.leaf(descriptor, PAGE_SIZE);
+        if (bits == null || !bits.user()) {
+            return AbstractPage.of(Entry.PROT_NONE, folio);
+        }
+        return AbstractPage.of(bits.writable() ? Entry.WRITABLE : Entry.READ_ONLY, folio)
+                .with(Flag.TAGGED_PTE, bits.tagged());
+    }
+
+    private static @Nullable AbstractPage withFrame(AbstractPage page, long pfn, GuestState state) {
+        for (GuestState.Frame frame : state.frames()) {
+            if (frame.pfn() == pfn && frame.mapcount() == page.mapcount()) {
+                AbstractPage flagged = page.with(Flag.EXCLUSIVE, frame.is(GuestState.Flag.EXCLUSIVE))
+                        .with(Flag.MTE_TAGGED, frame.is(GuestState.Flag.TAGGED));
+                return frame.slot() == GuestState.NO_SLOT
+                        ? flagged
+                        : withSlot(flagged.with(Flag.SWAP_CACHE, true), frame.slot(), state);
+            }
+        }
+        return null;
+    }
+
+    private static @Nullable AbstractPage withSlot(AbstractPage page, long entry, GuestState state) {
+        for (GuestState.Slot slot : state.slots()) {
+            if (slot.entry() == entry) {
+                return page.withSlot((int) slot.count(), slot.savedTags());
+            }
+        }
+        return null;
+    }
+}

@@ -1,0 +1,97 @@
+package dev.pagetwin.checker.linux.oracle.conform;
+
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.checker.model.litmus.Litmus;
+import dev.pagetwin.checker.model.litmus.Variant;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Program;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+
+/** The committed litmus tests as spaces. Each case is a start, and the calls of {@code any} follow the last case of a test. */
+public final class LitmusSpaces {
+    private LitmusSpaces() {}
+
+    /** The tests under {@code counterexamples}, and the examples of the manual if they lie beside it. */
+    public static List<CallSpace> committed(Predicate<String> isChosen) {
+        Path counterexamples = Counterexamples.directory();
+        List<CallSpace> spaces = new ArrayList<>();
+        for (Path directory : List.of(counterexamples, counterexamples.resolveSibling("checker/example"))) {
+            List<Path> files = Files.isDirectory(directory) ? Directories.files(directory) : List.of();
+            for (Path file : new TreeSet<>(files)) {
+                String name = Directories.name(Directories.parent(file)) + "/"
+                        + Directories.name(file).replace(Litmus.ENDING, "");
+                if (file.toString().endsWith(Litmus.ENDING) && isChosen.test(name)) {
+                    spaces.addAll(of(name, Directories.text(file)));
+                }
+            }
+        }
+        return spaces;
+    }
+
+    /** A space for each case of a test. If the test has {@code any} itself, each single call of that makes a case. */
+    static List<CallSpace> of(String name, String text) {
+        List<Program> starts = Litmus.parse(name, text).cases().stream()
+                .filter(testCase -> testCase.choice().calls().size() <= 1)
+                .sorted(Comparator.comparing(
+                        testCase -> testCase.choice().calls().isEmpty()))
+                .map(testCase -> undisturbed(testCase.program()))
+                .distinct()
+                .toList();
+        List<CallSpace> spaces = new ArrayList<>();
+        for (Program start : starts.subList(0, starts.size() - 1)) {
+            spaces.add(space(name, start, List.of()));
+        }
+        spaces.add(followedByAny(name, starts.get(starts.size() - 1)));
+        return spaces;
+    }
+
+    /** The calls one after the other, without injected failures and without the test's own observations. */
+    private static Program undisturbed(Program program) {
+        List<Call> calls = Variant.inSequence(program.map(call -> call.with(Arg.KILL, false))).calls().stream()
+                .filter(call -> call.type() != CallType.OBSERVE)
+                .map(call -> call.with(Arg.FAIL_NTH, 0))
+                .toList();
+        return new Program(program.setup(), calls);
+    }
+
+    private static CallSpace followedByAny(String name, Program start) {
+        // Without a size, the parser leaves room for mremap.
+        Program unsized = new Program(start.setup().with(Arg.PAGES, 1), start.calls());
+        List<Litmus.Case> choices = Litmus.parse(name, unsized + "\nany").cases();
+        List<Call> calls = choices.stream()
+                .flatMap(choice -> choice.choice().calls().stream())
+                .toList();
+        return space(name, new Program(choices.get(0).program().setup(), start.calls()), calls);
+    }
+
+    private static CallSpace space(String name, Program start, List<Call> calls) {
+        int scale = CallSpace.scale(start.setup());
+        Call setup = start.setup().with(Arg.PAGES, Math.max(2, (start.setup().get(Arg.PAGES) + scale - 1) / scale));
+        // A call without a length would change only one of the real pages that a page of the model stands for.
+        List<Call> following = calls.stream()
+                .filter(call ->
+                        scale == 1 || call.type().takes(Arg.LEN) || !call.type().takes(Arg.VA))
+                .map(call -> scaledDown(call, scale))
+                .distinct()
+                .toList();
+        Program scaled =
+                new Program(setup, start.map(call -> scaledDown(call, scale)).calls());
+        return new CallSpace(
+                name, scaled, following, calls.isEmpty() ? 0 : 1, /* everyPolicy= */ false, /* recorded= */ false);
+    }
+
+    private static Call scaledDown(Call call, int scale) {
+        return call.with(Arg.VA, call.va() / scale)
+                .with(Arg.TO, call.get(Arg.TO) / scale)
+                .with(Arg.LEN, (call.len() + scale - 1) / scale);
+    }
+}

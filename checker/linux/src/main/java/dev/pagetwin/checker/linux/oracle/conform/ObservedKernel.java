@@ -1,0 +1,172 @@
+package dev.pagetwin.checker.linux.oracle.conform;
+
+import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.linux.guest.observe.PageState;
+import dev.pagetwin.checker.linux.guest.vm.GuestException;
+import dev.pagetwin.checker.linux.guest.vm.GuestState;
+import dev.pagetwin.checker.linux.guest.vm.Trace;
+import dev.pagetwin.checker.linux.guest.vm.VmConfig;
+import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.oracle.Outcome;
+import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.spec.page.AbstractPage;
+import dev.pagetwin.spec.page.AbstractPage.Flag;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Memory;
+import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.spec.syscall.Step;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.IntStream;
+
+/** A stock kernel under QEMU. After each call it finishes its I/O and drains its LRU batches, which the model lacks. */
+public final class ObservedKernel implements PageSource, AutoCloseable {
+    private static final Call AWAIT_IO = Call.parse("sleep wait=3000");
+    private static final Call AWAIT_KSMD = Call.parse("sleep wait=30000");
+    private static final Call CLEAR_YOUNG = Call.parse("inspect walk=clear_refs");
+
+    private final Runner runner;
+
+    private ObservedKernel(Runner runner) {
+        this.runner = runner;
+    }
+
+    /**
+     * Boots a kernel to find its layout. The first use boots it again, with that layout for the plugin.
+     *
+     * @throws Unsupported if its pages cannot be read
+     * @throws Runner.Crash if the kernel crashes before any call
+     * @throws GuestException if QEMU fails
+     */
+    public static ObservedKernel boot(VmConfig vm) {
+        try (Runner plain = new Runner(vm)) {
+            return new ObservedKernel(new Runner(vm.withLayout(StockLayout.read(plain))));
+        }
+    }
+
+    /**
+     * @throws KernelFailure if the calls fail a check
+     * @throws Unsupported if the calls are abandoned, or the plugin cannot read the state
+     */
+    @Override
+    public List<AbstractPage> after(CallSpace space, List<Call> calls) {
+        // Many calls follow the same earlier ones, whose result the runner keeps as a snapshot.
+        passed(runner.pauseAfter(null, program(space, calls.subList(0, calls.size() - 1))), calls);
+        Program program = program(space, calls);
+        List<Call> observations =
+                observations(space, memoryAfter(Memory.initial(space.start().setup()), calls));
+        Program observing = program.then(observations);
+        Trace trace = passed(runner.resume(observing, false), calls);
+        Map<String, AbstractPage> pages = new HashMap<>();
+        for (int call = program.calls().size() + 1; call <= observing.calls().size(); call++) {
+            GuestState state = trace.states().get(call);
+            long[] descriptors = trace.pageTables(call);
+            if (state == null || descriptors == null) {
+                throw new Unsupported("the plugin could not read the kernel's state after " + calls);
+            }
+            List<PageState> samples = PageState.of(observing, trace, call);
+            for (PageState end : List.of(samples.get(0), samples.get(samples.size() - 1))) {
+                AbstractPage page =
+                        GuestPages.withDirtyBits(GuestPages.of(state, end, descriptors[end.page()]), end, descriptors);
+                pages.put(
+                        Arg.MM.text(end.mm()) + end.page() / space.scale(),
+                        page.with(Flag.CONT, space.scale() == 1 && end.has("cont")));
+            }
+        }
+        return space.addresses().stream()
+                .map(address -> pages.getOrDefault(address, AbstractPage.EMPTY))
+                .toList();
+    }
+
+    private static Trace passed(Outcome outcome, List<Call> calls) {
+        if (!outcome.paused()) {
+            Failure failure = outcome.failure();
+            if (failure != null) {
+                throw new KernelFailure(failure.title());
+            }
+            throw new Unsupported("the kernel did not pass " + calls + ": " + outcome.abandoned());
+        }
+        return outcome.trace();
+    }
+
+    /** The plugin reads the pages at both ends of a call's range, so one call shows two pages of the model. */
+    private static List<Call> observations(CallSpace space, Memory memory) {
+        List<Call> observations = new ArrayList<>();
+        for (int mm : processes(memory)) {
+            List<Integer> mapped = space.comparedPages().stream()
+                    .filter(va -> memory.vma(mm, va).mapped())
+                    .toList();
+            for (int i = 0; i < mapped.size(); i += 2) {
+                int first = mapped.get(i);
+                int last = mapped.get(Math.min(i + 1, mapped.size() - 1));
+                Call pair = Call.of(CallType.OBSERVE)
+                        .with(Arg.MM, mm)
+                        .with(Arg.VA, first)
+                        .with(Arg.LEN, last - first + 1);
+                observations.add(scaled(pair, space));
+            }
+        }
+        return observations;
+    }
+
+    private static Program program(CallSpace space, List<Call> calls) {
+        // MADV_COLD drains the LRU batches. It gets an empty VMA of its own, beyond a gap.
+        int spare = space.pages() * space.scale() + 1;
+        Call drain = Call.of(CallType.COLD).with(Arg.VA, spare);
+        List<Call> real = new ArrayList<>(List.of(drain.as(CallType.MMAP)));
+        Memory memory = Memory.initial(space.start().setup());
+        for (Call call : calls) {
+            if (call.type() == CallType.RECLAIM) {
+                processes(memory).forEach(mm -> real.add(CLEAR_YOUNG.with(Arg.MM, mm)));
+            }
+            real.add(scaled(call, space));
+            memory = memoryAfter(memory, List.of(call));
+            if (processes(memory).isEmpty()) {
+                break;
+            }
+            int survivor = processes(memory).get(0);
+            if (space.asynchronous()) {
+                real.add(AWAIT_IO.with(Arg.MM, survivor));
+            }
+            if (call.type() == CallType.KSM) {
+                // ksmd wakes once more after it is stopped, and the plugin reads nothing while it can run.
+                real.add(AWAIT_KSMD.with(Arg.MM, survivor));
+            }
+            real.add(drain.with(Arg.MM, survivor));
+        }
+        return new Program(space.start().setup().with(Arg.PAGES, spare + 1).with(Arg.READAHEAD, "none"), real);
+    }
+
+    private static Call scaled(Call call, CallSpace space) {
+        Call real = call;
+        for (Arg arg : List.of(Arg.VA, Arg.LEN, Arg.TO)) {
+            real = real.with(arg, call.get(arg) * space.scale());
+        }
+        return real;
+    }
+
+    private static Memory memoryAfter(Memory start, List<Call> calls) {
+        Memory memory = start;
+        for (Call call : calls) {
+            memory = Objects.requireNonNullElse(new Step(call).predict(memory), memory);
+        }
+        return memory;
+    }
+
+    private static List<Integer> processes(Memory memory) {
+        return IntStream.range(0, Memory.PROCESSES)
+                .filter(memory::alive)
+                .boxed()
+                .toList();
+    }
+
+    @Override
+    public void close() {
+        runner.close();
+    }
+}

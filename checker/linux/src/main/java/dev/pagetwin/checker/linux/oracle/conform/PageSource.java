@@ -1,0 +1,27 @@
+package dev.pagetwin.checker.linux.oracle.conform;
+
+import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.spec.page.AbstractPage;
+import dev.pagetwin.spec.syscall.Call;
+import java.util.List;
+
+/** A kernel that shows the state of its pages. */
+public interface PageSource {
+    /**
+     * Makes calls after the setup of a space. The system call specification must define each of them.
+     *
+     * @return the compared pages of process A by address, and then those of each child
+     * @throws KernelFailure if the calls fail a check
+     * @throws Unsupported if the kernel's state cannot be read
+     */
+    List<AbstractPage> after(CallSpace space, List<Call> calls);
+
+    /** The kernel has failed one of pagetwin's checks. The message is the failure's title. */
+    final class KernelFailure extends RuntimeException {
+        private static final long serialVersionUID = 1;
+
+        KernelFailure(String title) {
+            super(title);
+        }
+    }
+}

@@ -1,0 +1,183 @@
+package dev.pagetwin.checker.linux.oracle.conform;
+
+import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.diagram.Arrow;
+import dev.pagetwin.checker.model.diagram.Projection;
+import dev.pagetwin.checker.model.diagram.Sighting;
+import dev.pagetwin.checker.model.twin.StepChecker;
+import dev.pagetwin.impl.Kernel;
+import dev.pagetwin.impl.Snapshot;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.op.Finishing;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.page.AbstractPage;
+import dev.pagetwin.spec.page.AbstractPage.Flag;
+import dev.pagetwin.spec.plan.CallPlans;
+import dev.pagetwin.spec.plan.Choosing;
+import dev.pagetwin.spec.plan.Move;
+import dev.pagetwin.spec.plan.Plan;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Pte;
+import dev.pagetwin.spec.state.Va;
+import dev.pagetwin.spec.syscall.Call;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** The model's side of a space: the specification, and with contpte also the reference implementation, which decides what is folded. */
+final class SpaceModel {
+    /** @param implementation null without contpte */
+    record State(Machine machine, @Nullable Snapshot implementation) {}
+
+    /**
+     * How a call may end.
+     *
+     * @param arrows for each state, the arrows that all ways to it have taken
+     * @param lacking what the model lacks for the other ways
+     */
+    record Ends(Map<State, Set<Sighting>> arrows, Set<String> lacking) {
+        /** The arrows that the call has taken, whichever of these states it has ended in. */
+        Set<Sighting> surelyTaken(Set<State> states) {
+            return states.stream()
+                    .map(state -> arrows.getOrDefault(state, Set.of()))
+                    .reduce(SpaceModel::common)
+                    .orElse(Set.of());
+        }
+    }
+
+    /** A state within a call. */
+    private record Point(State state, Plan rest) {}
+
+    private final CallSpace space;
+    private final List<Integer> comparedPages;
+    private final CallPlans plans;
+    private final Choosing choices;
+    private final Kernel kernel;
+    private final StepChecker reference;
+    private final State boot;
+
+    SpaceModel(CallSpace space, Choosing usual) {
+        Bounds bounds = space.bounds();
+        this.space = space;
+        this.comparedPages = space.comparedPages();
+        this.plans = space.plans();
+        this.choices = space.everyPolicy() ? Choosing.everyPolicy(usual::takes) : usual;
+        this.kernel = Designs.reference().boot(bounds);
+        this.reference = new StepChecker(kernel, bounds);
+        this.boot = new State(Machine.boot(bounds), bounds.cont() > 0 ? kernel.snapshot() : null);
+    }
+
+    CallSpace space() {
+        return space;
+    }
+
+    State boot() {
+        return boot;
+    }
+
+    Ends after(Set<State> states, Call call) {
+        Ends ends = new Ends(new LinkedHashMap<>(), new TreeSet<>());
+        Map<Point, Set<Sighting>> reached = new HashMap<>();
+        Plan plan = plans.of(call);
+        for (State state : states) {
+            follow(new Point(state, plan), Set.of(), reached, ends);
+        }
+        return ends;
+    }
+
+    private void follow(Point point, Set<Sighting> arrows, Map<Point, Set<Sighting>> reached, Ends ends) {
+        Set<Sighting> sure = arrows;
+        // The usual policy hardly branches, so remembering its states would cost more than it saves.
+        if (space.everyPolicy()) {
+            Set<Sighting> known = reached.get(point);
+            if (known != null && arrows.containsAll(known)) {
+                return;
+            }
+            sure = known == null ? arrows : common(known, arrows);
+            reached.put(point, sure);
+        }
+        State state = point.state();
+        for (Move move : point.rest().next(state.machine(), choices)) {
+            Op op = move.op();
+            if (op != null) {
+                State after = step(state, op);
+                follow(
+                        new Point(after, move.rest()),
+                        space.recorded() ? withArrows(sure, state, op, after) : sure,
+                        reached,
+                        ends);
+            } else if (move.leavesModel()) {
+                ends.lacking().add(move.remarks().get(move.remarks().size() - 1).value());
+            } else if (!move.waits() && Finishing.unfinished(state.machine()).isEmpty()) {
+                // A call that is left half done must not pass for one that has changed nothing.
+                ends.arrows().merge(state, sure, SpaceModel::common);
+            }
+        }
+    }
+
+    private State step(State state, Op op) {
+        Machine after = op.step(state.machine()).machine();
+        if (!restoreImplementation(state)) {
+            return new State(after, null);
+        }
+        reference.alone(op);
+        return new State(reference.adopted(after), kernel.snapshot());
+    }
+
+    /** Returns false if the state has no implementation. */
+    private boolean restoreImplementation(State state) {
+        Snapshot snapshot = state.implementation();
+        if (snapshot != null) {
+            kernel.restore(snapshot);
+        }
+        return snapshot != null;
+    }
+
+    private Set<Sighting> withArrows(Set<Sighting> earlier, State before, Op op, State after) {
+        Set<Sighting> arrows = new HashSet<>(earlier);
+        for (Arrow arrow : projection(before).arrowsTo(projection(after))) {
+            arrows.add(new Sighting(arrow, Sighting.ANY));
+            arrows.add(new Sighting(arrow, Ops.kindOf(op).name()));
+        }
+        return arrows;
+    }
+
+    private Projection projection(State state) {
+        Machine m = state.machine();
+        return restoreImplementation(state) ? Projection.of(m, reference.words(m)) : Projection.of(m);
+    }
+
+    private static Set<Sighting> common(Set<Sighting> first, Set<Sighting> second) {
+        Set<Sighting> intersection = new HashSet<>(first);
+        intersection.retainAll(second);
+        return intersection;
+    }
+
+    /** The pages of {@link CallSpace#addresses}. */
+    List<AbstractPage> pages(State state) {
+        Machine m = state.machine();
+        boolean folds = restoreImplementation(state);
+        List<AbstractPage> pages = new ArrayList<>();
+        for (MmId mm : m.bounds().mmIds()) {
+            for (int page : comparedPages) {
+                Va va = Va.of(page);
+                Pte.Present pte = m.alive(mm) ? m.mm(mm).present(va) : null;
+                pages.add(AbstractPage.of(m, mm, va)
+                        .with(Flag.CONT, folds && reference.isFolded(mm, va))
+                        .with(Flag.DIRTY_PTE, pte != null && pte.dirty())
+                        .with(
+                                Flag.DIRTY_FOLIO,
+                                pte != null && m.folio(pte.page()).dirty()));
+            }
+        }
+        return pages;
+    }
+}

@@ -1,0 +1,67 @@
+package dev.pagetwin.checker.linux.oracle.conform;
+
+import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.linux.guest.vm.GuestException;
+import dev.pagetwin.checker.linux.guest.vm.Layout;
+import dev.pagetwin.checker.linux.oracle.Runner;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Finds the {@link Layout} of a kernel that pagetwin has not built, as {@code stock-layout.txt} describes. */
+public final class StockLayout {
+    private StockLayout() {}
+
+    /**
+     * Reads the types and symbols of a running kernel.
+     *
+     * @throws Unsupported if they do not suffice to read pages, swap slots and saved tags
+     * @throws Runner.Crash if the kernel crashes before any call
+     * @throws GuestException if QEMU fails
+     */
+    public static Layout read(Runner runner) {
+        if (runner.vm().pageSize() != GuestPages.PAGE_SIZE) {
+            throw new Unsupported("found pages of " + runner.vm().pageSize() + " bytes, expected 4K pages");
+        }
+        Btf btf = Btf.parse(runner.read("/sys/kernel/btf/vmlinux").text().getBytes(StandardCharsets.ISO_8859_1));
+        String symbols = runner.read("/proc/kallsyms").text();
+        Map<String, Long> values = new TreeMap<>();
+        for (String line : Section.lines("stock-layout.txt")) {
+            String[] words = line.split(" +");
+            Long value = switch (words[1]) {
+                case "offsetof" -> btf.offsetOf(words[2], words[3]);
+                case "sizeof" -> btf.sizeOf(words[2]);
+                case "enum" -> btf.enumerator(words[2]);
+                case "bit" -> mask(btf.enumerator(words[2]));
+                case "symbol" -> address(symbols, words[2]);
+                default -> Long.decode(words[1]);
+            };
+            if (value != null) {
+                values.putIfAbsent(words[0], value);
+            }
+        }
+        Layout layout = new Layout(values);
+        List<String> missing = layout.missing(Layout.Part.SAVED_TAGS);
+        if (!missing.isEmpty()) {
+            throw new Unsupported("found no " + missing.get(0)
+                    + " in the kernel's BTF and symbols, expected a stock kernel from 6.12 on");
+        }
+        return layout;
+    }
+
+    private static @Nullable Long mask(@Nullable Long bit) {
+        return bit == null ? null : Long.valueOf(1L << bit);
+    }
+
+    /** The last symbol of a name counts: hibernation has an {@code mte_pages} too, and is linked before swap's. */
+    private static @Nullable Long address(String kallsyms, String symbol) {
+        int name = kallsyms.lastIndexOf(" " + symbol + "\n");
+        if (name < 0) {
+            return null;
+        }
+        int line = kallsyms.lastIndexOf('\n', name) + 1;
+        return Long.parseUnsignedLong(kallsyms, line, kallsyms.indexOf(' ', line), 16);
+    }
+}

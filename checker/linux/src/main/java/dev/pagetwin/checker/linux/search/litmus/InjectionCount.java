@@ -1,0 +1,40 @@
+package dev.pagetwin.checker.linux.search.litmus;
+
+import dev.pagetwin.checker.linux.guest.vm.Trace;
+import dev.pagetwin.checker.linux.search.Counter;
+import dev.pagetwin.checker.linux.search.CounterGroup;
+import dev.pagetwin.checker.linux.search.Job;
+import dev.pagetwin.checker.linux.search.Worker;
+import dev.pagetwin.checker.linux.triage.ProgramSlice;
+import dev.pagetwin.checker.model.litmus.Variant;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Program;
+
+/**
+ * The job that counts, as {@link Counter#INJECTED}, the values of fail-nth that make something fail in a call.
+ *
+ * @param index the call's index from 0
+ */
+record InjectionCount(Program program, int index) implements Job {
+    @Override
+    public void run(Worker worker) {
+        for (int nth = 1; nth <= Arg.FAIL_NTH.max() && !worker.requested(); nth++) {
+            Program prefix = Variant.inSequence(ProgramSlice.through(failing(nth), index + 1));
+            Trace.Completion completion =
+                    worker.tested().runner().run(prefix).trace().completion(index + 1);
+            if (completion == null) {
+                worker.count(CounterGroup.NO_OUTCOME, "did not return", 1);
+                return;
+            }
+            if (!completion.injected()) {
+                return;
+            }
+            worker.count(Counter.INJECTED, 1);
+        }
+    }
+
+    /** The program with one value of fail-nth. */
+    Program failing(int nth) {
+        return program.with(index, call -> call.with(Arg.FAIL_NTH, nth));
+    }
+}

@@ -1,0 +1,104 @@
+package dev.pagetwin.checker.linux.search.litmus;
+
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.linux.search.Counter;
+import dev.pagetwin.checker.linux.search.CounterGroup;
+import dev.pagetwin.checker.linux.search.JobResult;
+import dev.pagetwin.checker.linux.search.Statistics;
+import dev.pagetwin.checker.model.litmus.Answer;
+import dev.pagetwin.checker.model.litmus.CaseRuns;
+import dev.pagetwin.checker.model.litmus.Litmus;
+import dev.pagetwin.checker.model.litmus.Variant;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** The results of a litmus test's jobs on one kernel. */
+public final class LitmusResults {
+    /** The runs of each case, keyed by {@link Litmus.Case#key}. */
+    private final Map<Object, CaseRuns> cases = new HashMap<>();
+
+    private final Statistics statistics = new Statistics();
+    private final BitSet coverage = new BitSet();
+    private final BitSet ranByCalls = new BitSet();
+    private final BitSet ranBySamples = new BitSet();
+    private final List<Program> samples = new ArrayList<>();
+
+    LitmusResults() {}
+
+    CaseRuns of(Litmus.Case testCase) {
+        return cases.computeIfAbsent(testCase.key(), absent -> new CaseRuns());
+    }
+
+    /** Adds the counters, coverage and failures of a job. */
+    void addJob(Litmus.Case testCase, JobResult result) {
+        statistics.add(result.statistics());
+        coverage.or(result.coverage());
+        for (JobResult.Failed failed : result.failures()) {
+            if (!failed.ours().isEmpty()) {
+                of(testCase).addFailures("", 1);
+            }
+        }
+        if (result.statistics().sum(CounterGroup.NO_OUTCOME) > 0) {
+            of(testCase).markIncomplete();
+        }
+    }
+
+    /** Adds runs that have one outcome. Returns whether they have passed, with a new outcome or in new code. */
+    boolean addRuns(Litmus.Case testCase, Variant variant, JobResult.Answered runs) {
+        runs.code().addTo(ranByCalls);
+        if (runs.count() == 0) {
+            return false;
+        }
+        boolean newCode = runs.code().addTo(ranBySamples);
+        Answer outcome = testCase.choice().asWritten(runs.answer());
+        boolean newOutcome = !of(testCase).has(outcome);
+        if (variant.hasOutcome()) {
+            of(testCase).add(variant, runs.program(), outcome, runs.count());
+        }
+        if (newCode) {
+            samples.add(runs.program());
+        }
+        return newOutcome || newCode;
+    }
+
+    public long runs() {
+        return statistics.get(Counter.LITMUS_RUNS);
+    }
+
+    public Statistics statistics() {
+        return statistics;
+    }
+
+    /** The kernel instructions that ran, also in setups and exits. */
+    public BitSet coverage() {
+        return coverage;
+    }
+
+    /** The kernel instructions that the test's calls ran, also in runs that failed. */
+    public BitSet ranByCalls() {
+        return ranByCalls;
+    }
+
+    /** The passing programs that were the first to reach some code. */
+    public List<Program> samples() {
+        return samples;
+    }
+
+    /** Whether the test has races, and no call began during another. */
+    public boolean neverOverlapped() {
+        return statistics.get(Counter.SCHEDULES) > 0 && statistics.get(Counter.OVERLAPPED) == 0;
+    }
+
+    /** Counts the runs that have no outcome, by reason. Their cases are not named, since a failure may be a security bug. */
+    public List<String> withoutOutcome() {
+        List<String> lines = new ArrayList<>();
+        statistics
+                .group(CounterGroup.NO_OUTCOME)
+                .forEach((reason, runs) -> lines.add(Phrases.count(runs, "run") + " " + reason));
+        return lines;
+    }
+}

@@ -1,0 +1,247 @@
+package dev.pagetwin.checker.linux.search.litmus;
+
+import dev.pagetwin.checker.linux.guest.calls.Capabilities;
+import dev.pagetwin.checker.linux.guest.calls.Feature;
+import dev.pagetwin.checker.linux.search.Counter;
+import dev.pagetwin.checker.linux.search.CounterGroup;
+import dev.pagetwin.checker.linux.search.Job;
+import dev.pagetwin.checker.linux.search.JobResult;
+import dev.pagetwin.checker.linux.search.LeakCheck;
+import dev.pagetwin.checker.linux.search.Source;
+import dev.pagetwin.checker.model.litmus.CallMeasure;
+import dev.pagetwin.checker.model.litmus.Litmus;
+import dev.pagetwin.checker.model.litmus.Variant;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.Iterator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * The source of a litmus test's jobs. Single runs come first, so that a plain bug shows before any race is profiled. Then
+ * come the jobs that count injections and find preemption points, and last the schedules.
+ */
+final class LitmusSource implements Source {
+    private static final int SCHEDULES_PER_JOB = 100;
+
+    private record CaseJob(Litmus.Case testCase, Job job) {}
+
+    /** The delays that a race has yet to run with. They are made on demand, since an exhaustive sweep has millions. */
+    private record PendingDelays(SweptRace race, Iterator<Integer> delays) {}
+
+    private final Capabilities kernel;
+    private final LitmusResults results;
+    private final Consumer<JobResult> listener;
+    private final boolean checksLeaks;
+
+    private final Deque<CaseJob> singleRuns = new ArrayDeque<>();
+    private final Deque<CaseJob> preparations = new ArrayDeque<>();
+    private final Deque<PendingDelays> schedules = new ArrayDeque<>();
+
+    /** The case of each running job, oldest first. */
+    private final Deque<Litmus.Case> running = new ArrayDeque<>();
+
+    private final List<SweptRace> races = new ArrayList<>();
+    private final Set<String> notes = new LinkedHashSet<>();
+
+    /** Whether a preparation is running. Only one does at a time, since profiling needs a VM of its own. */
+    private boolean preparing;
+
+    /** {@code listener} gets each result after {@code results} has. */
+    LitmusSource(Capabilities kernel, LitmusResults results, Consumer<JobResult> listener, boolean checksLeaks) {
+        this.kernel = kernel;
+        this.results = results;
+        this.listener = listener;
+        this.checksLeaks = checksLeaks;
+    }
+
+    /** Plans the single runs of a case, and the jobs that add its {@link #races}. */
+    void addCase(Litmus.Case testCase) {
+        if (kernel.countsSlabs()
+                && testCase.facts().named().stream()
+                        .anyMatch(fact -> CallMeasure.named(fact.name()) == CallMeasure.INSTRUCTIONS)) {
+            notes.add(
+                    "instructions include slab debugging, which makes each allocation cost more; --append slub_debug=- turns it off, and the check for slab leaks with it");
+        }
+        if (testCase.injected() == Litmus.NO_CALL) {
+            addProgram(testCase, testCase.program());
+        } else {
+            preparations.add(new CaseJob(testCase, new InjectionCount(testCase.program(), testCase.injected())));
+        }
+    }
+
+    /** Plans a run of a race with each of some delays. */
+    void addSchedules(SweptRace race, IntStream delays) {
+        Iterator<Integer> iterator = delays.iterator();
+        if (iterator.hasNext()) {
+            schedules.add(new PendingDelays(race, iterator));
+        }
+    }
+
+    /** The races that have been profiled. */
+    List<SweptRace> races() {
+        return races;
+    }
+
+    /** Notes on the runs that were left out or are not judged. */
+    Set<String> notes() {
+        return notes;
+    }
+
+    @Override
+    public @Nullable Job next() {
+        CaseJob next;
+        if (!singleRuns.isEmpty()) {
+            next = singleRuns.remove();
+        } else if (!preparations.isEmpty() && !preparing) {
+            preparing = true;
+            next = preparations.remove();
+        } else if (!schedules.isEmpty()) {
+            next = nextSchedules();
+        } else {
+            return null;
+        }
+        running.add(next.testCase);
+        return next.job;
+    }
+
+    private CaseJob nextSchedules() {
+        PendingDelays pending = schedules.element();
+        List<Integer> delays = new ArrayList<>();
+        while (pending.delays.hasNext() && delays.size() < SCHEDULES_PER_JOB) {
+            delays.add(pending.delays.next());
+        }
+        if (!pending.delays.hasNext()) {
+            schedules.remove();
+        }
+        return new CaseJob(
+                pending.race.testCase(),
+                new Schedules(
+                        pending.race.variant(), delays, pending.race.testCase().facts()));
+    }
+
+    @Override
+    public void learn(Job job, JobResult result) {
+        Litmus.Case testCase = running.remove();
+        if (job instanceof InjectionCount count) {
+            learnInjections(testCase, count, result);
+        } else if (job instanceof Profiling profiling) {
+            learnPoints(testCase, profiling.variant(), result);
+        } else if (job instanceof Schedules runs) {
+            learnOutcomes(testCase, runs, result);
+        } else {
+            results.addJob(testCase, result);
+        }
+        listener.accept(result);
+    }
+
+    /** Plans the case with each value of fail-nth, up to the first that injects nothing. */
+    private void learnInjections(Litmus.Case testCase, InjectionCount job, JobResult result) {
+        preparing = false;
+        // A journal reports each instruction only with the first job that ran it.
+        results.coverage().or(result.coverage());
+        long injected = result.statistics().get(Counter.INJECTED);
+        if (result.statistics().sum(CounterGroup.NO_OUTCOME) > 0) {
+            notes.add("fail-nth=* ended where the call did not return");
+        }
+        if (injected == Arg.FAIL_NTH.max()) {
+            notes.add("left out: fail-nth above " + Arg.FAIL_NTH.max());
+        }
+        for (int nth = 1; nth <= Math.min(injected + 1, Arg.FAIL_NTH.max()); nth++) {
+            addProgram(testCase, job.failing(nth));
+        }
+    }
+
+    private void learnPoints(Litmus.Case testCase, Variant variant, JobResult result) {
+        preparing = false;
+        if (result.points().isEmpty()) {
+            addSingleRun(testCase, variant);
+            results.of(testCase).markIncomplete();
+            notes.add("left out: the preemption points of a call that did not return when it ran alone");
+        } else {
+            races.add(new SweptRace(testCase, variant, result.points().get(0)));
+        }
+    }
+
+    /** Plans a leak check for each single run that has passed, and for each schedule that has shown something new. */
+    private void learnOutcomes(Litmus.Case testCase, Schedules job, JobResult result) {
+        results.addJob(testCase, result);
+        for (JobResult.Answered runs : result.answers()) {
+            boolean isNew = results.addRuns(testCase, job.variant(), runs);
+            boolean passedAlone = job.delays().isEmpty() && runs.count() > 0;
+            if (checksLeaks && (isNew || passedAlone)) {
+                singleRuns.addFirst(new CaseJob(testCase, new LeakCheck(List.of(runs.program()), List.of())));
+            }
+        }
+    }
+
+    private void addProgram(Litmus.Case testCase, Program program) {
+        boolean swept = testCase.preempted() != Litmus.NO_CALL;
+        List<Variant> variants = swept ? variants(program, testCase.preempted()) : List.of(Variant.asWritten(program));
+        boolean unchecked =
+                variants.stream().anyMatch(variant -> variant.program().uses(Arg.UNCHECKED));
+        noteLimits(program, unchecked);
+        if (program.uses(Arg.RACE) && (unchecked || swept)) {
+            // Only this run is judged in full, and compared with the base call by call.
+            addSingleRun(testCase, Variant.withoutOutcome(program));
+        }
+        for (Variant variant : variants) {
+            if (swept) {
+                preparations.add(new CaseJob(testCase, new Profiling(variant)));
+            } else {
+                addSingleRun(testCase, variant);
+            }
+        }
+    }
+
+    private void addSingleRun(Litmus.Case testCase, Variant variant) {
+        singleRuns.add(new CaseJob(testCase, new Schedules(variant, List.of(), testCase.facts())));
+    }
+
+    private void noteLimits(Program program, boolean unchecked) {
+        if (unchecked) {
+            String scope =
+                    program.uses(Arg.UNCHECKED) ? "this program" : "this race, only those of its calls in sequence";
+            notes.add("unchecked: the specification does not judge the results, data and tags of " + scope);
+        }
+        if (program.calls().stream()
+                .anyMatch(call -> Variant.repeats(program, call) && !call.type().access())) {
+            notes.add("a call that fail-nth has failed is repeated, and has the second result");
+        }
+        if (program.calls().stream().anyMatch(call -> call.is(Arg.VIEW, "system") || call.is(Arg.VIEW, "thp"))) {
+            notes.add("left out: the counters that observe reads; ask for one as in show 2:vmstat.pswpin");
+        }
+    }
+
+    /** The race that starts at a call, with each of its calls preempted, on one CPU and on two. */
+    private List<Variant> variants(Program program, int first) {
+        int racingCalls = program.calls().get(first).get(Arg.RACE);
+        int minCpus = program.setup().get(Arg.CPUS);
+        int maxCpus = minCpus;
+        if (racingCalls > 0 && kernel.has(Feature.TWO_CPUS)) {
+            maxCpus = 2;
+        } else if (racingCalls > 0) {
+            notes.add("left out: " + Feature.TWO_CPUS + ": " + kernel.missing().get(Feature.TWO_CPUS));
+        }
+        List<Variant> variants = new ArrayList<>();
+        for (int cpus = minCpus; cpus <= maxCpus; cpus++) {
+            for (int role = 0; role <= racingCalls; role++) {
+                Variant variant = RaceVariants.of(program, first, role, cpus, kernel);
+                if (variant == null) {
+                    String call = program.calls().get(first + role).type().text();
+                    notes.add("left out: preempting " + call + ", which the executor cannot do in this race");
+                } else {
+                    variants.add(variant);
+                }
+            }
+        }
+        return variants;
+    }
+}

@@ -1,0 +1,87 @@
+package dev.pagetwin.checker.linux.search.litmus;
+
+import dev.pagetwin.checker.linux.guest.observe.ObservedCounters;
+import dev.pagetwin.checker.linux.guest.vm.Trace;
+import dev.pagetwin.checker.linux.oracle.Outcome;
+import dev.pagetwin.checker.linux.search.Worker;
+import dev.pagetwin.checker.model.litmus.Answer;
+import dev.pagetwin.checker.model.litmus.CallMeasure;
+import dev.pagetwin.checker.model.litmus.Sizes;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Memory;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.ToLongFunction;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Takes the {@link CallMeasure}s of one run. To read counters takes time and drains the LRU batches, which would change the
+ * later calls. Runs repeat exactly, so each reading gets a run of its own, which ends there.
+ */
+final class Measurement {
+    private final Worker worker;
+    private final Program program;
+    private final Trace trace;
+    private final Map<Program, Map<String, Long>> readings = new HashMap<>();
+
+    Measurement(Worker worker, Program program, Trace trace) {
+        this.worker = worker;
+        this.program = program;
+        this.trace = trace;
+    }
+
+    /** Returns the value of a fact of a call, which is counted from 1, or {@link Answer#UNKNOWN}. */
+    String value(CallMeasure measure, String name, int call) {
+        return switch (measure) {
+            case FAULTS -> cost(call, Trace.Cost::faults);
+            case TLBI -> cost(call, Trace.Cost::invalidations);
+            case LOCAL_TLBI -> cost(call, Trace.Cost::localInvalidations);
+            case BROADCAST_TLBI -> cost(call, cost -> cost.invalidations() - cost.localInvalidations());
+            case INSTRUCTIONS -> cost(call, Trace.Cost::instructions);
+            case VMSTAT -> change(call, "system", name);
+            case SMAPS -> change(call, "process", name);
+            case THP ->
+                change(call, "thp", new Sizes(worker.kernels().features().pageSize()).counter(name));
+        };
+    }
+
+    private String cost(int call, ToLongFunction<Trace.Cost> count) {
+        Trace.Cost cost = trace.cost(call);
+        return cost == null ? Answer.UNKNOWN : Long.toString(count.applyAsLong(cost));
+    }
+
+    private String change(int call, String view, String counter) {
+        Call observe = observer(call, view);
+        if (observe == null) {
+            return Answer.UNKNOWN;
+        }
+        Long before = readAfter(call - 1, observe).get(counter);
+        Long after = readAfter(call, observe).get(counter);
+        return before == null || after == null ? Answer.UNKNOWN : Long.toString(after - before);
+    }
+
+    /** A call that reads a view: in the measured process or, if that exits, in another. Null if none is left. */
+    private @Nullable Call observer(int call, String view) {
+        int caller = program.calls().get(call - 1).mm();
+        for (int i = 0; i < Memory.PROCESSES; i++) {
+            Call observe = Call.of(CallType.OBSERVE).with(Arg.VIEW, view).with(Arg.MM, (caller + i) % Memory.PROCESSES);
+            Program reading = program.first(call).then(List.of(observe));
+            if (reading.equals(reading.defined())) {
+                return observe;
+            }
+        }
+        return null;
+    }
+
+    private Map<String, Long> readAfter(int calls, Call observe) {
+        return readings.computeIfAbsent(program.first(calls).then(List.of(observe)), reading -> {
+            Outcome outcome = worker.tested().runner().run(reading);
+            worker.report(List.of(), outcome, null);
+            return ObservedCounters.parse(outcome.trace().text(calls + 1));
+        });
+    }
+}

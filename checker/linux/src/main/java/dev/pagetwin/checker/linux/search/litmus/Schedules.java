@@ -1,0 +1,122 @@
+package dev.pagetwin.checker.linux.search.litmus;
+
+import dev.pagetwin.checker.linux.guest.observe.KernelAnswer;
+import dev.pagetwin.checker.linux.guest.vm.Code;
+import dev.pagetwin.checker.linux.guest.vm.Trace;
+import dev.pagetwin.checker.linux.oracle.Outcome;
+import dev.pagetwin.checker.linux.search.Counter;
+import dev.pagetwin.checker.linux.search.CounterGroup;
+import dev.pagetwin.checker.linux.search.Job;
+import dev.pagetwin.checker.linux.search.JobResult;
+import dev.pagetwin.checker.linux.search.Worker;
+import dev.pagetwin.checker.model.litmus.Answer;
+import dev.pagetwin.checker.model.litmus.Fact;
+import dev.pagetwin.checker.model.litmus.NamedFacts;
+import dev.pagetwin.checker.model.litmus.Variant;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** The job that runs a variant with each of some delays, or once as it is if there are none. */
+record Schedules(Variant variant, List<Integer> delays, NamedFacts facts) implements Job {
+    /** A bug fails many neighbouring schedules, so a job ends after this many failures. */
+    private static final int MAX_FAILURES = 3;
+
+    @Override
+    public void run(Worker worker) {
+        List<Program> programs = delays.isEmpty()
+                ? List.of(variant.program())
+                : delays.stream().map(variant::withDelay).toList();
+        BitSet executed = new BitSet();
+        for (int i = 0; i < programs.size() && !worker.requested(); i++) {
+            Outcome outcome = execute(worker, programs.get(i));
+            worker.report(List.of(), outcome, null);
+            count(worker, outcome.trace());
+            addAnswer(worker, programs.get(i), outcome, executed);
+            // Each stall costs seconds, and the user hears of none until the job ends.
+            if (outcome.trace().end() == Trace.End.STALLED
+                    || worker.result().failures().size() >= MAX_FAILURES) {
+                worker.count(CounterGroup.NO_OUTCOME, "were left out after a failure", programs.size() - i - 1);
+                return;
+            }
+        }
+    }
+
+    private Outcome execute(Worker worker, Program program) {
+        if (!delays.isEmpty()) {
+            return worker.tested().run(variant.path(), program);
+        }
+        Outcome outcome = worker.runWhole(program);
+        worker.compare(outcome);
+        return outcome;
+    }
+
+    /** Adds a run to the job's result. Runs with the same outcome are merged, unless they reach code that is not in {@code executed}. */
+    private void addAnswer(Worker worker, Program program, Outcome outcome, BitSet executed) {
+        List<JobResult.Answered> answers = worker.result().answers();
+        Trace trace = outcome.trace();
+        if (outcome.failure() != null || outcome.abandoned() != null) {
+            worker.count(
+                    CounterGroup.NO_OUTCOME,
+                    outcome.failure() != null ? "failed" : "ended early: " + outcome.abandoned(),
+                    1);
+            // The run counts for no outcome, but the code that it reached has run.
+            answers.add(new JobResult.Answered(program, new Answer(List.of()), 0, codeOfCalls(trace)));
+            return;
+        }
+        Measurement measurement = new Measurement(worker, program, trace);
+        Answer answer = facts.outcomeOf(
+                KernelAnswer.of(program, trace, variant.numbers(), number -> pages(worker, program, trace, number)),
+                (measure, fact) -> measurement.value(
+                        measure, fact.name(), variant.numbers().get(fact.call())));
+        boolean reachedNewCode = trace.addCoverageTo(executed);
+        int earlier = answers.stream().map(JobResult.Answered::answer).toList().indexOf(answer);
+        if (reachedNewCode || earlier < 0) {
+            answers.add(new JobResult.Answered(program, answer, 1, codeOfCalls(trace)));
+        } else {
+            answers.set(earlier, answers.get(earlier).plus(1));
+        }
+    }
+
+    private List<Map<String, String>> pages(Worker worker, Program program, Trace trace, int number) {
+        Set<String> named = facts.named().stream()
+                .filter(fact -> variant.numbers().get(fact.call()) == number)
+                .map(Fact::name)
+                .collect(Collectors.toSet());
+        int savedAfter = delays.isEmpty() ? 0 : variant.preempted();
+        return new PageProbes(worker, program, savedAfter, number).read(trace, named);
+    }
+
+    private Code codeOfCalls(Trace trace) {
+        return trace.code(variant.preempted() + 1, variant.program().calls().size());
+    }
+
+    private void count(Worker worker, Trace trace) {
+        worker.count(Counter.LITMUS_RUNS, 1);
+        for (int number : variant.numbers()) {
+            Trace.Completion completion = trace.completion(number);
+            if (completion != null && completion.injected()) {
+                worker.count(Counter.INJECTED, 1);
+            }
+            boolean races = variant.program().calls().get(number - 1).has(Arg.RACE);
+            if (races && (delays.isEmpty() || number == variant.preempted() + 1)) {
+                countSchedule(worker, completion, trace.completion(number + 1));
+            }
+        }
+    }
+
+    private void countSchedule(Worker worker, Trace.@Nullable Completion first, Trace.@Nullable Completion second) {
+        worker.count(Counter.SCHEDULES, 1);
+        if (variant.program().setup().get(Arg.CPUS) > 1) {
+            worker.count(Counter.ON_TWO_CPUS, 1);
+        }
+        if (first != null && second != null && first.overlaps(second)) {
+            worker.count(Counter.OVERLAPPED, 1);
+        }
+    }
+}

@@ -1,0 +1,277 @@
+package dev.pagetwin.checker.linux.search.litmus;
+
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.common.result.Progress;
+import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.linux.guest.calls.Capabilities;
+import dev.pagetwin.checker.linux.guest.vm.GuestException;
+import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.search.Counter;
+import dev.pagetwin.checker.linux.search.CounterGroup;
+import dev.pagetwin.checker.linux.search.Engine;
+import dev.pagetwin.checker.linux.search.JobResult;
+import dev.pagetwin.checker.linux.search.Scheduler;
+import dev.pagetwin.checker.linux.search.Statistics;
+import dev.pagetwin.checker.model.litmus.Answer;
+import dev.pagetwin.checker.model.litmus.CaseRuns;
+import dev.pagetwin.checker.model.litmus.Column;
+import dev.pagetwin.checker.model.litmus.Fact;
+import dev.pagetwin.checker.model.litmus.Litmus;
+import dev.pagetwin.spec.monitor.Exemption;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/** A litmus test on one kernel. The {@link Scheduler} runs its jobs, so its outcomes do not depend on the {@link Engine}. */
+public final class Sweep implements Column {
+    /** How many instructions around another kernel's schedule the outcome of that schedule is looked for. */
+    private static final int NEAR = 300;
+
+    /** Watches a sweep. The sweep ends when {@link #requested} returns true. */
+    public interface Listener extends Stop, Progress {
+        /** Takes each result, to judge its failures. */
+        void take(JobResult result);
+    }
+
+    /** Shows the number of runs, and passes each result on. */
+    private static final class RunProgress implements Consumer<JobResult> {
+        private final LitmusResults results;
+        private final Listener listener;
+
+        /** The number of runs that the sweep will have made at its end; 0 while that is unknown. */
+        private long planned;
+
+        RunProgress(LitmusResults results, Listener listener) {
+            this.results = results;
+            this.listener = listener;
+        }
+
+        @Override
+        public void accept(JobResult result) {
+            listener.take(result);
+            if (!listener.requested()) {
+                show();
+            }
+        }
+
+        void show() {
+            listener.at(Phrases.count(results.runs(), "run"), results.runs(), planned);
+        }
+    }
+
+    private final Runner runner;
+    private final Engine engine;
+    private final Listener listener;
+    private final LitmusResults results = new LitmusResults();
+    private final RunProgress progress;
+    private final LitmusSource source;
+    private final Set<Litmus.Case> noisyCases = new HashSet<>();
+    private List<Litmus.Case> cases = List.of();
+
+    /** How far the delays of the races were swept, for the report. */
+    private String swept = "no sweep finished";
+
+    /** {@code runner} has the engine's kernel, and is used to confirm differences. */
+    public Sweep(Runner runner, Capabilities kernel, Engine engine, Listener listener, boolean checksLeaks) {
+        this.runner = runner;
+        this.engine = engine;
+        this.listener = listener;
+        this.progress = new RunProgress(results, listener);
+        this.source = new LitmusSource(kernel, results, progress, checksLeaks);
+    }
+
+    /**
+     * Runs cases. Races are preempted at shared accesses first, and then at every instruction if {@code exhaustive}, or else at a sample.
+     *
+     * @throws GuestException if QEMU fails
+     */
+    public void run(List<Litmus.Case> testCases, boolean exhaustive) {
+        cases = testCases;
+        cases.forEach(source::addCase);
+        if (cases.stream()
+                .allMatch(
+                        testCase -> testCase.preempted() == Litmus.NO_CALL && testCase.injected() == Litmus.NO_CALL)) {
+            progress.planned = cases.size();
+        }
+        runJobs();
+
+        progress.planned = results.runs();
+        for (SweptRace race : source.races()) {
+            progress.planned +=
+                    race.likelyDelays().count() + race.otherDelays(exhaustive).count();
+            source.addSchedules(race, race.likelyDelays());
+        }
+        if (runJobs()) {
+            swept = describeLikelyDelays();
+        }
+
+        source.races().forEach(race -> source.addSchedules(race, race.otherDelays(exhaustive)));
+        if (runJobs()) {
+            swept = describeAllDelays(exhaustive);
+        }
+    }
+
+    /** Runs the planned jobs and those that they lead to. Returns whether all have run. */
+    private boolean runJobs() {
+        if (listener.requested()) {
+            return false;
+        }
+        progress.show();
+        Scheduler.runAll(source, engine, listener);
+        return !listener.requested();
+    }
+
+    private String describeLikelyDelays() {
+        if (source.races().stream().allMatch(race -> race.points().complete())) {
+            return "swept every shared access";
+        }
+        return runner.image().recording() == null
+                ? "swept the unlocks; shared accesses need --linux"
+                : "swept only some shared accesses, since a call sleeps or makes too many";
+    }
+
+    private String describeAllDelays(boolean exhaustive) {
+        if (exhaustive || source.races().stream().allMatch(SweptRace::sampleHasEveryInstruction)) {
+            return "swept every instruction";
+        }
+        long instructions =
+                source.races().stream().mapToLong(race -> race.points().end()).sum();
+        return describeLikelyDelays() + "; sampled the " + Phrases.count(instructions, "instruction")
+                + ", which --exhaustive sweeps";
+    }
+
+    /**
+     * Looks harder for the outcomes that only another kernel's sweep has, since a sample may have missed them.
+     *
+     * @throws GuestException if QEMU fails
+     */
+    public void lookFor(Sweep other) {
+        for (SweptRace race : source.races()) {
+            other.runsOf(race.testCase()).tallies().forEach((outcome, tally) -> {
+                if (tally.variant().equals(race.variant())
+                        && !runsOf(race.testCase()).has(outcome)) {
+                    sweepAround(race, tally.delay());
+                }
+            });
+        }
+    }
+
+    private void sweepAround(SweptRace race, int delay) {
+        int first = Math.max(0, delay - NEAR);
+        int end = Math.min(Arg.DELAY.max(), delay + NEAR);
+        progress.planned += end - first;
+        source.addSchedules(race, IntStream.range(first, end));
+        runJobs();
+    }
+
+    /**
+     * Finds the cases that differ from the base's only by noise. The table does not compare them.
+     *
+     * @throws GuestException if QEMU fails
+     */
+    public void confirmAgainst(Sweep base) {
+        for (Litmus.Case testCase : cases) {
+            List<Answer> ours = runsOf(testCase).behaviours();
+            List<Answer> theirs = base.runsOf(testCase).behaviours();
+            boolean comparable = testCase.comparable() && isComplete(testCase) && base.isComplete(testCase);
+            if (comparable && !Set.copyOf(ours).equals(Set.copyOf(theirs))) {
+                listener.at("confirming differences", 0, 0);
+                if (new UnsteadyFacts(testCase, runner, base.runner).explain(ours, theirs, listener)) {
+                    noisyCases.add(testCase);
+                }
+            }
+        }
+    }
+
+    /** Whether {@link #confirmAgainst} has put the differences of a case down to noise. */
+    @Override
+    public boolean isNoisy(Litmus.Case testCase) {
+        return noisyCases.contains(testCase);
+    }
+
+    @Override
+    public boolean isComplete(Litmus.Case testCase) {
+        return !runsOf(testCase).isIncomplete() && !listener.requested();
+    }
+
+    @Override
+    public CaseRuns runsOf(Litmus.Case testCase) {
+        return results.of(testCase);
+    }
+
+    @Override
+    public String describeRun(Litmus.Case testCase, Answer outcome) {
+        CaseRuns.Tally first = runsOf(testCase).tallies().get(outcome);
+        if (first == null) {
+            return "";
+        }
+        return first.variant().numbers().stream()
+                .map(number -> first.program().calls().get(number - 1))
+                .filter(call -> call.has(Arg.FAIL_NTH) || call.has(Arg.RACE) || call.has(Arg.KILL))
+                .map(Call::toString)
+                .collect(Collectors.joining("; "));
+    }
+
+    @Override
+    public boolean needs(Exemption exemption) {
+        return results.statistics().get(CounterGroup.EXEMPTION, Output.lower(exemption)) > 0;
+    }
+
+    public LitmusResults results() {
+        return results;
+    }
+
+    /** Whether a case asks for an injected failure. */
+    public boolean injects() {
+        return cases.stream().anyMatch(testCase -> testCase.program().uses(Arg.FAIL_NTH));
+    }
+
+    /** Describes the runs that were made and left out, one statement per line. */
+    public List<String> extent() {
+        Statistics statistics = results.statistics();
+        List<String> lines = new ArrayList<>();
+        if (statistics.get(Counter.SCHEDULES) > 0) {
+            lines.add(String.format(
+                    Locale.ROOT,
+                    "%s, %,d on two CPUs; the calls overlapped in %,d",
+                    Phrases.count(statistics.get(Counter.SCHEDULES), "schedule"),
+                    statistics.get(Counter.ON_TWO_CPUS),
+                    statistics.get(Counter.OVERLAPPED)));
+        }
+        if (!source.races().isEmpty()) {
+            lines.add(swept);
+        } else if (results.neverOverlapped()) {
+            lines.add("to make them overlap, put delay=* next to race=");
+        }
+        if (injects()) {
+            lines.add(Phrases.count(statistics.get(Counter.INJECTED), "injected failure"));
+        }
+        lines.add(Phrases.count(statistics.get(Counter.CHECKED_FOR_LEAKS), "run") + " checked for leaks");
+        lines.addAll(results.withoutOutcome());
+        lines.addAll(source.notes());
+        lines.addAll(unknownFacts());
+        return lines;
+    }
+
+    /** A statement for each fact that the test names and the kernel has not reported. */
+    public Set<String> unknownFacts() {
+        Set<String> lines = new LinkedHashSet<>();
+        for (Litmus.Case testCase : cases) {
+            for (Fact fact : testCase.writtenFacts()) {
+                if (fact.isUnknownIn(runsOf(testCase).outcomes())) {
+                    lines.add("the kernel reports no " + fact.name());
+                }
+            }
+        }
+        return lines;
+    }
+}

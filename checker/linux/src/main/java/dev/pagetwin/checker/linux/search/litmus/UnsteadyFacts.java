@@ -1,0 +1,89 @@
+package dev.pagetwin.checker.linux.search.litmus;
+
+import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.linux.guest.observe.KernelAnswer;
+import dev.pagetwin.checker.linux.oracle.Outcome;
+import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.triage.Disturbance;
+import dev.pagetwin.checker.linux.triage.Noise;
+import dev.pagetwin.checker.model.litmus.Answer;
+import dev.pagetwin.checker.model.litmus.AnyChoice;
+import dev.pagetwin.checker.model.litmus.Fact;
+import dev.pagetwin.checker.model.litmus.Litmus;
+import dev.pagetwin.checker.model.litmus.Variant;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+
+/** Finds the facts of a case that change with its start time or its page frames. A difference in only those is {@link Noise}. */
+final class UnsteadyFacts {
+    /** A kernel, and the outcomes that the case has had on it here. */
+    private record Seen(Runner runner, List<Answer> outcomes) {}
+
+    private final Program program;
+    private final AnyChoice choice;
+    private final List<Seen> kernels;
+    private final Set<Fact> unsteady = new HashSet<>();
+
+    UnsteadyFacts(Litmus.Case testCase, Runner patched, Runner base) {
+        // A disturbance would move a race or an injected failure, so the case runs without them.
+        this.program = Variant.inSequence(testCase.program().map(call -> call.with(Arg.FAIL_NTH, 0)));
+        this.choice = testCase.choice();
+        this.kernels = List.of(new Seen(patched, new ArrayList<>()), new Seen(base, new ArrayList<>()));
+    }
+
+    /** Whether the outcomes of the two kernels differ only in unsteady facts. */
+    boolean explain(List<Answer> patched, List<Answer> base, Stop stop) {
+        kernels.forEach(kernel -> add(kernel, kernel.runner.run(program)));
+        Function<Disturbance, Noise.Sighting> agreeAfter = disturbance -> {
+            runDisturbed(disturbance);
+            return Noise.Sighting.of(steadyParts(patched).equals(steadyParts(base)));
+        };
+        return !Noise.decide(Disturbance.FEW.stream(), agreeAfter, stop).isReal();
+    }
+
+    private void runDisturbed(Disturbance disturbance) {
+        List<Program> earlier = List.of(disturbance.earlier(program.setup()));
+        for (Seen kernel : kernels) {
+            add(kernel, kernel.runner.run(earlier, disturbance.delay(program), /* profile= */ false));
+        }
+    }
+
+    private void add(Seen kernel, Outcome run) {
+        if (run.failure() != null || run.abandoned() != null) {
+            return;
+        }
+        // A disturbance puts calls of its own first.
+        int last = run.program().calls().size();
+        List<Integer> numbers = IntStream.rangeClosed(last - program.calls().size() + 1, last)
+                .boxed()
+                .toList();
+        kernel.outcomes.add(choice.asWritten(KernelAnswer.of(run.program(), run.trace(), numbers)));
+        for (Fact fact : Fact.of(kernel.outcomes)) {
+            if (fact.variesAmong(kernel.outcomes)) {
+                unsteady.add(fact);
+            }
+        }
+    }
+
+    private Set<Map<Fact, List<String>>> steadyParts(List<Answer> outcomes) {
+        Set<Map<Fact, List<String>>> parts = new HashSet<>();
+        for (Answer outcome : outcomes) {
+            Map<Fact, List<String>> steady = new HashMap<>();
+            for (Fact fact : Fact.of(List.of(outcome))) {
+                if (!unsteady.contains(fact)) {
+                    steady.put(fact, fact.valuesIn(outcome));
+                }
+            }
+            parts.add(steady);
+        }
+        return parts;
+    }
+}

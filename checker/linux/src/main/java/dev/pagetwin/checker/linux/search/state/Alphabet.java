@@ -1,0 +1,180 @@
+package dev.pagetwin.checker.linux.search.state;
+
+import dev.pagetwin.checker.linux.guest.calls.CallRow;
+import dev.pagetwin.checker.linux.guest.calls.CallRow.Condition;
+import dev.pagetwin.checker.linux.guest.calls.CallTable;
+import dev.pagetwin.checker.linux.guest.calls.CallTable.Part;
+import dev.pagetwin.checker.linux.guest.calls.Capabilities;
+import dev.pagetwin.checker.linux.search.state.Move.Destination;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Content;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.EnumSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+
+/**
+ * The moves that can follow a state, from the call table. {@link AddressSpace#then} may still refuse a few.
+ *
+ * @param all each call with each of its flags and modes, on the whole folio and on its parts, by each process
+ * @param builders the moves that lead to other page states
+ */
+public record Alphabet(List<Move> all, List<Move> builders) {
+    /** A call with more variants makes only its plain one on parts of a folio. */
+    private static final int FEW_VARIANTS = 4;
+
+    /**
+     * The data and the tag that moves store. Both differ from the contents of a start state, so that a lost write
+     * shows.
+     */
+    private static final int NEW_DATA = 40, NEW_TAG = 12;
+
+    /** The arguments that make no variants of a call. */
+    private static final Set<Arg> FIXED = EnumSet.of(Arg.MM, Arg.CHILD, Arg.ERROR, Arg.KILL, Arg.VARY, Arg.MOVE);
+
+    private static final Map<Context, Alphabet> KNOWN = new ConcurrentHashMap<>();
+
+    /** All that an alphabet depends on. */
+    private record Context(
+            Capabilities kernel,
+            Set<Condition> conditions,
+            Set<Integer> processes,
+            boolean registered,
+            boolean pinned) {
+
+        /** A call applies where random programs would draw it. One on the file or the system needs only one caller. */
+        boolean allows(Move move) {
+            CallType type = move.type();
+            CallRow row = CallTable.row(type);
+            boolean global = !type.takes(Arg.VA) && (type.invisible() || type.takes(Arg.OFF));
+            boolean drawn = type == CallType.SLEEP
+                    || type == CallType.READ
+                    || row.weight().in(conditions) > 0;
+            if (!drawn || global && move.call().mm() != Collections.min(processes)) {
+                return false;
+            }
+            Call call = move.call().with(Arg.SWAP, kernel.anySwapDevice());
+            return isPrepared(row) && kernel.lacks(Call.of(CallType.SETUP), call) == null;
+        }
+
+        /** Whether earlier calls have made what a call works on: a pin, a second process or a userfaultfd range. */
+        private boolean isPrepared(CallRow row) {
+            return switch (row.type()) {
+                case DMA, UNPIN -> pinned;
+                case EXIT -> processes.size() > 1;
+                case UFFD_REGISTER -> true;
+                default -> registered || !row.family().equals("uffd");
+            };
+        }
+
+        List<Move> byEachProcess(List<Move> moves) {
+
+            return processes.stream()
+                    .flatMap(mm -> moves.stream().map(move -> move.with(Arg.MM, mm)))
+                    .map(move -> move.with(Arg.DATA, NEW_DATA).with(Arg.TAG, NEW_TAG))
+                    .filter(this::allows)
+                    .distinct()
+                    .toList();
+        }
+    }
+
+    private static final List<Move> BUILDERS = CallTable.builders().stream()
+            .map(builder -> new Move(
+                    builder.call(),
+                    builder.part(),
+                    destinations(builder.call().type()).get(0)))
+            .toList();
+
+    private static final List<Move> MOVES = Stream.concat(
+                    BUILDERS.stream(), Stream.of(CallType.values()).flatMap(Alphabet::moves))
+            .filter(move -> !move.equals(Move.IDLE))
+            .toList();
+
+    /** Returns the moves that apply in a state on a kernel. */
+    public static Alphabet of(Capabilities kernel, State state) {
+        StartState start = state.start();
+        Mapping mapping = Mapping.of(kernel, start.values());
+        Set<Condition> conditions = Condition.of(
+                mapping.setup().with(Arg.UNCHECKED, true),
+                kernel.pmdOrder(),
+                Mapping.mapsFile(mapping.mmap()),
+                /* fewValues= */ true,
+                mapping.mmap().has(Arg.WIDE));
+        if (start.is("guest=tagging")) {
+            conditions.add(Condition.GUEST);
+        }
+        Set<Integer> processes =
+                new TreeSet<>(start.is("sharing=forked,tail-forked,mapped-twice") ? Set.of(0, 1) : Set.of(0));
+        boolean registered = start.get("vma").name().startsWith("uffd") || start.is("neighbour=userfaultfd");
+        boolean pinned = start.is("sharing=pinned");
+        for (Move move : state.moves()) {
+            registered |= move.type() == CallType.UFFD_REGISTER;
+            pinned |= move.type() == CallType.PIN;
+            if (move.type() == CallType.FORK) {
+                // A third process would add calls, and no new kind of sharing.
+                processes.addAll(Set.of(0, 1));
+            } else if (move.type() == CallType.EXIT && processes.size() > 1) {
+                processes.remove(move.call().mm());
+            }
+        }
+        return KNOWN.computeIfAbsent(
+                new Context(kernel, conditions, processes, registered, pinned),
+                context -> new Alphabet(context.byEachProcess(MOVES), context.byEachProcess(BUILDERS)));
+    }
+
+    private static Stream<Move> moves(CallType type) {
+        List<Call> variants = variants(type);
+        List<Part> parts = parts(type);
+        List<Move> moves = new ArrayList<>();
+        for (Call call : variants) {
+            boolean onEachPart = variants.size() <= FEW_VARIANTS || call.equals(variants.get(0));
+            for (Part part : onEachPart ? parts : parts.subList(0, 1)) {
+                for (Destination destination : destinations(type)) {
+                    moves.add(new Move(call, part, destination));
+                }
+            }
+        }
+        return moves.stream();
+    }
+
+    private static List<Part> parts(CallType type) {
+        if (!type.takes(Arg.VA) && !type.takes(Arg.OFF)) {
+            return List.of(Part.WHOLE);
+        }
+        return type.takes(Arg.LEN)
+                ? List.of(Part.WHOLE, Part.HEAD, Part.INNER, Part.TAIL)
+                : List.of(Part.HEAD, Part.INNER, Part.TAIL);
+    }
+
+    private static List<Destination> destinations(CallType type) {
+        if (type == CallType.MREMAP) {
+            return List.of(Destination.FAR, Destination.BESIDE, Destination.WITHIN);
+        }
+        return type.takes(Arg.TO) ? List.of(Destination.BESIDE, Destination.WITHIN) : List.of(Destination.BESIDE);
+    }
+
+    /** The plain call, and those that differ from it in one choice. */
+    private static List<Call> variants(CallType type) {
+        Call plain = Call.of(type);
+        Set<Call> variants = new LinkedHashSet<>(List.of(plain));
+        for (Arg arg : type.args()) {
+            if (!FIXED.contains(arg)) {
+                arg.words().forEach(word -> variants.add(plain.with(arg, word)));
+            }
+        }
+        // Executable mappings are left to the start states with file=text.
+        variants.removeIf(call -> call.is(Arg.PROT, "rx"));
+        if (type == CallType.PUNCH || type == CallType.TRUNCATE) {
+            variants.add(plain.with(Arg.GRANULE, Content.GRANULES / 2));
+        }
+        return List.copyOf(variants);
+    }
+}

@@ -1,0 +1,66 @@
+package dev.pagetwin.checker.linux.search.state;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.stream.IntStream;
+import org.checkerframework.checker.nullness.qual.NonNull;
+
+/** Random choices that are a function of a seed. */
+public final class Dice {
+    private final SplittableRandom random;
+
+    public Dice(long seed) {
+        this.random = new SplittableRandom(seed);
+    }
+
+    public int below(int bound) {
+        return random.nextInt(bound);
+    }
+
+    public boolean oneIn(int n) {
+        return below(n) == 0;
+    }
+
+    public int of(int... values) {
+        return values[below(values.length)];
+    }
+
+    public <T> T of(List<T> values) {
+        return values.get(below(values.size()));
+    }
+
+    /** Draws a number from 1 to {@code max}, with each power of two equally likely. */
+    public int logarithmic(int max) {
+        return Math.min(max, (int) StrictMath.pow(max + 1, random.nextDouble()));
+    }
+
+    /** Draws an index, with a probability in proportion to its weight. */
+    public int weighted(int... weights) {
+        int left = below(IntStream.of(weights).sum());
+        int index = 0;
+        while (left >= weights[index]) {
+            left -= weights[index++];
+        }
+        return index;
+    }
+
+    /** A mutable copy in a random order. */
+    public <T extends @NonNull Object> List<T> shuffled(List<T> values) {
+        List<T> copy = new ArrayList<>(values);
+        for (int i = copy.size() - 1; i > 0; i--) {
+            Collections.swap(copy, i, below(i + 1));
+        }
+        return copy;
+    }
+
+    public long seed() {
+        return random.nextLong();
+    }
+
+    /** Other dice, whose use does not affect these. */
+    public Dice split() {
+        return new Dice(seed());
+    }
+}

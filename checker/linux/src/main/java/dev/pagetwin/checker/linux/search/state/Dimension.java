@@ -1,0 +1,127 @@
+package dev.pagetwin.checker.linux.search.state;
+
+import dev.pagetwin.checker.common.host.Resource;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * One way in which start states differ: a section of {@code dimensions.txt}, which describes the format.
+ *
+ * @param ofPage whether it is about the page itself
+ * @param rare whether its other values are used only where a pair needs them
+ * @param values the default first
+ */
+public record Dimension(String name, boolean ofPage, boolean rare, List<Value> values) {
+    /** All dimensions, in the order in which their steps are made. */
+    public static final List<Dimension> ALL = DimensionParser.parse(Resource.text(Dimension.class, "dimensions.txt"));
+
+    public static final List<Value> VALUES =
+            ALL.stream().flatMap(dimension -> dimension.values.stream()).toList();
+
+    /**
+     * One value of a dimension.
+     *
+     * @param id its index in {@link #VALUES}
+     * @param dimension an index in {@link #ALL}
+     * @param settings arguments of setup and mmap, such as {@code order=CONT}
+     * @param needs conditions on other dimensions, such as {@code place!=swap}
+     * @param steps what builds the value after the mmap
+     * @param shows what the kernel should then report
+     */
+    public record Value(
+            int id,
+            int dimension,
+            String name,
+            String meaning,
+            List<String> settings,
+            List<Guarded<List<String>>> needs,
+            List<Guarded<BuildStep>> steps,
+            List<Guarded<PageClaim>> shows) {
+
+        /** Whether the specification does not judge the reads of a state with this value. */
+        public boolean unchecked() {
+            return settings.contains("unchecked=yes");
+        }
+
+        @Override
+        public boolean equals(@Nullable Object other) {
+            return other instanceof Value value && id == value.id;
+        }
+
+        @Override
+        public int hashCode() {
+            return id;
+        }
+
+        /** Returns a text such as {@code folio=pmd}. */
+        @Override
+        public String toString() {
+            return ALL.get(dimension).name + "=" + name;
+        }
+    }
+
+    /** A need, step or claim that applies only in states in which all conditions of the guard hold. */
+    public record Guarded<T>(List<String> guard, T item) {}
+
+    /** A dimension has one of some values, given as a mask of their positions. */
+    record Condition(int dimension, long mask) {
+        private static final Map<String, Condition> PARSED = new ConcurrentHashMap<>();
+
+        static Condition is(Value value) {
+            return new Condition(value.dimension, 1L << position(value));
+        }
+
+        /** Parses {@code place=swap,mapped} or {@code place!=swap}. */
+        static Condition parse(String text) {
+            return PARSED.computeIfAbsent(text, unused -> {
+                String[] words = text.split("!?=|,");
+                long mask = Stream.of(words)
+                        .skip(1)
+                        .mapToLong(name -> is(value(words[0] + "=" + name)).mask)
+                        .sum();
+                return new Condition(ALL.indexOf(named(words[0])), text.contains("!=") ? ~mask : mask);
+            });
+        }
+
+        Condition negated() {
+            return new Condition(dimension, ~mask);
+        }
+
+        boolean holdsIn(List<Value> values) {
+            return (mask >> position(values.get(dimension)) & 1) != 0;
+        }
+
+        private static int position(Value value) {
+            return value.id - ALL.get(value.dimension).values.get(0).id;
+        }
+    }
+
+    /**
+     * The inverse of {@link Value#toString}.
+     *
+     * @throws IllegalArgumentException with what was found and what was expected
+     */
+    public static Value value(String text) {
+        String[] parts = text.split("=", 2);
+        return find(named(parts[0]).values, Value::name, parts[parts.length - 1], text);
+    }
+
+    static Dimension named(String name) {
+        return find(ALL, Dimension::name, name, name);
+    }
+
+    private static <T extends Record> T find(List<T> choices, Function<T, String> nameOf, String name, String input) {
+        for (T choice : choices) {
+            if (nameOf.apply(choice).equals(name)) {
+                return choice;
+            }
+        }
+        String names = choices.stream().map(nameOf).collect(Collectors.joining(", "));
+        throw new IllegalArgumentException("found " + input + ", expected one of " + names);
+    }
+}

@@ -1,0 +1,88 @@
+package dev.pagetwin.checker.linux.search.state;
+
+import dev.pagetwin.checker.linux.search.state.Dimension.Guarded;
+import dev.pagetwin.checker.linux.search.state.Dimension.Value;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Reads {@code dimensions.txt}, whose head describes the format. */
+final class DimensionParser {
+    private static final String VALUE_INDENT = "  ";
+    private static final String ITEM_INDENT = "    ";
+
+    private final List<Dimension> dimensions = new ArrayList<>();
+    private final List<Value> values = new ArrayList<>();
+
+    private DimensionParser() {}
+
+    /**
+     * Returns the dimensions in the order of the file.
+     *
+     * @throws IllegalArgumentException if a line has an unknown keyword or call
+     */
+    static List<Dimension> parse(String text) {
+        DimensionParser parser = new DimensionParser();
+        for (String line : text.lines().toList()) {
+            if (line.startsWith(ITEM_INDENT)) {
+                parser.addItems(line.strip());
+            } else if (line.startsWith(VALUE_INDENT)) {
+                parser.addValue(line.strip());
+            } else if (!line.isEmpty() && !line.startsWith("#")) {
+                parser.addDimension(line);
+            }
+        }
+        return List.copyOf(parser.dimensions);
+    }
+
+    private void addDimension(String line) {
+        List<String> words = words(line);
+        dimensions.add(new Dimension(words.get(0), words.contains("page"), words.contains("rare"), new ArrayList<>()));
+    }
+
+    private void addValue(String line) {
+        String[] headAndMeaning = line.split(": ", 2);
+        List<String> words = words(headAndMeaning[0]);
+        String meaning = headAndMeaning.length > 1 ? headAndMeaning[1] : "";
+        int dimension = dimensions.size() - 1;
+        Value value = new Value(
+                values.size(),
+                dimension,
+                words.get(0),
+                meaning,
+                words.subList(1, words.size()),
+                new ArrayList<>(),
+                new ArrayList<>(),
+                new ArrayList<>());
+        values.add(value);
+        dimensions.get(dimension).values().add(value);
+    }
+
+    private void addItems(String line) {
+        String[] keywordAndItems = line.split(" ", 2);
+        for (String item : keywordAndItems[1].split("; ")) {
+            int guardEnd = item.indexOf(']');
+            List<String> guard = guardEnd < 0 ? List.of() : words(item.substring(1, guardEnd));
+            addItem(keywordAndItems[0], guard, item.substring(guardEnd + 1).strip());
+        }
+    }
+
+    private void addItem(String keyword, List<String> guard, String text) {
+        Value value = values.get(values.size() - 1);
+        switch (keyword) {
+            case "needs" -> value.needs().add(new Guarded<>(guard, words(text)));
+            case "steps" -> value.steps().add(new Guarded<>(guard, BuildStep.parse(text)));
+            case "shows" -> {
+                for (String word : words(text)) {
+                    value.shows().add(new Guarded<>(guard, PageClaim.parse(word)));
+                }
+            }
+            default ->
+                throw new IllegalArgumentException(
+                        "dimensions.txt: found " + keyword + ", expected needs, steps or shows");
+        }
+    }
+
+    private static List<String> words(String text) {
+        return List.of(text.split(" "));
+    }
+}

@@ -1,0 +1,74 @@
+package dev.pagetwin.checker.linux.search.state;
+
+import dev.pagetwin.checker.linux.guest.calls.Capabilities;
+import dev.pagetwin.checker.linux.search.state.Dimension.Value;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The settings of a start state, and the layout of its addresses.
+ *
+ * @param mmap maps the folio at page 0
+ * @param windows the first pages of the places where the folio can be: its own, the next, and a misaligned one
+ */
+record Mapping(Call setup, Call mmap, List<Integer> windows) {
+    /** The pages that stand for a folio where there are no large ones. */
+    private static final int SMALL_PAGES = 4;
+
+    private static final int SMALLEST_PAGE_SIZE = 4096;
+
+    private static final Map<String, Arg> ARGS =
+            Stream.of(Arg.values()).collect(Collectors.toMap(Arg::text, arg -> arg));
+
+    static Mapping of(Capabilities kernel, List<Value> values) {
+        Call setup = Call.of(CallType.SETUP).with(Arg.SWAP, kernel.anySwapDevice());
+        Call mmap = Call.of(CallType.MMAP);
+        for (Value value : values) {
+            for (String setting : value.settings()) {
+                String[] pair = kernel.resolve(setting).split("=");
+                Arg arg = Optional.ofNullable(ARGS.get(pair[0])).orElseThrow();
+                setup = setup.with(arg, pair[1]);
+                mmap = mmap.with(arg, pair[1]);
+            }
+        }
+        int pages = folioPages(kernel, setup);
+        List<Integer> windows = windows(setup, mmap, pages);
+        return new Mapping(
+                setup.with(Arg.PAGES, Math.min(Arg.PAGES.max(), windows.get(windows.size() - 1) + pages))
+                        .with(Arg.BELOW, setup.has(Arg.BELOW) ? (pages + 1) / 2 : 0),
+                mmap.with(Arg.LEN, pages),
+                windows);
+    }
+
+    /** For hugetlb it counts huge pages: two where they are small, and else one. */
+    private static int folioPages(Capabilities kernel, Call setup) {
+        if (!setup.has(Arg.HUGETLB)) {
+            return Math.max(SMALL_PAGES, 1 << setup.get(Arg.ORDER));
+        }
+        return setup.get(Arg.HUGETLB) == kernel.pmdOrder() || kernel.pageSize() > SMALLEST_PAGE_SIZE ? 1 : 2;
+    }
+
+    private static List<Integer> windows(Call setup, Call mmap, int pages) {
+        if (mmap.has(Arg.WIDE)) {
+            // A wide mapping covers the places of all other windows.
+            return List.of(0);
+        }
+        boolean mustBeAligned = setup.has(Arg.HUGETLB) || setup.is(Arg.FILE, "text");
+        return mustBeAligned ? List.of(0, pages) : List.of(0, pages, 2 * pages + 1);
+    }
+
+    /** The number of pages in the folio. */
+    int size() {
+        return mmap.len();
+    }
+
+    static boolean mapsFile(Call mmap) {
+        return mmap.is(Arg.MAP, "shared") || mmap.is(Arg.MAP, "private");
+    }
+}

@@ -1,0 +1,73 @@
+package dev.pagetwin.checker.linux.search.state;
+
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.linux.guest.calls.CallRow;
+import dev.pagetwin.checker.linux.guest.calls.CallTable;
+import dev.pagetwin.checker.linux.guest.calls.CallTable.Part;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import java.util.Locale;
+
+/**
+ * A call whose pages are given relative to the folio, so that it can be made in any state. It is written like {@code
+ * mremap dontunmap=yes head far}.
+ */
+public record Move(Call call, Part part, Destination to) {
+    /** Does nothing. Its transition stands for the calls that build the state, and those that read it back. */
+    public static final Move IDLE = of(Call.of(CallType.SLEEP), Part.WHOLE);
+
+    /** Where a call moves pages. */
+    public enum Destination {
+        /** The adjacent window. */
+        BESIDE,
+        /** A window of another alignment. */
+        FAR,
+        /** mremap grows the VMA, and userfaultfd moves a page to the other end of the folio. */
+        WITHIN
+    }
+
+    public static Move of(Call call, Part part) {
+        return new Move(call, part, Destination.BESIDE);
+    }
+
+    /**
+     * The inverse of {@link #toString}. The part and the destination may be left out.
+     *
+     * @throws IllegalArgumentException if the call, the part or the destination does not exist
+     */
+    public static Move parse(String text) {
+        String[] words = text.split(" (?=[a-z]+( |$))");
+        return new Move(
+                Call.parse(words[0]),
+                words.length > 1 ? Part.valueOf(words[1].toUpperCase(Locale.ROOT)) : Part.WHOLE,
+                words.length > 2 ? Destination.valueOf(words[2].toUpperCase(Locale.ROOT)) : Destination.BESIDE);
+    }
+
+    public CallType type() {
+        return call.type();
+    }
+
+    public boolean has(CallRow.Flag flag) {
+        return CallTable.row(type()).has(flag);
+    }
+
+    public Move with(Arg arg, int value) {
+        return new Move(call.with(arg, value), part, to);
+    }
+
+    /** Whether an allocation fails in the call, or its process is killed. */
+    public boolean injected() {
+        return call.has(Arg.FAIL_NTH) || call.has(Arg.KILL);
+    }
+
+    /** The call without its process and pages. */
+    public Call kind() {
+        return call.with(Arg.MM, 0);
+    }
+
+    @Override
+    public String toString() {
+        return call + " " + Output.lower(part) + " " + Output.lower(to);
+    }
+}

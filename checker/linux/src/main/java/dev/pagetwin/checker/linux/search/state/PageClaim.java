@@ -1,0 +1,47 @@
+package dev.pagetwin.checker.linux.search.state;
+
+import dev.pagetwin.checker.linux.guest.observe.PageState;
+import java.util.List;
+import java.util.Locale;
+
+/**
+ * An expected property of one page of a start state: a word after {@code shows} in {@code dimensions.txt}.
+ *
+ * @param property see {@link PageState#has}
+ * @param expected whether the page should have the property
+ */
+public record PageClaim(Page page, String property, boolean expected) {
+    /** The positions of the pages in an observation; see {@link PageState#samples}. */
+    private static final int HEAD_SAMPLE = 0, MIDDLE_SAMPLE = 1, TAIL_SAMPLE = 2;
+
+    /** The page of the folio that a claim is about. */
+    public enum Page {
+        HEAD,
+        MIDDLE,
+        TAIL,
+        /** The outermost page of the half that has the value of the halved dimension. */
+        HALF,
+        /** The outermost page of the other half. */
+        REST
+    }
+
+    /** Parses a claim such as {@code thp} or {@code !head:present}. */
+    static PageClaim parse(String text) {
+        boolean negated = text.startsWith("!");
+        String[] parts = text.substring(negated ? 1 : 0).split(":", 2);
+        Page page = parts.length == 1 ? Page.MIDDLE : Page.valueOf(parts[0].toUpperCase(Locale.ROOT));
+        return new PageClaim(page, parts[parts.length - 1], !negated);
+    }
+
+    /** Whether the observed pages of a state confirm the claim. */
+    boolean holds(StartState state, List<PageState> observed) {
+        int sample = switch (page) {
+            case HEAD -> HEAD_SAMPLE;
+            case MIDDLE -> MIDDLE_SAMPLE;
+            case TAIL -> TAIL_SAMPLE;
+            case HALF -> state.usesLowerHalf() ? HEAD_SAMPLE : TAIL_SAMPLE;
+            case REST -> state.usesLowerHalf() ? TAIL_SAMPLE : HEAD_SAMPLE;
+        };
+        return sample < observed.size() && observed.get(sample).has(property) == expected;
+    }
+}

@@ -1,0 +1,105 @@
+package dev.pagetwin.checker.linux.search.state;
+
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.ArrayList;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * One schedule: a call that others interrupt.
+ *
+ * @param path what runs before the race; the VM is saved there
+ * @param calls the interrupted call, with its {@link Arg#DELAY}, and those of the second thread
+ * @param observation the calls that report the outcome
+ * @param unchecked whether the specification leaves the race open, so that only crashes, TLB rules and invariants judge it
+ */
+public record Race(Program path, List<Call> calls, List<Call> observation, List<Call> readBack, boolean unchecked) {
+    /** A paused program can go on with a race only if it has had one. */
+    public static final List<Call> FIRST_RACE =
+            List.of(Call.of(CallType.SLEEP).with(Arg.RACE, 1), Call.of(CallType.SLEEP));
+
+    /** Builds a race in a state. Returns null if the executor cannot run the calls at once, or they leave no process. */
+    public static @Nullable Race of(AddressSpace from, int cpus, List<Call> calls) {
+        List<Call> racing = new ArrayList<>(calls);
+        racing.set(0, calls.get(0).with(Arg.RACE, calls.size() - 1));
+        AddressSpace after = from.then(racing);
+        if (after == null) {
+            return null;
+        }
+        List<Call> observation = new ArrayList<>(after.awaitIo());
+        observation.addAll(after.observation(false));
+        observation.add(after.observe("file"));
+        // Reclaim and migration do not see a page that is in an LRU batch.
+        Program path = new Program(onCpus(from.program().setup(), cpus), FIRST_RACE)
+                .then(from.program(List.of(from.drain())).calls());
+        return new Race(
+                path, racing, observation, after.readBack(), after.program().uses(Arg.UNCHECKED));
+    }
+
+    /**
+     * Adapts a setup to a number of CPUs. The guest with two also has {@link Arg#KMEM}, and gets no memory limit, which its page
+     * tables and stacks would use up.
+     */
+    public static Call onCpus(Call setup, int cpus) {
+        return cpus == 1
+                ? setup
+                : setup.with(Arg.CPUS, cpus).with(Arg.KMEM, true).with(Arg.LIMIT, 0);
+    }
+
+    /** Returns this race with another {@link Arg#DELAY} and {@link Arg#RESUME}. */
+    public Race at(int delay, int resume) {
+        List<Call> timed = new ArrayList<>(calls);
+        timed.set(0, calls.get(0).with(Arg.DELAY, Math.max(0, delay)));
+        timed.set(1, calls.get(1).with(Arg.RESUME, resume));
+        return new Race(path, timed, observation, readBack, unchecked);
+    }
+
+    /** Returns this race with another {@link Arg#RESUME_FLUSH}. */
+    public Race inFlush(int nth) {
+        List<Call> timed = new ArrayList<>(calls);
+        timed.set(1, calls.get(1).with(Arg.RESUME_FLUSH, nth));
+        return new Race(path, timed, observation, readBack, unchecked);
+    }
+
+    /** Returns this race after a sleep of {@code wait} microseconds, so that ticks come at other moments. */
+    public Race later(int wait) {
+        return new Race(
+                path.then(List.of(Call.of(CallType.SLEEP).with(Arg.WAIT, wait))),
+                calls,
+                observation,
+                readBack,
+                unchecked);
+    }
+
+    /** The first two calls in each other's roles; null if the executor cannot run that. */
+    public @Nullable Race swapped() {
+        List<Call> others = List.of(
+                calls.get(1).with(Arg.RACE, 1).with(Arg.RESUME_FLUSH, 0),
+                calls.get(0).with(Arg.RACE, 0).with(Arg.DELAY, 0));
+        Race race = new Race(path, others, observation, readBack, /* unchecked= */ true);
+        return race.observed().defined().equals(race.observed()) ? race : null;
+    }
+
+    public int cpus() {
+        return path.setup().get(Arg.CPUS);
+    }
+
+    /** The number of the interrupted call, counted from 1. */
+    public int first() {
+        return path.calls().size() + 1;
+    }
+
+    /** The path, the race and its observation. */
+    public Program observed() {
+        return new Program(path.setup().with(Arg.UNCHECKED, unchecked), path.calls())
+                .then(calls)
+                .then(observation);
+    }
+
+    public Program program() {
+        return observed().then(readBack);
+    }
+}

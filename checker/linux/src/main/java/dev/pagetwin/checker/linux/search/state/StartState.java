@@ -1,0 +1,107 @@
+package dev.pagetwin.checker.linux.search.state;
+
+import dev.pagetwin.checker.linux.guest.observe.PageState;
+import dev.pagetwin.checker.linux.search.state.Dimension.Condition;
+import dev.pagetwin.checker.linux.search.state.Dimension.Guarded;
+import dev.pagetwin.checker.linux.search.state.Dimension.Value;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** One value of each {@link Dimension}, in their order. {@link StartStates} knows which are valid. */
+public record StartState(List<Value> values) {
+    public static final StartState DEFAULT = new StartState(
+            Dimension.ALL.stream().map(dimension -> dimension.values().get(0)).toList());
+
+    /**
+     * The values in a text such as {@code backing=shared,folio=pmd}; none in {@code default}.
+     *
+     * @throws IllegalArgumentException with what was found and what was expected
+     */
+    public static List<Value> valuesIn(String text) {
+        return text.equals("default")
+                ? List.of()
+                : Stream.of(text.split(",", -1)).map(Dimension::value).toList();
+    }
+
+    /**
+     * The inverse of {@link #toString}.
+     *
+     * @throws IllegalArgumentException if a dimension or value does not exist
+     */
+    public static StartState parse(String text) {
+        return DEFAULT.with(valuesIn(text));
+    }
+
+    /** Returns a copy with other values, which need not be valid. */
+    public StartState with(List<Value> others) {
+        List<Value> changed = new ArrayList<>(values);
+        others.forEach(value -> changed.set(value.dimension(), value));
+        return new StartState(changed);
+    }
+
+    /** Whether a condition holds, such as {@code place=swap,mapped} or {@code place!=swap}. */
+    public boolean is(String condition) {
+        return Condition.parse(condition).holdsIn(values);
+    }
+
+    public Value get(String dimension) {
+        return values.get(Dimension.named(dimension).values().get(0).dimension());
+    }
+
+    /** Returns the items whose guards hold in this state. */
+    <T> List<T> applying(List<Guarded<T>> items) {
+        List<T> applying = new ArrayList<>();
+        for (Guarded<T> guarded : items) {
+            if (guarded.guard().stream().allMatch(this::is)) {
+                applying.add(guarded.item());
+            }
+        }
+        return applying;
+    }
+
+    /** The value that only one half of the pages has, or null if the halves are alike. */
+    @Nullable
+    Value halvedValue() {
+        return is("half=none") ? null : get(get("half").name());
+    }
+
+    /** Whether the half with the {@link #halvedValue} is the one at the lower addresses. */
+    boolean usesLowerHalf() {
+        return is("side=lower");
+    }
+
+    /** The values that an observation of the folio's head, middle and tail page does not contradict. */
+    public List<Value> confirmedBy(List<PageState> pages) {
+        return values.stream()
+                .filter(value -> claims(value).stream().allMatch(claim -> claim.holds(this, pages)))
+                .toList();
+    }
+
+    /** Whether this state counts as a test of a value: one of its claims applies here, or it has no claims. */
+    public boolean tests(Value value) {
+        return value.shows().isEmpty() || !claims(value).isEmpty();
+    }
+
+    /** If the halves differ, only the claims of the dimension {@code half} apply. The others are about a uniform folio. */
+    private List<PageClaim> claims(Value value) {
+        return halvedValue() == null || value.equals(get("half")) ? applying(value.shows()) : List.of();
+    }
+
+    /** The values that are not the default. */
+    public List<Value> unusual() {
+        return values.stream()
+                .filter(value -> !DEFAULT.values.get(value.dimension()).equals(value))
+                .toList();
+    }
+
+    /** Lists the {@link #unusual} values. */
+    @Override
+    public String toString() {
+        return equals(DEFAULT)
+                ? "default"
+                : unusual().stream().map(Value::toString).collect(Collectors.joining(","));
+    }
+}

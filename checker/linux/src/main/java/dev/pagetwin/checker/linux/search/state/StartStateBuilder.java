@@ -1,0 +1,109 @@
+package dev.pagetwin.checker.linux.search.state;
+
+import dev.pagetwin.checker.linux.guest.calls.CallTable.Part;
+import dev.pagetwin.checker.linux.guest.calls.Capabilities;
+import dev.pagetwin.checker.linux.search.state.Dimension.Value;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Content;
+import dev.pagetwin.spec.syscall.Range;
+import java.util.ArrayList;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Turns a start state into the calls that build it: an mmap, and then the steps of each value. */
+final class StartStateBuilder {
+    private static final Move STORE = Move.parse("store data=1 vary=by-page");
+
+    private final Capabilities kernel;
+    private final StartState start;
+    private final Mapping mapping;
+    private final @Nullable Value halvedValue;
+
+    StartStateBuilder(Capabilities kernel, StartState start) {
+        this.kernel = kernel;
+        this.start = start;
+        this.mapping = Mapping.of(kernel, start.values());
+        this.halvedValue = start.halvedValue();
+    }
+
+    /** Returns null if one of the calls cannot be made. */
+    @Nullable
+    AddressSpace build() {
+        AddressSpace space = AddressSpace.empty(kernel, mapping).then(mmaps());
+        for (Value value : start.values()) {
+            for (BuildStep step : start.applying(value.steps())) {
+                if (space == null) {
+                    return null;
+                }
+                Range pages =
+                        pagesOf(step, value, space.folio(step.move().call().mm()));
+                space = space.then(callsOf(step, pages, space));
+            }
+        }
+        return space;
+    }
+
+    /** One mmap, or one for each half if the halved value is an argument of mmap. */
+    private List<Call> mmaps() {
+        Call mmap = mapping.mmap();
+        if (halvedValue == null) {
+            return List.of(mmap);
+        }
+        List<Value> valuesOfRest = start.values().stream()
+                .filter(value -> !value.equals(halvedValue))
+                .toList();
+        Call mmapOfRest = Mapping.of(kernel, valuesOfRest).mmap().with(Arg.LEN, mmap.len());
+        if (mmapOfRest.equals(mmap)) {
+            return List.of(mmap);
+        }
+        return List.of(mapHalf(mmap, start.usesLowerHalf()), mapHalf(mmapOfRest, !start.usesLowerHalf()));
+    }
+
+    private static Call mapHalf(Call mmap, boolean lower) {
+        Range pages = half(mmap.range(), lower);
+        return AddressSpace.on(mmap, pages).with(Arg.OFF, Mapping.mapsFile(mmap) ? pages.va() : 0);
+    }
+
+    private Range pagesOf(BuildStep step, Value value, Range folio) {
+        return switch (step.scope()) {
+            case OWN -> value.equals(halvedValue) ? half(folio, start.usesLowerHalf()) : folio;
+            case REST -> half(folio, !start.usesLowerHalf());
+            case BOTH -> folio;
+        };
+    }
+
+    private static Range half(Range folio, boolean lower) {
+        int pages = folio.len() / 2;
+        return new Range(folio.mm(), lower ? folio.va() : folio.va() + pages, pages);
+    }
+
+    private List<Call> callsOf(BuildStep step, Range pages, AddressSpace space) {
+        return switch (step.action()) {
+            case CALL -> place(step.move(), pages, space);
+            case WRITE -> write(pages, space);
+            case EVICT -> space.eviction(List.of(pages));
+            case ENABLE_ORDER -> List.of(mapping.setup().as(CallType.THP));
+        };
+    }
+
+    private List<Call> write(Range pages, AddressSpace space) {
+        List<Call> stores = new ArrayList<>();
+        if (Mapping.mapsFile(mapping.mmap())) {
+            // A hole or a new size of the file can begin within a page.
+            stores.addAll(place(STORE.with(Arg.GRANULE, Content.GRANULES - 1), pages, space));
+        }
+        stores.addAll(place(STORE, pages, space));
+        return stores;
+    }
+
+    private static List<Call> place(Move move, Range pages, AddressSpace space) {
+        if (move.type().access() && move.part() == Part.WHOLE) {
+            return AddressSpace.accessed(pages).stream()
+                    .map(range -> AddressSpace.on(move.call(), range))
+                    .toList();
+        }
+        return List.of(space.place(move, pages));
+    }
+}

@@ -1,0 +1,140 @@
+package dev.pagetwin.checker.linux.search.translate;
+
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Result;
+import dev.pagetwin.spec.id.FolioLock;
+import dev.pagetwin.spec.op.Actor;
+import dev.pagetwin.spec.op.Ksm;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.OpKind;
+import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.op.Raced;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Va;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * The steps that a kernel takes for one system call, page fault or pass of reclaim. User space can start an action, but
+ * cannot suspend it.
+ *
+ * @param number the number of its first step, from 1
+ * @param after the state after its steps; a counterexample may end in the middle of its last action
+ */
+record Action(int number, List<Op> ops, Machine before, Machine after) {
+    /** Groups steps into actions. A read in the middle of an action follows it. */
+    static List<Action> group(Bounds bounds, List<Op> ops) throws Untranslatable {
+        List<Action> actions = new ArrayList<>();
+        Machine machine = Machine.boot(bounds);
+        int open = 0;
+        for (int i = 0; i < ops.size(); i++) {
+            Op op = ops.get(i);
+            var outcome = op.apply(machine);
+            Action step = new Action(i + 1, List.of(op), machine, outcome.machine());
+            step.requireCausable(outcome.result());
+            if (idle(machine)) {
+                open = actions.size();
+                actions.add(step);
+            } else if (Ops.kindOf(op).actor() == Actor.OBSERVATION) {
+                actions.add(step);
+            } else {
+                actions.set(open, actions.get(open).followedBy(step));
+            }
+            machine = step.after;
+        }
+        return actions;
+    }
+
+    Op first() {
+        return ops.get(0);
+    }
+
+    /** Returns the action's first step of a type, or null. */
+    <T extends Op> @Nullable T find(Class<T> type) {
+        for (Op op : ops) {
+            if (type.isInstance(op)) {
+                return type.cast(op);
+            }
+        }
+        return null;
+    }
+
+    boolean finished() {
+        return idle(after);
+    }
+
+    String text() {
+        return "step " + number + " (" + Ops.kindOf(first()).name() + ")";
+    }
+
+    Untranslatable impossible(String reason) {
+        return new Untranslatable(text() + " cannot be caused: " + reason);
+    }
+
+    /**
+     * Returns this action with one more step.
+     *
+     * @throws Untranslatable if the step belongs to another action, which would be a race
+     */
+    private Action followedBy(Action step) throws Untranslatable {
+        MmId mm = mm();
+        MmId other = step.mm();
+        boolean mayFollow = ActionSteps.mayFollow(first(), step.first());
+        boolean otherProcess = mm != null && other != null && !mm.equals(other);
+        if (!mayFollow || otherProcess) {
+            throw step.impossible("it races with " + text());
+        }
+        return new Action(number, Stream.concat(ops.stream(), step.ops.stream()).toList(), before, step.after);
+    }
+
+    private @Nullable MmId mm() {
+        for (OpKind.Arg arg : Ops.kindOf(first()).args()) {
+            if (arg.name().equals("mm") && arg.of(first()) instanceof MmId mm) {
+                return mm;
+            }
+        }
+        return null;
+    }
+
+    private void requireCausable(Result result) throws Untranslatable {
+        OpKind kind = Ops.kindOf(first());
+        String reason = ActionSteps.whyImpossible(kind);
+        if (reason != null) {
+            throw impossible(reason);
+        }
+        if (first() instanceof Raced) {
+            throw impossible("it needs an access of another CPU inside a PTE accessor");
+        }
+        // KSM can be offered pages that it must not merge.
+        if (result instanceof Result.Rejected rejected && !(first() instanceof Ksm.Merge)) {
+            throw impossible(
+                    "the specification rejects it (" + rejected.reason().text() + ")");
+        }
+        if (result instanceof Result.Failed || kind.args().stream().anyMatch(this::injectsFailure)) {
+            throw impossible("it needs a failure inside the kernel");
+        }
+    }
+
+    private boolean injectsFailure(OpKind.Arg arg) {
+        Object value = arg.of(first());
+        if (value == null) {
+            // A missing frame or slot is a failed allocation. A missing address is only an optional argument.
+            return arg.type() != Va.class;
+        }
+        return value == Op.Alloc.FAILS
+                || value.equals(true) && Set.of("busy", "races").contains(arg.name());
+    }
+
+    /** Returns whether no call, swapoff, writeback or folio lock is in progress. */
+    private static boolean idle(Machine machine) {
+        return !machine.swapoffRunning()
+                && !machine.mms().any(mm -> mm.call() != null)
+                && !machine.folios()
+                        .any(folio -> folio.writeback()
+                                || folio.lock() != FolioLock.NONE && folio.lock() != FolioLock.OFFLINE);
+    }
+}

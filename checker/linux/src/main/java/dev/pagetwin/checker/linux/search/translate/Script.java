@@ -1,0 +1,143 @@
+package dev.pagetwin.checker.linux.search.translate;
+
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Va;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Memory;
+import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.spec.syscall.Range;
+import dev.pagetwin.spec.syscall.Step;
+import dev.pagetwin.spec.syscall.Vma;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+
+/**
+ * A program under construction. One page of the model is {@code scale} real pages, because the model's large folios,
+ * contpte blocks and PMD mappings may have as few as two pages.
+ */
+final class Script {
+    final int scale;
+    final List<Evidence> evidence = new ArrayList<>();
+
+    /** Where the program differs from the counterexample. */
+    final Set<String> caveats = new TreeSet<>();
+
+    private final List<Call> calls = new ArrayList<>();
+    private Memory memory;
+
+    Script(Call setup, int scale) {
+        this.scale = scale;
+        this.memory = Memory.initial(setup);
+    }
+
+    Program program() {
+        return new Program(memory.setup(), calls);
+    }
+
+    /** The real folio order for one of the model. */
+    int order(int order) {
+        return order + Integer.numberOfTrailingZeros(scale);
+    }
+
+    /** A call on pages of the model. */
+    Call on(CallType type, MmId mm, Va va, int len) {
+        return on(type, new Range(mm.index(), va.index(), len));
+    }
+
+    Call on(CallType type, Range pages) {
+        return Call.of(type)
+                .with(Arg.MM, pages.mm())
+                .with(Arg.VA, pages.va() * scale)
+                .with(Arg.LEN, pages.len() * scale);
+    }
+
+    /** A call that any process may make. */
+    Call global(CallType type) {
+        return Call.of(type)
+                .with(Arg.MM, processes().stream().findFirst().orElse(0))
+                .with(Arg.SWAP, memory.setup().get(Arg.SWAP));
+    }
+
+    /**
+     * Appends a call.
+     *
+     * @throws Untranslatable if the specification does not define the call at this point
+     */
+    void add(Call call) throws Untranslatable {
+        Memory after = new Step(List.of(call)).predict(memory);
+        if (after == null) {
+            throw new Untranslatable("it needs a call that the specification does not define: " + call);
+        }
+        calls.add(call);
+        memory = after;
+    }
+
+    /** Expects evidence at the first page of the last call. */
+    void expect(Action action, Evidence.Kind kind) {
+        evidence.add(new Evidence(
+                action.text(), kind, calls.size(), calls.get(calls.size() - 1).va()));
+    }
+
+    /** Whether {@code MADV_PAGEOUT} leaves pages in the swap cache. */
+    boolean asynchronous() {
+        return memory.setup().is(Arg.SWAP, "loop");
+    }
+
+    /** Appends a reclaim of the whole cgroup, which unlike {@code MADV_PAGEOUT} reaches shared and unmapped pages. */
+    void reclaimAll() throws Untranslatable {
+        for (int mm : processes()) {
+            add(Call.of(CallType.INSPECT).with(Arg.MM, mm).with(Arg.WALK, "clear_refs"));
+        }
+        add(global(CallType.RECLAIM).with(Arg.LEN, memory.pages()));
+    }
+
+    /** Reads everything, and again after a swap-out: a lost dirty bit or page flag shows only then. */
+    void finish(boolean canReclaim) throws Untranslatable {
+        everywhere(Call.of(CallType.MPROTECT).with(Arg.PROT, "ro"), vma -> !vma.has(Vma.Flag.READ));
+        everywhere(Call.of(CallType.READ), vma -> true);
+        everywhere(Call.of(CallType.PAGEOUT), vma -> !vma.has(Vma.Flag.LOCKED));
+        boolean mayShare = processes().size() > 1;
+        boolean staysInSwapCache = asynchronous() && !processes().isEmpty();
+        if (canReclaim && (mayShare || staysInSwapCache)) {
+            reclaimAll();
+        }
+        everywhere(Call.of(CallType.READ), vma -> true);
+    }
+
+    /** Appends a call for each mapped range, in any process, whose VMAs pass a test. */
+    private void everywhere(Call call, Predicate<Vma> test) throws Untranslatable {
+        for (int mm : processes()) {
+            for (Range range :
+                    ranges(mm, memory.pages(), va -> memory.vma(mm, va).mapped() && test.test(memory.vma(mm, va)))) {
+                add(call.with(Arg.MM, mm).with(Arg.VA, range.va()).with(Arg.LEN, range.len()));
+            }
+        }
+    }
+
+    /** The longest ranges whose pages all pass a test. */
+    static List<Range> ranges(int mm, int pages, Predicate<Integer> test) {
+        List<Range> ranges = new ArrayList<>();
+        for (int first = 0, end = 0; end <= pages; end++) {
+            if (end == pages || !test.test(end)) {
+                if (end > first) {
+                    ranges.add(new Range(mm, first, end - first));
+                }
+                first = end + 1;
+            }
+        }
+        return ranges;
+    }
+
+    private List<Integer> processes() {
+        return IntStream.range(0, Memory.PROCESSES)
+                .filter(memory::alive)
+                .boxed()
+                .toList();
+    }
+}

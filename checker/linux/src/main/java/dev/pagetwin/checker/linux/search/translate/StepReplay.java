@@ -1,0 +1,108 @@
+package dev.pagetwin.checker.linux.search.translate;
+
+import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.linux.guest.calls.Capabilities;
+import dev.pagetwin.checker.linux.guest.calls.Feature;
+import dev.pagetwin.checker.linux.guest.vm.Trace;
+import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.oracle.Outcome;
+import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.triage.Finding;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Replays a step-level counterexample on a real kernel. Only the system-call-level oracles can make it fail. */
+public final class StepReplay {
+    private static final int FILLER_PAGES = 3;
+    private static final String TAG_LEAK = "NoLeakedTagStorage";
+
+    /** The leak check is slow, so it runs only for counterexamples that break one of these properties. */
+    public static final Set<String> LEAKS =
+            Set.of(TAG_LEAK, "SlotInUseIsReferenced", "SwapCountMatchesEntries", "RefcountMatchesReferences");
+
+    /**
+     * PASS, FAIL or SKIP.
+     *
+     * @param message one line: what was tested, the failure, or the reason for skipping
+     * @param finding null unless the verdict is FAIL
+     */
+    public record Result(
+            Verdict verdict, String message, @Nullable Finding finding) {}
+
+    private StepReplay() {}
+
+    /**
+     * Replays a counterexample from the guest's initial state.
+     *
+     * @throws Runner.Crash if the kernel crashes while no program runs
+     */
+    public static Result replay(Runner runner, Capabilities kernel, Counterexample cex) {
+        Script script;
+        try {
+            script = Translator.script(cex, kernel);
+        } catch (Untranslatable e) {
+            return skip(e.getMessage());
+        }
+        List<String> broken = cex.divergence().broken();
+        boolean leaks = broken.stream().anyMatch(LEAKS::contains);
+        Outcome outcome = run(runner, kernel, script.program(), leaks);
+        Failure failure = outcome.failure();
+        if (failure != null) {
+            return new Result(Verdict.FAIL, failure.text(), new Finding(outcome.program(), failure));
+        }
+        String abandoned = outcome.abandoned();
+        if (abandoned != null) {
+            return skip(abandoned);
+        }
+        Trace trace = outcome.trace();
+        for (Evidence evidence : script.evidence) {
+            if (!evidence.shownBy(trace.pageTables(evidence.call() - 1), trace.pageTables(evidence.call()))) {
+                return skip(evidence.absence());
+            }
+        }
+        if (broken.contains(TAG_LEAK) && !kernel.countsSlabs()) {
+            return skip("it needs CONFIG_SLUB_DEBUG to count saved tags");
+        }
+        List<String> tested = new ArrayList<>(script.caveats);
+        tested.add(0, outcome.judged() + " calls as specified" + (leaks ? ", no leak" : ""));
+        return new Result(Verdict.PASS, String.join("; ", tested), null);
+    }
+
+    /** Runs a program and, if it passes and has only small pages, runs it again on a nearly full swap device. */
+    private static Outcome run(Runner runner, Capabilities kernel, Program program, boolean leaks) {
+        Outcome outcome = leaks ? runner.check(program) : runner.run(program);
+        Call setup = program.setup();
+        if (outcome.failure() == null && kernel.has(Feature.LOOP) && !setup.has(Arg.ORDER) && !setup.has(Arg.HUGETLB)) {
+            Outcome crowded = runner.run(crowded(program));
+            if (crowded.failure() != null) {
+                return crowded;
+            }
+        }
+        return outcome;
+    }
+
+    /**
+     * Returns a program that first fills half of a small swap device. Only then do the swap cache and the swap slot
+     * cache free slots without delay.
+     */
+    private static Program crowded(Program program) {
+        int pages = program.setup().get(Arg.PAGES);
+        Stream<Call> filler = Stream.of("mmap", "store data=1", "madvise.pageout")
+                .map(call -> Call.parse(call).with(Arg.VA, pages).with(Arg.LEN, FILLER_PAGES));
+        return new Program(
+                        program.setup().with(Arg.SWAP, "tiny").with(Arg.PAGES, pages + FILLER_PAGES),
+                        Stream.concat(filler, program.calls().stream()).toList())
+                .defined();
+    }
+
+    private static Result skip(String reason) {
+        return new Result(Verdict.SKIP, reason, null);
+    }
+}

@@ -1,0 +1,119 @@
+package dev.pagetwin.checker.linux.search.translate;
+
+import dev.pagetwin.checker.linux.guest.calls.Capabilities;
+import dev.pagetwin.checker.linux.guest.calls.Feature;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Profile;
+import dev.pagetwin.spec.op.Collapse;
+import dev.pagetwin.spec.op.Large;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.Pmd;
+import dev.pagetwin.spec.op.Split;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Turns the steps of a counterexample into the system calls that cause them. */
+public final class Translator {
+    /** The smallest large folio of anonymous memory. */
+    private static final int MIN_ORDER = 2;
+
+    /** A call reclaims at most the size of the address range, and must get past the executor's own pages. */
+    private static final int MIN_PAGES = 64;
+
+    private Translator() {}
+
+    /**
+     * A program that causes the steps and then reads all data and tags.
+     *
+     * @throws Untranslatable if user space cannot cause a step, or the kernel lacks a feature
+     */
+    public static Program translate(Counterexample cex, Capabilities kernel) throws Untranslatable {
+        return script(cex, kernel).program();
+    }
+
+    /**
+     * Returns the ways in which the program of {@link #translate} differs from the counterexample.
+     *
+     * @throws Untranslatable if there is no such program
+     */
+    public static List<String> caveats(Counterexample cex, Capabilities kernel) throws Untranslatable {
+        return List.copyOf(script(cex, kernel).caveats);
+    }
+
+    static Script script(Counterexample cex, Capabilities kernel) throws Untranslatable {
+        return script(cex.bounds(), cex.ops(), kernel);
+    }
+
+    static Script script(Bounds bounds, List<Op> ops, Capabilities kernel) throws Untranslatable {
+        List<Action> actions = Action.group(bounds, ops);
+        int scale = 1 << Math.max(0, scaleOrder(bounds, ops, kernel));
+        Script script = new Script(setup(bounds, scale, kernel), scale);
+        for (Action action : actions) {
+            if (!new DirectCalls(script, bounds).add(action.first())) {
+                new Triggers(script, kernel, action).add();
+            }
+        }
+        script.finish(kernel.has(Feature.MEMCG));
+        if (bounds.devices() > 1) {
+            script.caveats.add("one swap device instead of " + bounds.devices());
+        }
+        if (!bounds.regions().isEmpty()) {
+            script.caveats.add("no tag storage reuse");
+        }
+        require(kernel.lacks(script.program()), kernel);
+        return script;
+    }
+
+    private static Call setup(Bounds bounds, int scale, Capabilities kernel) throws Untranslatable {
+        int pages = Math.max(bounds.vas(), bounds.offsets()) * scale;
+        if (pages > Arg.PAGES.max()) {
+            throw new Untranslatable("it needs " + pages + " pages; pagetwin's limit is " + Arg.PAGES.max());
+        }
+        boolean asynchronous = bounds.profile().device() != Profile.Device.SYNC;
+        return Call.of(CallType.SETUP)
+                .with(Arg.PAGES, Math.max(MIN_PAGES, pages))
+                .with(Arg.READAHEAD, "none")
+                .with(Arg.SWAP, asynchronous ? "loop" : kernel.anySwapDevice());
+    }
+
+    /** The difference between real folio orders and the model's. */
+    private static int scaleOrder(Bounds bounds, List<Op> ops, Capabilities kernel) throws Untranslatable {
+        int smallest = ops.stream()
+                .mapToInt(Translator::createdOrder)
+                .filter(order -> order > 0)
+                .min()
+                .orElse(0);
+        boolean pmd = ops.stream().anyMatch(op -> op instanceof Pmd.Fault || op instanceof Collapse);
+        if (!pmd && smallest == 0) {
+            return 0;
+        }
+        if (!pmd && bounds.cont() > 1) {
+            return kernel.contOrder() - Integer.numberOfTrailingZeros(bounds.cont());
+        }
+        if (!pmd && kernel.has(Feature.MTHP)) {
+            return MIN_ORDER - smallest;
+        }
+        require(Feature.THP, kernel);
+        return kernel.pmdOrder() - bounds.order();
+    }
+
+    /** Returns the order of the folios that a large fault or a split creates; 0 for any other step. */
+    private static int createdOrder(Op op) {
+        if (op instanceof Large.Fault fault) {
+            return fault.order();
+        }
+        return op instanceof Split split ? split.into() : 0;
+    }
+
+    private static void require(@Nullable Feature feature, Capabilities kernel) throws Untranslatable {
+        if (feature != null && !kernel.has(feature)) {
+            throw new Untranslatable(
+                    "it needs " + feature.text() + ": " + kernel.missing().get(feature));
+        }
+    }
+}

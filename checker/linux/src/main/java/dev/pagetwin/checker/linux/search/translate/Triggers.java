@@ -1,0 +1,218 @@
+package dev.pagetwin.checker.linux.search.translate;
+
+import dev.pagetwin.checker.linux.guest.calls.Capabilities;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.op.Batch;
+import dev.pagetwin.spec.op.Collapse;
+import dev.pagetwin.spec.op.Fault;
+import dev.pagetwin.spec.op.FlushSlot;
+import dev.pagetwin.spec.op.FreeSwap;
+import dev.pagetwin.spec.op.Ksm;
+import dev.pagetwin.spec.op.Large;
+import dev.pagetwin.spec.op.LazyFree;
+import dev.pagetwin.spec.op.Migrate;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.op.Pageout;
+import dev.pagetwin.spec.op.Pmd;
+import dev.pagetwin.spec.op.Readahead;
+import dev.pagetwin.spec.op.Reclaim;
+import dev.pagetwin.spec.op.SoftOffline;
+import dev.pagetwin.spec.op.Split;
+import dev.pagetwin.spec.op.Swapon;
+import dev.pagetwin.spec.state.FileEntry;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Offset;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Pte;
+import dev.pagetwin.spec.state.SlotId;
+import dev.pagetwin.spec.state.Va;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Range;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BiPredicate;
+
+/** Provokes an action that is the kernel's own decision, or whose calls depend on where a folio is mapped. */
+record Triggers(Script script, Capabilities kernel, Action action) {
+    /**
+     * Appends the calls that provoke the action.
+     *
+     * @throws Untranslatable if no system call starts it
+     */
+    void add() throws Untranslatable {
+        Op op = action.first();
+        if (op instanceof FreeSwap || op instanceof FlushSlot || op instanceof Ksm.Protect) {
+            script.caveats.add(Ops.kindOf(op).name() + " left to the kernel");
+        } else if (!addFolioTrigger(op) && !addSwapTrigger(op)) {
+            throw action.impossible("no system call starts it");
+        }
+    }
+
+    /** Provokes a fault, split, collapse, migration or merge. Returns false for any other step. */
+    private boolean addFolioTrigger(Op op) throws Untranslatable {
+        if (op instanceof Fault step) {
+            // A read would map the zero page.
+            script.add(script.on(
+                    writable(step.mm(), step.va()) ? CallType.POPULATE_WRITE : CallType.READ, step.mm(), step.va(), 1));
+        } else if (op instanceof Large.Fault step) {
+            largeFault(step.mm(), step.va(), step.order());
+        } else if (op instanceof Pmd.Fault step) {
+            largeFault(step.mm(), step.va(), action.before().bounds().order());
+        } else if (op instanceof Pmd.Split step) {
+            // Splitting the VMA splits the PMD, but not the folio.
+            script.add(script.on(CallType.DONTFORK, step.mm(), step.va(), 1));
+            script.add(script.on(CallType.DOFORK, step.mm(), step.va(), 1));
+        } else if (op instanceof Collapse step) {
+            script.add(script.on(CallType.COLLAPSE, step.mm(), step.va(), 1 << step.order()));
+            script.expect(action, Evidence.Kind.PMD);
+        } else if (op instanceof Migrate.Isolate step) {
+            migrate(firstOf(mappings(step.page())));
+        } else if (op instanceof Ksm.Merge step) {
+            script.add(script.on(CallType.KSM, firstOf(mappings(step.page()))));
+            script.add(script.on(CallType.KSM, step.mm(), step.va(), 1));
+        } else {
+            return false;
+        }
+        return true;
+    }
+
+    /** Provokes reclaim, {@code MADV_FREE} or readahead. Returns false for any other step. */
+    private boolean addSwapTrigger(Op op) throws Untranslatable {
+        if (op instanceof Reclaim.AddToSwap step) {
+            reclaim(mappings(step.page()));
+        } else if (op instanceof Reclaim.Isolate step) {
+            reclaim(mappings(step.page()));
+        } else if (op instanceof Pageout.Isolate step) {
+            reclaim(mappings(step.page()));
+        } else if (op instanceof LazyFree.Discard step) {
+            reclaim(List.of(new Range(step.mm().index(), step.va().index(), 1)));
+        } else if (op instanceof Batch.Discard step) {
+            reclaim(List.of(folioAt(step.mm(), step.va())));
+        } else if (op instanceof Batch.Free step) {
+            script.add(script.on(CallType.FREE, folioAt(step.mm(), step.va())));
+        } else if (op instanceof Readahead step) {
+            script.add(script.on(CallType.WILLNEED, firstOf(rangesWhere((mm, va) -> swappedTo(step.slot(), mm, va)))));
+        } else {
+            // The executor's swapoff includes the swapon.
+            return op instanceof Swapon;
+        }
+        return true;
+    }
+
+    private void largeFault(MmId mm, Va va, int order) throws Untranslatable {
+        if (!writable(mm, va)) {
+            throw action.impossible("only a write allocates a large folio");
+        }
+        int realOrder = script.order(order);
+        script.add(script.global(CallType.THP).with(Arg.ORDER, realOrder));
+        // A split would replace pages that hold only zeros with the zero page.
+        script.add(script.on(CallType.STORE, mm, Va.of(va.index() >> order << order), 1 << order)
+                .with(Arg.DATA, Arg.DATA.max()));
+        if (realOrder == kernel.pmdOrder()) {
+            script.expect(action, Evidence.Kind.PMD);
+        }
+        if (action.before().bounds().cont() > 1
+                && realOrder >= kernel.contOrder()
+                && action.first() instanceof Large.Fault) {
+            script.expect(action, Evidence.Kind.CONTPTE);
+        }
+        script.add(script.global(CallType.THP));
+    }
+
+    private void migrate(Range folio) throws Untranslatable {
+        Split split = action.find(Split.class);
+        if (split == null) {
+            // Node 0 first: an earlier step may have left the folio on node 1.
+            boolean offline = action.find(SoftOffline.class) != null;
+            script.add(script.on(offline ? CallType.INSPECT : CallType.MIGRATE, folio));
+            script.add(script.on(offline ? CallType.SOFT_OFFLINE : CallType.MIGRATE, folio)
+                    .with(Arg.NODE, 1));
+            script.expect(action, Evidence.Kind.MIGRATED);
+            if (action.find(Pmd.Split.class) != null) {
+                script.caveats.add("pmd.split left to the kernel");
+            }
+        } else if (split.uneven()) {
+            throw action.impossible("the executor has no non-uniform split");
+        } else {
+            script.add(script.on(CallType.SPLIT, folio)
+                    .with(Arg.ORDER, split.into() == 0 ? 0 : script.order(split.into())));
+        }
+    }
+
+    private void reclaim(List<Range> mappings) throws Untranslatable {
+        for (Range range : mappings) {
+            script.add(script.on(CallType.PAGEOUT, range));
+        }
+        if (mappings.size() != 1 || script.asynchronous() && action.find(Reclaim.Drop.class) != null) {
+            script.reclaimAll();
+        }
+        for (Range range : mappings) {
+            script.add(script.on(CallType.INSPECT, range));
+            if (!action.finished() || !staysMapped(MmId.of(range.mm()), Va.of(range.va()))) {
+                script.expect(action, Evidence.Kind.RECLAIMED);
+            }
+        }
+        if (action.finished()) {
+            // Reclaim may have taken more than it does in the model.
+            for (Range range : rangesWhere(this::staysMapped)) {
+                script.add(script.on(CallType.POPULATE_READ, range));
+            }
+        }
+    }
+
+    private boolean staysMapped(MmId mm, Va va) {
+        return action.after().mm(mm).page(va) != null;
+    }
+
+    private boolean writable(MmId mm, Va va) {
+        return action.before().mm(mm).vmas().at(va).prot().writable();
+    }
+
+    private boolean swappedTo(SlotId slot, MmId mm, Va va) {
+        Machine machine = action.before();
+        var vma = machine.mm(mm).vmas().get(va);
+        Offset offset = vma == null ? null : vma.offset();
+        return offset == null
+                ? machine.mm(mm).ptes().get(va) instanceof Pte.Swap pte
+                        && pte.slot().equals(slot)
+                : machine.file().entries().get(offset) instanceof FileEntry.Swapped entry
+                        && entry.slot().equals(slot);
+    }
+
+    /** Where the folio of a page is mapped. */
+    private List<Range> mappings(Pfn page) {
+        List<Pfn> folio = action.before().pagesOf(page);
+        return rangesWhere((mm, va) ->
+                action.before().mm(mm).ptes().get(va) instanceof Pte.Present pte && folio.contains(pte.page()));
+    }
+
+    /** Returns the range that maps the folio at an address, or only that page if nothing is mapped. */
+    private Range folioAt(MmId mm, Va va) {
+        Range at = new Range(mm.index(), va.index(), 1);
+        Pfn page = action.before().mm(mm).page(va);
+        if (page == null) {
+            return at;
+        }
+        return mappings(page).stream()
+                .filter(range -> range.mm() == at.mm() && range.va() + range.len() > at.va())
+                .findFirst()
+                .orElse(at);
+    }
+
+    private List<Range> rangesWhere(BiPredicate<MmId, Va> test) {
+        List<Range> ranges = new ArrayList<>();
+        for (MmId mm : action.before().mms().keys()) {
+            ranges.addAll(Script.ranges(mm.index(), action.before().bounds().vas(), va -> test.test(mm, Va.of(va))));
+        }
+        return ranges;
+    }
+
+    private Range firstOf(List<Range> mappings) throws Untranslatable {
+        if (mappings.isEmpty()) {
+            throw action.impossible("no process maps the page");
+        }
+        return mappings.get(0);
+    }
+}

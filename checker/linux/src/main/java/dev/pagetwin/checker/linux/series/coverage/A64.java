@@ -1,0 +1,61 @@
+package dev.pagetwin.checker.linux.series.coverage;
+
+/** Decodes the few A64 instructions that show control flow and take addresses. */
+final class A64 {
+    static final int INSTRUCTION_BYTES = 4;
+    private static final int ADRP_SHIFT = 12;
+
+    private A64() {}
+
+    /** Whether an instruction is B or BL. */
+    static boolean isDirectBranch(int word) {
+        return (word & 0x7c000000) == 0x14000000;
+    }
+
+    /** Whether an instruction is B.cond, CBZ, CBNZ, TBZ or TBNZ. */
+    static boolean isConditionalBranch(int word) {
+        return (word & 0xff000010) == 0x54000000 || (word & 0x7c000000) == 0x34000000;
+    }
+
+    static boolean isAdr(int word) {
+        return (word & 0x9f000000) == 0x10000000;
+    }
+
+    static boolean isAdrp(int word) {
+        return (word & 0x9f000000) == 0x90000000;
+    }
+
+    /** Whether an instruction is a 64-bit ADD of an unshifted immediate. */
+    static boolean isAddImmediate(int word) {
+        return (word & 0xffc00000) == 0x91000000;
+    }
+
+    /** The distance of B or BL, in instructions. */
+    static int branchDistance(int word) {
+        return signedField(word, 0, 26);
+    }
+
+    static long adrTarget(int word, long pc) {
+        return pc + adrImmediate(word);
+    }
+
+    static long adrpTarget(int word, long pc) {
+        return ((pc >> ADRP_SHIFT) + adrImmediate(word)) << ADRP_SHIFT;
+    }
+
+    static int addImmediate(int word) {
+        return field(word, 10, 12);
+    }
+
+    private static int adrImmediate(int word) {
+        return signedField(word, 5, 19) << 2 | field(word, 29, 2);
+    }
+
+    private static int field(int word, int lowestBit, int width) {
+        return (word >> lowestBit) & ((1 << width) - 1);
+    }
+
+    private static int signedField(int word, int lowestBit, int width) {
+        return (word << (Integer.SIZE - lowestBit - width)) >> (Integer.SIZE - width);
+    }
+}

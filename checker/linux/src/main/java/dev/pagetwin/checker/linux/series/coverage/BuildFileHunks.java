@@ -1,0 +1,117 @@
+package dev.pagetwin.checker.linux.series.coverage;
+
+import dev.pagetwin.checker.linux.series.coverage.HunkProbes.Site;
+import dev.pagetwin.checker.linux.series.patch.Series;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
+
+/** Finds the lines that count in the hunks of a Makefile, a Kconfig file, or another file that is neither C nor assembly. */
+final class BuildFileHunks {
+    private static final Pattern MAKEFILE = Pattern.compile("(.*/)?(Makefile|Kbuild)");
+    private static final Pattern HAS_HASH_COMMENTS = Pattern.compile("(.*/)?(Makefile|Kbuild|Kconfig)[^/]*");
+    private static final Pattern RUST_OR_DEVICE_TREE = Pattern.compile(".*\\.(rs|dts[io]?)");
+    private static final Pattern OBJECT_OR_DIRECTORY = Pattern.compile("[\\w/-]+(\\.o\\b|/(?=\\s|$))");
+    private static final String TAB = " ".repeat(8);
+    private static final int NOT_IN_HELP = Integer.MAX_VALUE;
+
+    private final Series.FileChange change;
+    private final Probes probes;
+    private final List<String> before;
+    private final List<String> after;
+
+    BuildFileHunks(Series.FileChange change, Probes probes) {
+        this.change = change;
+        this.probes = probes;
+        this.before = withoutProse(change.path(), change.before());
+        this.after = withoutProse(change.path(), change.after());
+    }
+
+    /** False if only comments, help texts and white space differ. */
+    boolean changesCode() {
+        return change.hunks().stream().anyMatch(this::changesWords);
+    }
+
+    /** The probes of each hunk, in order. */
+    List<HunkProbes> hunks() {
+        return change.hunks().stream().map(this::probesOf).toList();
+    }
+
+    private HunkProbes probesOf(Series.Hunk hunk) {
+        if (!changesWords(hunk)) {
+            return HunkProbes.withoutCode(change, hunk);
+        }
+        if (RUST_OR_DEVICE_TREE.matcher(change.path()).matches()
+                && !change.after().isEmpty()) {
+            return HunkProbes.ofDeletion(
+                    change, hunk, new Site(Math.max(1, hunk.newStart()), Probe.FILE, /* folded= */ false));
+        }
+        if (!MAKEFILE.matcher(change.path()).matches()) {
+            return HunkProbes.withoutCode(change, hunk);
+        }
+        List<Site> sites = new ArrayList<>();
+        for (int line = hunk.newFirst(); line <= hunk.newLast(); line++) {
+            Probe probe = makefileLine(after.get(line - 1), oldWords(hunk));
+            if (!probe.equals(Probe.NO_CODE)) {
+                sites.add(new Site(line, probe, /* folded= */ false));
+            }
+        }
+        return new HunkProbes(change, hunk, sites, /* deletion= */ false);
+    }
+
+    /** A line counts by the objects that it adds, else by those that it names. Compiler flags count by the directory. */
+    private Probe makefileLine(String line, List<String> oldWords) {
+        String directory = change.path().replaceFirst("[^/]*$", "");
+        List<String> named = OBJECT_OR_DIRECTORY
+                .matcher(line)
+                .results()
+                .map(match -> match.group())
+                .toList();
+        if (named.isEmpty() && line.matches("(?i).*flags.*")) {
+            return probes.files(path -> path.startsWith(directory));
+        }
+        List<String> added =
+                named.stream().filter(name -> !oldWords.contains(name)).toList();
+        List<String> counted = added.isEmpty() ? named : added;
+        return Probe.any(counted.stream().map(name -> object(directory, name)));
+    }
+
+    /** The code behind a name such as {@code rmap.o}, {@code CFLAGS_rmap.o} or {@code damon/}. */
+    private Probe object(String directory, String name) {
+        String stem = directory + name.replaceFirst("^[A-Z_]+_", "").replaceFirst("o$", "");
+        Probe probe = probes.files(path -> path.startsWith(stem));
+        return probe.equals(Probe.FILE) ? probes.unbuiltFile(stem + "c") : probe;
+    }
+
+    private boolean changesWords(Series.Hunk hunk) {
+        return !oldWords(hunk).equals(words(after.subList(hunk.newFirst() - 1, hunk.newLast())));
+    }
+
+    private List<String> oldWords(Series.Hunk hunk) {
+        return words(before.subList(hunk.oldFirst() - 1, hunk.oldLast()));
+    }
+
+    private static List<String> words(List<String> lines) {
+        return List.of(String.join(" ", lines).strip().split("\\s+"));
+    }
+
+    /** The lines of a file, with comments and Kconfig's help texts blanked. */
+    private static List<String> withoutProse(String path, String text) {
+        boolean hasComments = HAS_HASH_COMMENTS.matcher(path).matches();
+        List<String> lines = new ArrayList<>();
+        int helpIndent = NOT_IN_HELP;
+        for (String line : text.replace("\t", TAB).split("\n", -1)) {
+            int indent = line.length() - line.stripLeading().length();
+            if (!line.isBlank() && indent <= helpIndent) {
+                boolean startsHelp = path.contains("Kconfig") && line.strip().equals("help");
+                helpIndent = startsHelp ? indent : NOT_IN_HELP;
+            }
+            if (indent >= helpIndent) {
+                lines.add("");
+            } else {
+                lines.add(hasComments ? line.replaceFirst("(^|\\s)#.*", "") : line);
+            }
+        }
+        return lines;
+    }
+}

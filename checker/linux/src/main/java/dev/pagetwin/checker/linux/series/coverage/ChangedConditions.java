@@ -1,0 +1,59 @@
+package dev.pagetwin.checker.linux.series.coverage;
+
+import dev.pagetwin.checker.common.csyntax.SourceFile;
+import dev.pagetwin.checker.common.csyntax.Unit;
+import java.util.BitSet;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.regex.Pattern;
+
+/** Finds the branch instructions of the conditions that a series has changed. */
+final class ChangedConditions {
+    private static final Set<String> OPERATORS = Set.of("?", "&&", "||");
+    private static final Pattern ASSERTION = Pattern.compile("\\w*(BUG|WARN)(_\\w+)?");
+
+    private final PatchedTree tree;
+    private final LineTable table;
+    private final Set<SourceLine> conditionLines = new HashSet<>();
+    private final BitSet starts = new BitSet();
+
+    ChangedConditions(PatchedTree tree, LineTable table) {
+        this.tree = tree;
+        this.table = table;
+    }
+
+    /** Adds a changed line, if it belongs to a condition. */
+    void add(String path, int line) {
+        SourceFile file = tree.file(path);
+        for (int index : file.on(line, line).toArray()) {
+            Unit unit = file.units().get(index);
+            if (unit.is(Unit.Kind.CONTROL) || !Collections.disjoint(unit.words(), OPERATORS)) {
+                for (int number = unit.first(); number <= unit.last(); number++) {
+                    conditionLines.add(new SourceLine(path, number));
+                }
+                table.instructions(path, unit.first(), unit.last()).forEach(starts::set);
+            }
+        }
+    }
+
+    /** The branches of the conditions and of the functions inlined there. Assertions are left out, since they go one way only. */
+    BitSet branches(Stacks stacks) {
+        BitSet branches = new BitSet();
+        if (!starts.isEmpty()) {
+            stacks.branchesNear(starts).forEach((branch, inlined) -> {
+                if (!Collections.disjoint(inlined, conditionLines) && !asserts(inlined.get(0))) {
+                    branches.set(branch);
+                }
+            });
+        }
+        return branches;
+    }
+
+    private boolean asserts(SourceLine place) {
+        String path = place.path();
+        int line = place.number();
+        return tree.inputs().contains(path)
+                && tree.file(path).words(line, line).stream().anyMatch(ASSERTION.asMatchPredicate());
+    }
+}

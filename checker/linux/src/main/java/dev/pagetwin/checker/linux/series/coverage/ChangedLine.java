@@ -1,0 +1,72 @@
+package dev.pagetwin.checker.linux.series.coverage;
+
+import dev.pagetwin.checker.common.result.Output;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+
+/**
+ * A changed line with code. Until the base is measured, the line before a deletion stands in for it.
+ *
+ * @param function empty outside functions
+ * @param reason why it is not built or not counted; otherwise {@link Reason#NONE}
+ * @param deleted whether it is a line of the base, and numbered as there
+ */
+public record ChangedLine(String path, int number, String function, Status status, Reason reason, boolean deleted) {
+    /** Whether a line ran, the worst status first. */
+    public enum Status {
+        NEVER_RAN,
+        /** Left out by the config or the compiler. It counts as a line that did not run. */
+        NOT_BUILT,
+        /** The line's condition ran, but the line has no instruction of its own. Not counted. */
+        FOLDED,
+        /** This guest cannot run the line, whatever the program. Not counted. */
+        EXEMPT,
+        RAN;
+
+        public String text() {
+            return Output.lower(this).replace('_', ' ');
+        }
+    }
+
+    SourceLine place() {
+        return new SourceLine(path, number);
+    }
+
+    public boolean ran() {
+        return status == Status.RAN;
+    }
+
+    /** This line with the status that a reason gives to it. */
+    ChangedLine notRun(Reason why) {
+        return new ChangedLine(path, number, function, why.status(), why, deleted);
+    }
+
+    ChangedLine asDeleted() {
+        return new ChangedLine(path, number, function, status, reason, /* deleted= */ true);
+    }
+
+    /** The path, marked if the line is one of the base. */
+    String file() {
+        return (deleted ? "deleted " : "") + path;
+    }
+
+    /** Whether the line is among those that should run. */
+    public boolean counts() {
+        return status != Status.FOLDED && status != Status.EXEMPT;
+    }
+
+    /** Lines of one file in ascending order, such as {@code mm/a.c:1-3,7}. */
+    static String location(List<ChangedLine> lines) {
+        BitSet numbers = new BitSet();
+        lines.forEach(line -> numbers.set(line.number()));
+        List<String> ranges = new ArrayList<>();
+        int first = numbers.nextSetBit(0);
+        while (first >= 0) {
+            int last = numbers.nextClearBit(first) - 1;
+            ranges.add(first == last ? Integer.toString(first) : first + "-" + last);
+            first = numbers.nextSetBit(last + 1);
+        }
+        return lines.get(0).file() + ":" + String.join(",", ranges);
+    }
+}

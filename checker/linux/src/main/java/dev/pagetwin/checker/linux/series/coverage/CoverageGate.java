@@ -1,0 +1,178 @@
+package dev.pagetwin.checker.linux.series.coverage;
+
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.common.text.Wrap;
+import dev.pagetwin.checker.linux.series.coverage.ChangedLine.Status;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Decides whether enough of a series ran for a pass.
+ *
+ * @param failUnder the percentage of the changed lines that must run; 0 accepts anything
+ */
+public record CoverageGate(int failUnder) {
+    private static final String TEST = "patch coverage";
+
+    /** Returns PASS, or INCONCLUSIVE with what did not run and how to run it. */
+    public TestResult judge(CoverageReport report) {
+        String shortfall = shortfall(report);
+        if (shortfall != null) {
+            return TestResult.of(TEST, Verdict.INCONCLUSIVE, shortfall).withDetail(explain(report));
+        }
+        String waived = failUnder == 0 ? "not required, since --fail-under is 0; " : "";
+        return TestResult.of(TEST, Verdict.PASS, waived + report.linesRan());
+    }
+
+    /** Whether more search could turn the result into a pass. What a new knob guards is left to another search. */
+    public boolean wantsMoreSearch(CoverageReport report) {
+        Set<ChangedLine> guarded = Set.copyOf(linesBehindKnobs(report));
+        CoverageReport rest = report.with(
+                report.hunks().stream().map(hunk -> hunk.without(guarded)).toList(), List.of());
+        return shortfall(rest) != null && !rest.gaps().isEmpty();
+    }
+
+    /** Why the coverage is too low for a pass, or null if it is enough. */
+    private @Nullable String shortfall(CoverageReport report) {
+        if (failUnder == 0 || report.lines().isEmpty()) {
+            return null;
+        }
+        if (report.nothingBuilt()) {
+            return whyNothingCanRun(report);
+        }
+        List<Knob> knobs = guards(report);
+        if (!knobs.isEmpty()) {
+            String subject = knobs.size() == 1
+                    ? "the new knob " + knobs.get(0).name() + " guards "
+                    : knobs.size() + " new knobs guard ";
+            return subject + Phrases.count(linesBehindKnobs(report).size(), "line") + " that never ran";
+        }
+        List<String> functions = functionsThatNeverRan(report);
+        if (functions.size() == 1) {
+            return "the changed function " + functions.get(0) + "() never ran";
+        }
+        if (!functions.isEmpty()) {
+            return functions.size() + " changed functions never ran";
+        }
+        if (report.counted() == 0) {
+            return "cannot tell whether the changed lines ran: the compiler folded them";
+        }
+        boolean enough = 100L * report.count(Status.RAN) >= (long) failUnder * report.counted();
+        return enough ? null : "only " + report.linesRan() + ", less than " + failUnder + "%";
+    }
+
+    private static String whyNothingCanRun(CoverageReport report) {
+        if (report.optimisedAway()) {
+            return "cannot tell whether the changed lines ran: the compiler removed or merged them";
+        }
+        if (report.lines().stream().anyMatch(line -> line.reason().kind() == Reason.Kind.NO_BASE)) {
+            return "no working base to run the deleted lines on";
+        }
+        return report.count(Status.NOT_BUILT) > 0
+                ? "none of the changed code is built"
+                : "none of the changed code can run in this kernel";
+    }
+
+    private static List<ChangedLine> linesBehindKnobs(CoverageReport report) {
+        return report.gaps().stream()
+                .filter(Gap::isBehindKnob)
+                .flatMap(gap -> gap.lines().stream())
+                .toList();
+    }
+
+    private static List<String> functionsThatNeverRan(CoverageReport report) {
+        return report.gaps().stream()
+                .filter(gap -> gap.wholeFunction() && !isNewBranch(gap, report))
+                .map(Gap::function)
+                .distinct()
+                .toList();
+    }
+
+    /** A helper that only a changed condition keeps from running counts by its lines, as it would inside that branch. */
+    private static boolean isNewBranch(Gap gap, CoverageReport report) {
+        Condition condition = gap.condition();
+        if (condition == null || !knobsTestedBefore(gap, report).isEmpty()) {
+            return false;
+        }
+        SourceLine place = new SourceLine(condition.path(), condition.line());
+        return report.lines().stream()
+                .anyMatch(line -> !line.deleted() && line.place().equals(place));
+    }
+
+    /** The new knobs that a gap's last condition tests. Another value of one may lead there. */
+    private static List<Knob> knobsTestedBefore(Gap gap, CoverageReport report) {
+        Condition condition = gap.condition();
+        return report.knobs().stream()
+                .filter(knob -> knob.writable() && condition != null && condition.tests(knob))
+                .toList();
+    }
+
+    private static List<Knob> guards(CoverageReport report) {
+        return report.gaps().stream()
+                .flatMap(gap -> gap.knobs().stream())
+                .distinct()
+                .toList();
+    }
+
+    private static String explain(CoverageReport report) {
+        List<String> lines = new ArrayList<>();
+        report.gaps().forEach(gap -> lines.addAll(describe(gap)));
+        for (Knob knob : knobsWorthSetting(report)) {
+            knob.option().ifPresent(option -> lines.add(Output.oneLine("To test what it guards: " + option)));
+        }
+        String options = missingOptions(report);
+        if (!options.isEmpty()) {
+            lines.addAll(wrap("", "To build code that the config leaves out: --config FILE with " + options));
+        }
+        if (!report.gaps().isEmpty()) {
+            lines.add("To run it with your own litmus test, C file or selftest: check --run FILE");
+        }
+        lines.add("To accept untested code: --fail-under 0");
+        return String.join("\n", lines);
+    }
+
+    private static List<String> describe(Gap gap) {
+        List<String> lines = new ArrayList<>(wrap("never ran: ", gap.place()));
+        Condition condition = gap.condition();
+        if (condition != null) {
+            lines.addAll(wrap("  last condition that ran: ", condition.toString()));
+        }
+        if (gap.isBehindKnob()) {
+            String names = gap.knobs().stream().map(Knob::name).collect(Collectors.joining(", "));
+            lines.addAll(wrap("  depends on: ", names));
+        }
+        return lines;
+    }
+
+    private static Set<Knob> knobsWorthSetting(CoverageReport report) {
+        Set<Knob> knobs = new LinkedHashSet<>(guards(report));
+        for (Gap gap : report.gaps()) {
+            if (gap.wholeFunction()) {
+                knobs.addAll(knobsTestedBefore(gap, report));
+            }
+        }
+        return knobs;
+    }
+
+    /** The config lines that would build more of the series, separated by commas. */
+    private static String missingOptions(CoverageReport report) {
+        return report.lines().stream()
+                .map(ChangedLine::reason)
+                .filter(reason -> reason.kind() == Reason.Kind.OPTION)
+                .flatMap(reason -> reason.names().stream())
+                .distinct()
+                .map(option -> option + "=y")
+                .collect(Collectors.joining(", "));
+    }
+
+    private static List<String> wrap(String prefix, String text) {
+        return Wrap.words(prefix, Output.oneLine(text));
+    }
+}

@@ -1,0 +1,169 @@
+package dev.pagetwin.checker.linux.series.coverage;
+
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.linux.series.coverage.ChangedLine.Status;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The measured coverage of a series, and its text formats.
+ *
+ * @param gaps the lines that never ran: those behind a knob first, then whole functions
+ * @param knobs the knobs that the series adds
+ */
+public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob> knobs) {
+    public static final CoverageReport EMPTY = new CoverageReport(List.of(), List.of(), List.of());
+
+    /** Up to this many functions are named with their lines. */
+    private static final int FEW_FUNCTIONS = 3;
+
+    /** This report with other hunks, and further gaps. A gap keeps only the lines that those hunks have. */
+    CoverageReport with(List<HunkCoverage> newHunks, List<Gap> moreGaps) {
+        Set<ChangedLine> keptLines = new HashSet<>();
+        newHunks.forEach(hunk -> keptLines.addAll(hunk.lines()));
+        List<Gap> keptGaps = new ArrayList<>();
+        for (Gap gap : Stream.concat(gaps.stream(), moreGaps.stream()).toList()) {
+            List<ChangedLine> lines =
+                    gap.lines().stream().filter(keptLines::contains).toList();
+            if (!lines.isEmpty()) {
+                keptGaps.add(new Gap(lines, gap.wholeFunction(), gap.condition(), gap.knobs()));
+            }
+        }
+        return new CoverageReport(newHunks, keptGaps, knobs);
+    }
+
+    public List<ChangedLine> lines() {
+        return hunks.stream().flatMap(hunk -> hunk.lines().stream()).toList();
+    }
+
+    public int count(Status status) {
+        return hunks.stream().mapToInt(hunk -> hunk.count(status)).sum();
+    }
+
+    /** The number of lines that should run. */
+    public int counted() {
+        return (int) lines().stream().filter(ChangedLine::counts).count();
+    }
+
+    /** Whether the compiler saw a changed line, and left no instruction for it. The kernel may still have changed. */
+    public boolean optimisedAway() {
+        return lines().stream().anyMatch(line -> line.reason().kind() == Reason.Kind.OPTIMISED);
+    }
+
+    /** Whether there is changed code, but none that a program could run. */
+    public boolean nothingBuilt() {
+        return !lines().isEmpty() && count(Status.NOT_BUILT) + count(Status.EXEMPT) == lines().size();
+    }
+
+    /** The count in words, such as {@code 14 of 16 changed lines ran}. */
+    public String linesRan() {
+        if (counted() == 0) {
+            return lines().isEmpty() ? "no executable line changed" : "no changed line is known to have run";
+        }
+        return String.format(Locale.ROOT, "%,d of %s ran", count(Status.RAN), Phrases.count(counted(), "changed line"));
+    }
+
+    /** {@link #linesRan}, with the functions. */
+    public String summary() {
+        Collection<List<ChangedLine>> functions = functions(ChangedLine::counts);
+        long functionsRun = functions.stream()
+                .filter(lines -> lines.stream().anyMatch(ChangedLine::ran))
+                .count();
+        String text = linesRan();
+        if (!functions.isEmpty()) {
+            text += String.format(
+                    Locale.ROOT, ", in %,d of %s", functionsRun, Phrases.count(functions.size(), "function"));
+        }
+        if (count(Status.EXEMPT) > 0) {
+            text += "; " + count(Status.EXEMPT) + " more cannot run in this guest";
+        }
+        return text;
+    }
+
+    /** For each reason, the files with such lines: {@code other architecture: arch/x86/mm/a.c}. */
+    public List<String> places(Status status) {
+        List<String> places = new ArrayList<>();
+        for (List<ChangedLine> lines :
+                group(line -> line.status() == status, line -> line.reason().text())) {
+            String reason = status == Status.FOLDED
+                    ? status.text()
+                    : lines.get(0).reason().text();
+            String locations = group(lines, ChangedLine::file).stream()
+                    .map(ChangedLine::location)
+                    .collect(Collectors.joining(", "));
+            places.add(reason + ": " + locations);
+        }
+        return places;
+    }
+
+    /** Where changed code ran. Empty if none did. */
+    public String functionsThatRan() {
+        Collection<List<ChangedLine>> linesByFunction =
+                group(ChangedLine::ran, line -> line.path() + ":" + line.function());
+        Collection<List<ChangedLine>> functions = functions(ChangedLine::ran);
+        if (linesByFunction.size() <= FEW_FUNCTIONS || functions.isEmpty()) {
+            return linesByFunction.stream()
+                    .map(CoverageReport::locationInFunction)
+                    .collect(Collectors.joining(", "));
+        }
+        return functions.stream().map(lines -> lines.get(0).function() + "()").collect(Collectors.joining(", "));
+    }
+
+    private static String locationInFunction(List<ChangedLine> lines) {
+        String function = lines.get(0).function();
+        return ChangedLine.location(lines) + (function.isEmpty() ? "" : " in " + function + "()");
+    }
+
+    /** The lines that count, as an lcov tracefile. Lines that were not built have a count of 0, so that no consumer overlooks them. */
+    public String lcov() {
+        Map<String, Map<Integer, Boolean>> files = new LinkedHashMap<>();
+        for (HunkCoverage hunk : hunks) {
+            for (ChangedLine line : hunk.lines()) {
+                if (line.counts()) {
+                    // A deleted line has no number in the patched file.
+                    int number = line.deleted() ? hunk.line() : line.number();
+                    files.computeIfAbsent(line.path(), path -> new TreeMap<>())
+                            .merge(number, line.ran(), Boolean::logicalAnd);
+                }
+            }
+        }
+        StringBuilder text = new StringBuilder();
+        files.forEach((path, lines) -> {
+            text.append("SF:" + path + "\n");
+            lines.forEach((line, ran) -> text.append("DA:" + line + (ran ? ",1\n" : ",0\n")));
+            text.append("end_of_record\n");
+        });
+        return text.toString();
+    }
+
+    /** The report for {@code --json}. */
+    public Record json() {
+        return CoverageJson.of(this);
+    }
+
+    /** The matching lines inside functions, grouped by function. */
+    Collection<List<ChangedLine>> functions(Predicate<ChangedLine> filter) {
+        return group(filter.and(line -> !line.function().isEmpty()), line -> line.path() + ":" + line.function());
+    }
+
+    private Collection<List<ChangedLine>> group(Predicate<ChangedLine> filter, Function<ChangedLine, String> key) {
+        return group(lines().stream().filter(filter).toList(), key);
+    }
+
+    private static Collection<List<ChangedLine>> group(List<ChangedLine> lines, Function<ChangedLine, String> key) {
+        return lines.stream()
+                .collect(Collectors.groupingBy(key, LinkedHashMap::new, Collectors.toList()))
+                .values();
+    }
+}

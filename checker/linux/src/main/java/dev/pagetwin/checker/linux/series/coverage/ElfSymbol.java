@@ -1,0 +1,32 @@
+package dev.pagetwin.checker.linux.series.coverage;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * A symbol of vmlinux.
+ *
+ * @param isCode whether it is in a text section, or weak
+ */
+record ElfSymbol(long address, boolean isCode, String name) {
+    /** The name of the symbol at the start of the Image. */
+    static final String IMAGE_START = "_text";
+
+    /** Parses the output of {@code nm --defined-only}. */
+    static List<ElfSymbol> parse(String listing) {
+        List<ElfSymbol> symbols = new ArrayList<>();
+        for (String line : listing.split("\n")) {
+            String[] columns = line.split(" ");
+            if (columns.length == 3) {
+                symbols.add(
+                        new ElfSymbol(Long.parseUnsignedLong(columns[0], 16), "tTwW".contains(columns[1]), columns[2]));
+            }
+        }
+        return symbols;
+    }
+
+    /** False for an absolute symbol, whose value is only a number. */
+    boolean hasKernelAddress() {
+        return address >> 48 == -1;
+    }
+}

@@ -1,0 +1,46 @@
+package dev.pagetwin.checker.linux.series.coverage;
+
+import dev.pagetwin.checker.linux.guest.vm.CSources;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The system calls and files through which a guest enters its kernel, read from the source of the executor. */
+final class ExecutorSource {
+    /** The text of executor.c and of the headers that it includes, apart from the generated one. */
+    private static final String TEXT = CSources.EXECUTOR.withIncludes("executor.c").stream()
+            .filter(file -> !file.equals(CSources.PROTOCOL_HEADER))
+            .map(CSources.EXECUTOR::body)
+            .collect(Collectors.joining());
+
+    private static final String NR_RESTART_SYSCALL = "128";
+    private static final String NR_RT_SIGRETURN = "139";
+
+    /** The numbers of the executor's system calls, and of two that the kernel makes for a process. */
+    private static final Set<String> NUMBERS = Stream.concat(
+                    Stream.of(NR_RESTART_SYSCALL, NR_RT_SIGRETURN), find("(?:\\bNR_\\w+ =|mov x8,) (\\d+)", TEXT))
+            .collect(Collectors.toSet());
+
+    /** The last part of each string, and of a name such as memory.max. A conversion stands for any text. */
+    private static final Pattern NAMES = Pattern.compile(find("([\\w%-]*[a-z]{2}[\\w%-]*)\"", TEXT)
+            .map(name -> name.replaceAll("%\\w", ".*"))
+            .collect(Collectors.joining("|", "(.*\\.)?(", ")")));
+
+    private ExecutorSource() {}
+
+    /** Whether the executor makes the system call with this number. */
+    static boolean makes(int systemCall) {
+        return NUMBERS.contains(Integer.toString(systemCall));
+    }
+
+    /** Whether the executor may open a file of this name, in any directory. */
+    static boolean opens(String name) {
+        return NAMES.matcher(name.replaceFirst(".*/", "")).matches();
+    }
+
+    /** The first group of each match. */
+    private static Stream<String> find(String regex, String text) {
+        return Pattern.compile(regex).matcher(text).results().map(match -> String.valueOf(match.group(1)));
+    }
+}

@@ -1,0 +1,39 @@
+package dev.pagetwin.checker.linux.series.coverage;
+
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Changed lines of one function that are built, and did not run for the same reason.
+ *
+ * @param wholeFunction whether the function was never entered
+ * @param condition the last condition that ran on the way to the lines, if one was found
+ * @param knobs the new knobs that this run did not set, and on which the lines depend
+ */
+public record Gap(
+        List<ChangedLine> lines,
+        boolean wholeFunction,
+        @Nullable Condition condition,
+        List<Knob> knobs) {
+    public String function() {
+        return lines.get(0).function();
+    }
+
+    /** The lines and their function, such as {@code mm/a.c:3-5 in f()}. */
+    public String place() {
+        String location = ChangedLine.location(lines);
+        if (function().isEmpty()) {
+            return location;
+        }
+        return location + (wholeFunction ? ", all of " : " in ") + function() + "()";
+    }
+
+    /** The place, and the condition if there is one. */
+    public String text() {
+        return place() + (condition == null ? "" : "; the last condition that ran is " + condition);
+    }
+
+    boolean isBehindKnob() {
+        return !knobs.isEmpty();
+    }
+}

@@ -1,0 +1,76 @@
+package dev.pagetwin.checker.linux.series.coverage;
+
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.linux.series.coverage.ChangedLine.Status;
+import dev.pagetwin.checker.linux.series.patch.Series;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+import java.util.function.UnaryOperator;
+
+/**
+ * The coverage of one hunk.
+ *
+ * @param lines the added lines, then those that are {@link ChangedLine#deleted}; empty if it changes no executable code
+ * @param deletion whether the hunk adds no code
+ */
+public record HunkCoverage(Series.FileChange file, Series.Hunk hunk, List<ChangedLine> lines, boolean deletion) {
+    HunkCoverage map(UnaryOperator<ChangedLine> change) {
+        return new HunkCoverage(file, hunk, lines.stream().map(change).toList(), deletion);
+    }
+
+    HunkCoverage without(Set<ChangedLine> dropped) {
+        return new HunkCoverage(
+                file,
+                hunk,
+                lines.stream().filter(line -> !dropped.contains(line)).toList(),
+                deletion);
+    }
+
+    /** Adds measured lines of the base. They replace the code that stood in for a deletion. */
+    HunkCoverage withDeleted(List<ChangedLine> deleted) {
+        if (deleted.isEmpty()) {
+            return this;
+        }
+        List<ChangedLine> combined = new ArrayList<>(deletion ? List.of() : lines);
+        combined.addAll(deleted);
+        return new HunkCoverage(file, hunk, combined, deletion);
+    }
+
+    public int count(Status status) {
+        return (int) lines.stream().filter(line -> line.status() == status).count();
+    }
+
+    /** The hunk's first line in the patched file; for a deletion, the line before. */
+    public int line() {
+        return Math.max(1, hunk.newStart());
+    }
+
+    /** The hunk's lines, such as {@code mm/memory.c:10-12}. */
+    public String location() {
+        return file.path() + ":" + line() + (hunk.newCount() > 1 ? "-" + hunk.newLast() : "");
+    }
+
+    /** The coverage in words, such as {@code 2 of 3 lines ran}. */
+    public String text() {
+        if (lines.isEmpty()) {
+            return "no executable code";
+        }
+        boolean around = deletion && !lines.get(0).deleted();
+        if (count(Status.RAN) > 0) {
+            long counted = lines.stream().filter(ChangedLine::counts).count();
+            return around
+                    ? "surrounding code ran"
+                    : count(Status.RAN) + " of " + Phrases.count(counted, "line") + " ran";
+        }
+        ChangedLine worst =
+                lines.stream().min(Comparator.comparing(ChangedLine::status)).orElseThrow();
+        return switch (worst.status()) {
+            case NOT_BUILT, EXEMPT ->
+                worst.status().text() + " (" + worst.reason().text() + ")";
+            case FOLDED -> "folded: cannot tell whether it ran";
+            case NEVER_RAN, RAN -> around ? "surrounding code never ran" : "never ran";
+        };
+    }
+}

@@ -1,0 +1,46 @@
+package dev.pagetwin.checker.linux.series.coverage;
+
+import dev.pagetwin.checker.common.csyntax.SourceFile;
+import dev.pagetwin.checker.linux.series.patch.Series;
+import java.util.List;
+
+/**
+ * The lines of one hunk that count for coverage, each with the instructions that show that it ran.
+ *
+ * @param deletion whether the hunk adds no code, so that the code around it stands in for it
+ */
+record HunkProbes(Series.FileChange file, Series.Hunk hunk, List<Site> sites, boolean deletion) {
+    /**
+     * One line and its probe.
+     *
+     * @param folded whether the probe is only the line's condition, which shows that the line may have run
+     */
+    record Site(int line, Probe probe, boolean folded) {}
+
+    static HunkProbes withoutCode(Series.FileChange file, Series.Hunk hunk) {
+        return new HunkProbes(file, hunk, List.of(), /* deletion= */ false);
+    }
+
+    static HunkProbes ofDeletion(Series.FileChange file, Series.Hunk hunk, Site around) {
+        return new HunkProbes(
+                file, hunk, around.probe.equals(Probe.NO_CODE) ? List.of() : List.of(around), /* deletion= */ true);
+    }
+
+    String path() {
+        return file.path();
+    }
+
+    /** Whether the hunk is in C or assembly, and not in a build file. */
+    boolean inSource() {
+        return SourceFile.isSource(path());
+    }
+
+    boolean addsSource() {
+        return inSource() && !deletion;
+    }
+
+    /** The probe that runs if any line of the hunk does. */
+    Probe anyLine() {
+        return Probe.any(sites.stream().map(Site::probe));
+    }
+}

@@ -1,0 +1,138 @@
+package dev.pagetwin.checker.linux.series.coverage;
+
+import dev.pagetwin.checker.common.csyntax.SourceFunction;
+import dev.pagetwin.checker.common.host.Checksums;
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.host.SetupException;
+import dev.pagetwin.checker.linux.guest.setup.Toolchain;
+import dev.pagetwin.checker.linux.guest.vm.Trace;
+import dev.pagetwin.checker.linux.series.kbuild.Build;
+import java.io.BufferedInputStream;
+import java.io.BufferedOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+
+/** The instructions at which the statements of each source line start, numbered by {@link Trace#instruction}. */
+final class LineTable {
+    /** Sorted rows, with the line in the upper half and the instruction in the lower. */
+    private final Map<String, long[]> files;
+
+    private LineTable(Map<String, long[]> files) {
+        this.files = files;
+    }
+
+    /**
+     * The table of the whole kernel. It is decoded once, and cached in the build's directory.
+     *
+     * @throws SetupException if readelf fails, or the cache cannot be used
+     */
+    public static LineTable of(Build build, Toolchain tools) {
+        Path cache = build.directory().resolve("lines-1");
+        try {
+            if (!Checksums.intact(cache)) {
+                write(cache, LineDump.read(build, tools));
+            }
+            return read(cache);
+        } catch (IOException e) {
+            throw Directories.failed(cache, e);
+        }
+    }
+
+    private static void write(Path cache, Map<String, List<Long>> files) throws IOException {
+        Path partial = Files.createTempFile(Directories.parent(cache), "lines", null);
+        try (var out = new DataOutputStream(new BufferedOutputStream(Files.newOutputStream(partial)))) {
+            out.writeInt(files.size());
+            for (var file : files.entrySet()) {
+                out.writeUTF(file.getKey());
+                out.writeInt(file.getValue().size());
+                for (long row : file.getValue().stream()
+                        .mapToLong(Long::longValue)
+                        .sorted()
+                        .toArray()) {
+                    out.writeLong(row);
+                }
+            }
+        }
+        Files.move(partial, cache, StandardCopyOption.ATOMIC_MOVE);
+        Checksums.record(cache);
+    }
+
+    private static LineTable read(Path cache) throws IOException {
+        Map<String, long[]> files = new HashMap<>();
+        try (var in = new DataInputStream(new BufferedInputStream(Files.newInputStream(cache)))) {
+            for (int left = in.readInt(); left > 0; left--) {
+                String path = in.readUTF();
+                long[] rows = new long[in.readInt()];
+                for (int i = 0; i < rows.length; i++) {
+                    rows[i] = in.readLong();
+                }
+                files.put(path, rows);
+            }
+        }
+        return new LineTable(files);
+    }
+
+    static long row(int line, long address) {
+        return (long) line << Integer.SIZE | Trace.instruction(address);
+    }
+
+    /** The files that have code, sorted. */
+    public Set<String> paths() {
+        return new TreeSet<String>(files.keySet());
+    }
+
+    /** The files with an instruction from {@code first} up to {@code end}, exclusive. */
+    Set<String> paths(int first, int end) {
+        Set<String> paths = paths();
+        paths.removeIf(path ->
+                Arrays.stream(rows(path)).noneMatch(row -> first <= instruction(row) && instruction(row) < end));
+        return paths;
+    }
+
+    /** The numbers of the lines that have code. */
+    public BitSet lines(String path) {
+        BitSet lines = new BitSet();
+        Arrays.stream(rows(path)).forEach(row -> lines.set(line(row)));
+        return lines;
+    }
+
+    /** The instructions of the lines from {@code first} to {@code last}, inclusive. */
+    public Set<Integer> instructions(String path, int first, int last) {
+        long[] rows = rows(path);
+        Set<Integer> instructions = new HashSet<>();
+        // No row has this key, so the search returns the insertion point.
+        int start = -Arrays.binarySearch(rows, row(first, 0) - 1) - 1;
+        for (int i = start; i < rows.length && line(rows[i]) <= last; i++) {
+            instructions.add(instruction(rows[i]));
+        }
+        return instructions;
+    }
+
+    Set<Integer> instructions(SourceFunction function) {
+        return instructions(function.path(), function.first(), function.last());
+    }
+
+    private long[] rows(String path) {
+        return files.getOrDefault(path, new long[0]);
+    }
+
+    private static int instruction(long row) {
+        return (int) row;
+    }
+
+    private static int line(long row) {
+        return (int) (row >>> Integer.SIZE);
+    }
+}

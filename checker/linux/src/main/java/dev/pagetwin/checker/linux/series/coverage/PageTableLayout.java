@@ -1,0 +1,41 @@
+package dev.pagetwin.checker.linux.series.coverage;
+
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Pattern;
+
+/** A layout of page tables under which some code does other things. That code is known by the names that it uses. */
+enum PageTableLayout {
+    /** With 39 address bits and 4K pages, the PUD is folded into the PGD. */
+    FOUR_LEVELS(
+            "(?i:(\\w+_)?(pud|p4d)p?(_\\w+)?)|CONFIG_PGTABLE_LEVELS|VA_BITS\\w*|vabits_actual|pgtable_l[45]_enabled",
+            "the number of page table levels",
+            "CONFIG_ARM64_VA_BITS_48",
+            Set.of("CONFIG_ARM64_VA_BITS_48", "CONFIG_ARM64_VA_BITS_52")),
+    LARGER_PAGES(
+            "CONT_(PTE|PMD)(S|_\\w+)|PTRS_PER_P(TE|MD)|CONFIG_ARM64_(4|16|64)K_PAGES|MTE_GRANULES_PER_PAGE|MTE_PAGE_TAG_STORAGE",
+            "the page size",
+            "CONFIG_ARM64_16K_PAGES",
+            Set.of("CONFIG_ARM64_16K_PAGES", "CONFIG_ARM64_64K_PAGES"));
+
+    private final Pattern names;
+    private final String property;
+    private final String option;
+    private final Set<String> chosenBy;
+
+    PageTableLayout(String names, String property, String option, Set<String> chosenBy) {
+        this.names = Pattern.compile(names);
+        this.property = property;
+        this.option = option;
+        this.chosenBy = chosenBy;
+    }
+
+    /** Whether code with these words would differ under this layout from a kernel with these options. */
+    boolean mattersTo(List<String> words, Set<String> options) {
+        return chosenBy.stream().noneMatch(options::contains) && words.stream().anyMatch(names.asMatchPredicate());
+    }
+
+    String advice() {
+        return "depends on " + property + "; also try --config FILE with " + option + "=y";
+    }
+}

@@ -1,0 +1,304 @@
+package dev.pagetwin.checker.linux.series.coverage;
+
+import dev.pagetwin.checker.common.csyntax.SourceFile;
+import dev.pagetwin.checker.common.csyntax.SourceFunction;
+import dev.pagetwin.checker.common.host.SetupException;
+import dev.pagetwin.checker.linux.guest.setup.Toolchain;
+import dev.pagetwin.checker.linux.series.coverage.ChangedLine.Status;
+import dev.pagetwin.checker.linux.series.coverage.HunkProbes.Site;
+import dev.pagetwin.checker.linux.series.kbuild.Build;
+import dev.pagetwin.checker.linux.series.kbuild.Formula;
+import dev.pagetwin.checker.linux.series.kbuild.Guards;
+import dev.pagetwin.checker.linux.series.patch.Series;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+
+/** Maps the changed lines of a series to instructions of the patched kernel, and measures which of them ran. */
+public final class PatchCoverage {
+    private static final Pattern NOT_KERNEL = Pattern.compile(
+            "(Documentation|LICENSES|tools)/.*|.*\\.(rst|txt|md)|(.*/)?(MAINTAINERS|CREDITS|COPYING|README|\\.[^/]*)");
+    private static final Pattern OTHER_ARCHITECTURE = Pattern.compile("arch/(?!arm64/).*/.*");
+
+    private final List<HunkProbes> hunks = new ArrayList<>();
+    private final PatchedTree tree;
+    private final LineTable table;
+    private final Probes probes;
+    private final List<Knob> knobs;
+    private final List<String> settings;
+    private boolean changesCode;
+
+    private PatchCoverage(PatchedTree tree, LineTable table, Series series, List<String> settings) {
+        Probes probes = new Probes(table, tree);
+        this.tree = tree;
+        this.table = table;
+        this.probes = probes;
+        this.settings = new ArrayList<>(settings);
+        this.knobs = Knobs.addedBy(series, tree, probes::isCompiled);
+    }
+
+    private PatchCoverage(PatchCoverage original) {
+        this.tree = original.tree;
+        this.table = original.table;
+        this.probes = original.probes;
+        this.settings = new ArrayList<>(original.settings);
+        this.knobs = new ArrayList<>(original.knobs);
+        this.changesCode = original.changesCode;
+        this.hunks.addAll(original.hunks);
+    }
+
+    /** A copy for another run. What {@link #found} and {@link #searchedWith} tell one does not reach the other. */
+    public PatchCoverage copy() {
+        return new PatchCoverage(this);
+    }
+
+    /**
+     * Finds the instructions of each changed line.
+     *
+     * @param tree the user's tree, in which the uses of changed macros and variables are looked up
+     * @param settings the files that the run writes, and its kernel parameters
+     * @throws SetupException if the kernel's line table cannot be read
+     */
+    public static PatchCoverage of(Path tree, Series series, Build patched, Toolchain tools, List<String> settings) {
+        PatchedTree sources = new PatchedTree(tree, series, patched, tools);
+        PatchCoverage coverage = new PatchCoverage(sources, LineTable.of(patched, tools), series, settings);
+        series.changes().forEach(coverage::add);
+        return coverage;
+    }
+
+    /** The names of the functions with a changed line, as in the source, so also those that the compiler has inlined. */
+    public Set<String> changedFunctions() {
+        Set<String> names = new TreeSet<>();
+        for (HunkProbes hunk : hunks) {
+            if (hunk.inSource()) {
+                for (HunkProbes.Site site : hunk.sites()) {
+                    tree.functionAt(hunk.path(), site.line()).ifPresent(function -> names.add(function.name()));
+                }
+            }
+        }
+        return names;
+    }
+
+    private void add(Series.FileChange change) {
+        if (!tree.inputs().contains(change.path())
+                && NOT_KERNEL.matcher(change.path()).matches()) {
+            change.hunks().forEach(hunk -> hunks.add(HunkProbes.withoutCode(change, hunk)));
+        } else if (SourceFile.isSource(change.path())) {
+            SourceHunks source = new SourceHunks(change, tree, probes);
+            changesCode |= source.changesCode();
+            hunks.addAll(source.hunks());
+        } else {
+            BuildFileHunks buildFile = new BuildFileHunks(change, probes);
+            changesCode |= buildFile.changesCode();
+            hunks.addAll(buildFile.hunks());
+        }
+    }
+
+    /** False if the series changes only comments, white space and files that are no part of the kernel. */
+    public boolean changesCode() {
+        return changesCode;
+    }
+
+    /** The knobs that the series adds. */
+    public List<Knob> knobs() {
+        return List.copyOf(knobs);
+    }
+
+    /** The new knobs that no search has set. */
+    public List<Knob> unsetKnobs() {
+        return knobs.stream().filter(knob -> !knob.isAmong(settings)).toList();
+    }
+
+    /** Notes where the guest has a knob. */
+    public void found(Knob knob, String file) {
+        knobs.replaceAll(known -> known.equals(knob) ? known.withFile(file) : known);
+    }
+
+    /** Records that a search has run with these files or kernel parameters set. */
+    public void searchedWith(List<String> moreSettings) {
+        settings.addAll(moreSettings);
+    }
+
+    /** For each other page table layout on which changed lines depend: the first such line, and how to test it. */
+    public List<String> layouts() {
+        List<String> notes = new ArrayList<>();
+        for (PageTableLayout layout : PageTableLayout.values()) {
+            for (HunkProbes hunk : hunks) {
+                if (hunk.inSource()
+                        && !hunk.sites().isEmpty()
+                        && layout.mattersTo(words(hunk.path(), hunk.hunk()), tree.options())) {
+                    notes.add(new SourceLine(hunk.path(), hunk.sites().get(0).line()) + " " + layout.advice());
+                    break;
+                }
+            }
+        }
+        return notes;
+    }
+
+    /** The new and old words of a hunk, and the name of its function. */
+    private List<String> words(String path, Series.Hunk hunk) {
+        List<String> words = new ArrayList<>(tree.file(path).words(hunk.newFirst(), hunk.newLast()));
+        words.addAll(tree.before(path).words(hunk.oldFirst(), hunk.oldLast()));
+        tree.functionAt(path, hunk.newFirst()).ifPresent(function -> words.add(function.name()));
+        return words;
+    }
+
+    /** The instructions that direct the search. A Makefile's lines are left out, since they stand for whole files. */
+    public BitSet changedCode() {
+        BitSet changedCode = new BitSet();
+        for (HunkProbes hunk : hunks) {
+            if (hunk.inSource()) {
+                searchTarget(hunk).addTo(changedCode);
+            }
+        }
+        return changedCode;
+    }
+
+    /** The compiler often merges error paths. A hunk that is left without instructions is somewhere in its function. */
+    private Probe searchTarget(HunkProbes hunk) {
+        Probe own = hunk.anyLine();
+        return own.equals(Probe.OPTIMISED)
+                ? probes.function(tree.file(hunk.path()), hunk.hunk().newFirst())
+                : own;
+    }
+
+    /** The instructions of the lines that the series adds, without those beside a deletion. */
+    public BitSet added() {
+        BitSet added = new BitSet();
+        for (HunkProbes hunk : hunks) {
+            if (hunk.addsSource()) {
+                hunk.anyLine().addTo(added);
+            }
+        }
+        return added;
+    }
+
+    /**
+     * The branch instructions of the changed conditions.
+     *
+     * @throws SetupException if nm or addr2line fails
+     */
+    public BitSet branches(Stacks stacks) {
+        ChangedConditions conditions = new ChangedConditions(tree, table);
+        for (HunkProbes hunk : hunks) {
+            if (hunk.addsSource()) {
+                hunk.sites().forEach(site -> conditions.add(hunk.path(), site.line()));
+            }
+        }
+        return conditions.branches(stacks);
+    }
+
+    /** The status of each line, given the instructions that ran. Faster than {@link #measure}, since it explains nothing. */
+    public CoverageReport lines(BitSet executed) {
+        List<HunkCoverage> measured = new ArrayList<>();
+        for (HunkProbes hunk : hunks) {
+            List<ChangedLine> lines = hunk.sites().stream()
+                    .map(site -> line(hunk.path(), site, executed))
+                    .toList();
+            measured.add(new HunkCoverage(hunk.file(), hunk.hunk(), lines, hunk.deletion()));
+        }
+        return new CoverageReport(measured, List.of(), knobs);
+    }
+
+    private ChangedLine line(String path, Site site, BitSet executed) {
+        String function =
+                tree.functionAt(path, site.line()).map(SourceFunction::name).orElse("");
+        Status ifReached = site.folded() ? Status.FOLDED : Status.RAN;
+        ChangedLine line = new ChangedLine(path, site.line(), function, ifReached, Reason.NONE, /* deleted= */ false);
+        if (!site.probe().built()) {
+            return line.notRun(whyAbsent(path, site));
+        }
+        return site.probe().ran(executed) ? line : line.notRun(Reason.NONE);
+    }
+
+    private Reason whyAbsent(String path, Site site) {
+        if (OTHER_ARCHITECTURE.matcher(path).matches()) {
+            return Reason.of(Reason.Kind.ARCHITECTURE, List.of());
+        }
+        Formula lineGuard = SourceFile.isSource(path) ? Guards.ofLine(tree.file(path), site.line()) : Formula.TRUE;
+        Formula guard = new Formula.All(List.of(site.probe().guard(), lineGuard));
+        return tree.reason(Probe.absent(site.probe().missing(), guard));
+    }
+
+    /** The status of each line, given the instructions that ran, and what kept the other lines from running. */
+    public CoverageReport measure(BitSet executed) {
+        GapFinder gapFinder = new GapFinder(tree, table, executed, unsetKnobs());
+        Reachability reachability = new Reachability(tree, table, probes, executed, this::isOpened);
+        List<HunkCoverage> measured = new ArrayList<>();
+        for (HunkCoverage hunk : lines(executed).hunks()) {
+            HunkCoverage guarded = hunk.map(line -> gapFinder.isBehindKnob(line) ? line.notRun(Reason.NONE) : line);
+            measured.add(guarded.map(
+                    line -> whyUnreachable(line, reachability).map(line::notRun).orElse(line)));
+        }
+        return new CoverageReport(measured, gapFinder.gaps(measured), knobs);
+    }
+
+    /** Whether the run uses a file or parameter. A new knob is there to be set, so what it runs has to be tested. */
+    private boolean isOpened(KnobDeclaration file) {
+        List<String> writableKnobs =
+                knobs.stream().filter(Knob::writable).map(Knob::name).toList();
+        return Knob.isAmong(file.name(), settings) || Knob.isAmong(file.name(), writableKnobs);
+    }
+
+    private Optional<Reason> whyUnreachable(ChangedLine line, Reachability reachability) {
+        if (line.status() != Status.NEVER_RAN && line.reason().kind() != Reason.Kind.OPTIMISED) {
+            return Optional.empty();
+        }
+        SourceFunction function = tree.functionAt(line.path(), line.number()).orElse(null);
+        if (function == null) {
+            return reachability.whyUnreachable(probeOf(line).instructions());
+        }
+        Optional<Reason> reason = reachability.whyUnreachable(function);
+        boolean uncalled = reason.isPresent() && reason.get().kind() == Reason.Kind.NO_CALLER;
+        return uncalled && isNewAndUnused(function) ? Optional.empty() : reason;
+    }
+
+    /** A new function that the series uses in no config is untested, and not through a limit of the guest. */
+    private boolean isNewAndUnused(SourceFunction function) {
+        if (function.signature().words().contains("__exit")) {
+            return false;
+        }
+        String name = function.name();
+        List<String> paths = hunks.stream()
+                .filter(HunkProbes::inSource)
+                .map(HunkProbes::path)
+                .distinct()
+                .toList();
+        for (String path : paths) {
+            if (tree.before(path).words().contains(name)
+                    || tree.file(path).units().stream().anyMatch(unit -> Reachability.uses(unit, name))) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** Whether this kernel has the function of another kernel's line. */
+    boolean hasFunctionOf(ChangedLine line) {
+        if (line.function().isEmpty()) {
+            return line.path().endsWith(".S");
+        }
+        return tree.file(line.path()).functions().stream()
+                .anyMatch(function -> function.name().equals(line.function()));
+    }
+
+    /** The instructions that would show that these lines ran. */
+    BitSet instructions(List<ChangedLine> lines) {
+        BitSet instructions = new BitSet();
+        lines.forEach(line -> probeOf(line).addTo(instructions));
+        return instructions;
+    }
+
+    private Probe probeOf(ChangedLine line) {
+        return Probe.any(hunks.stream()
+                .filter(hunk -> hunk.path().equals(line.path()))
+                .flatMap(hunk -> hunk.sites().stream())
+                .filter(site -> site.line() == line.number())
+                .map(Site::probe));
+    }
+}

@@ -1,0 +1,157 @@
+package dev.pagetwin.checker.linux.series.coverage;
+
+import dev.pagetwin.checker.common.csyntax.SourceFile;
+import dev.pagetwin.checker.common.csyntax.SourceFunction;
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.linux.guest.setup.Toolchain;
+import dev.pagetwin.checker.linux.series.kbuild.Build;
+import dev.pagetwin.checker.linux.series.kbuild.Kconfig;
+import dev.pagetwin.checker.linux.series.patch.Series;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** The sources and config of the patched kernel. Files are read on demand. */
+final class PatchedTree {
+    private final Path root;
+    private final List<String> inputs;
+    private final Set<String> options;
+    private final Map<String, String> texts = new HashMap<>();
+    private final Map<String, SourceFile> parsed = new HashMap<>();
+    private final Map<String, String> textsBefore = new HashMap<>();
+    private final Map<String, SourceFile> parsedBefore = new HashMap<>();
+    private final Map<Probe, Reason> reasons = new HashMap<>();
+    private final Build build;
+    private final Toolchain tools;
+    private @Nullable Kconfig kconfig;
+    private @Nullable References references;
+
+    PatchedTree(Path root, Series series, Build build, Toolchain tools) {
+        this.build = build;
+        this.tools = tools;
+        this.root = root;
+        series.patched().files().forEach((path, entry) -> texts.put(path, entry.text()));
+        series.changes().forEach(change -> texts.put(change.path(), change.after()));
+        series.changes().forEach(change -> textsBefore.put(change.path(), change.before()));
+        Set<String> changed =
+                series.changes().stream().map(Series.FileChange::path).collect(Collectors.toSet());
+        inputs = build.inputs().stream()
+                .sorted()
+                .sorted(Comparator.comparingInt(path -> searchRank(path, changed)))
+                .toList();
+        options = Directories.text(build.config())
+                .lines()
+                .filter(line -> line.startsWith("CONFIG_") && !line.endsWith("=m"))
+                .map(line -> line.split("=")[0])
+                .collect(Collectors.toSet());
+    }
+
+    private static int searchRank(String path, Set<String> changed) {
+        if (changed.contains(path)) {
+            return 0;
+        }
+        return path.contains("mm/") ? 1 : 2;
+    }
+
+    /** The compiled files: changed ones first, then memory management. */
+    List<String> inputs() {
+        return inputs;
+    }
+
+    /** The config options that are set, apart from modules. */
+    Set<String> options() {
+        return options;
+    }
+
+    References references() {
+        References known = references;
+        if (known == null) {
+            known = References.of(build, tools);
+            references = known;
+        }
+        return known;
+    }
+
+    /** Why code has no instruction: the options that its guard lacks, or else what its probe says. */
+    Reason reason(Probe absent) {
+        return reasons.computeIfAbsent(absent, this::findReason);
+    }
+
+    private Reason findReason(Probe absent) {
+        Set<String> lacking = absent.guard().lacks(this::defined).orElse(null);
+        if (lacking == null) {
+            return Reason.of(Reason.Kind.ELSE, List.of());
+        }
+        if (lacking.isEmpty()) {
+            return Reason.of(absent.missing(), List.of());
+        }
+        Kconfig rules = kconfig();
+        Collection<String> switches =
+                rules.switchesFor(absent.guard(), options, rules::isUsed).orElse(null);
+        if (switches != null) {
+            return Reason.of(switches.isEmpty() ? absent.missing() : Reason.Kind.OPTION, switches);
+        }
+        boolean possible =
+                rules.switchesFor(absent.guard(), options, option -> true).isPresent();
+        return Reason.of(possible ? Reason.Kind.UNUSED_OPTION : Reason.Kind.IMPOSSIBLE_OPTION, lacking);
+    }
+
+    private Kconfig kconfig() {
+        Kconfig known = kconfig;
+        if (known == null) {
+            known = Kconfig.of(this::textIfPresent);
+            kconfig = known;
+        }
+        return known;
+    }
+
+    /** Whether an option is on, or arm64 replaces a generic function. The guard of a header does not count. */
+    private boolean defined(String name) {
+        if (!name.matches("__HAVE_ARCH_\\w+|_*[a-z]\\w*")) {
+            return options.contains(name);
+        }
+        return inputs.stream()
+                .filter(path ->
+                        path.startsWith("arch/arm64/include/") && text(path).contains(name))
+                .flatMap(path -> file(path).units().stream())
+                .anyMatch(unit -> unit.name().equals(name) && unit.words().contains("define"));
+    }
+
+    SourceFile file(String path) {
+        return parsed.computeIfAbsent(path, unused -> SourceFile.of(path, text(path)));
+    }
+
+    Optional<SourceFunction> functionAt(String path, int line) {
+        return SourceFile.isSource(path) ? file(path).functionAt(line) : Optional.empty();
+    }
+
+    /** The first of the {@link #inputs} that contain a name. */
+    List<SourceFile> mentioning(String name, int limit) {
+        return inputs.stream()
+                .filter(path -> text(path).contains(name) && SourceFile.isSource(path))
+                .limit(limit)
+                .map(this::file)
+                .toList();
+    }
+
+    /** A changed file as it is without the series. */
+    SourceFile before(String path) {
+        return parsedBefore.computeIfAbsent(path, unused -> SourceFile.of(path, textsBefore.getOrDefault(path, "")));
+    }
+
+    String textIfPresent(String path) {
+        return texts.containsKey(path) || Files.isRegularFile(root.resolve(path)) ? text(path) : "";
+    }
+
+    String text(String path) {
+        return texts.computeIfAbsent(path, unused -> Directories.text(root.resolve(path)));
+    }
+}

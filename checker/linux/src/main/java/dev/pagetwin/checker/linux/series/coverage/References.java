@@ -1,0 +1,144 @@
+package dev.pagetwin.checker.linux.series.coverage;
+
+import dev.pagetwin.checker.linux.guest.setup.Toolchain;
+import dev.pagetwin.checker.linux.guest.vm.Trace;
+import dev.pagetwin.checker.linux.series.kbuild.Build;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+
+/**
+ * The callers of each function of a built kernel, and the functions whose address is taken. Macros hide nothing from
+ * this.
+ */
+final class References {
+
+    /** A function, from its first instruction to that of the next symbol, as {@link Trace#instruction} counts. */
+    static final class Node {
+        /** The name, without the suffix of a copy that the compiler has made. */
+        final String name;
+
+        final int first;
+        final int end;
+        final Set<Node> callers = new LinkedHashSet<>();
+
+        /** The function's numbers in the table of system calls. */
+        final Set<Integer> systemCalls = new HashSet<>();
+
+        boolean addressTaken;
+
+        private Node(String symbol, long start, long next) {
+            name = symbol.replaceFirst("\\..*", "");
+            first = Trace.instruction(start);
+            end = first + (int) (next - start) / A64.INSTRUCTION_BYTES;
+        }
+    }
+
+    private final NavigableMap<Long, Node> functions = new TreeMap<>();
+
+    /** The address of the start of the Image. */
+    private long text;
+
+    private References() {}
+
+    /** Decodes a kernel. The result has no functions if its symbols cannot be read. */
+    static References of(Build build, Toolchain tools) {
+        References references = new References();
+        NavigableMap<Long, ElfSymbol> symbols = new TreeMap<>();
+        String listing = tools.run(
+                        build.directory(),
+                        "nm",
+                        "--defined-only",
+                        build.vmlinux().toString())
+                .out();
+        for (ElfSymbol symbol : ElfSymbol.parse(listing)) {
+            if (!symbol.hasKernelAddress()) {
+                continue;
+            }
+            // The linker's labels, which begin with an underscore, give way to a function at the same place.
+            symbols.merge(
+                    symbol.address(), symbol, (earlier, later) -> later.name().startsWith("_") ? earlier : later);
+            if (symbol.name().equals(ElfSymbol.IMAGE_START)) {
+                references.text = symbol.address();
+            }
+        }
+        if (references.text != 0) {
+            references.read(symbols, ByteBuffer.wrap(build.imageBytes()).order(ByteOrder.LITTLE_ENDIAN));
+        }
+        return references;
+    }
+
+    private void read(NavigableMap<Long, ElfSymbol> symbols, ByteBuffer image) {
+        symbols.forEach((start, symbol) -> {
+            Long next = symbols.higherKey(start);
+            long end = Math.min(text + image.limit(), next == null ? Long.MAX_VALUE : next);
+            if (symbol.isCode() && text <= start && start < end) {
+                functions.put(start, new Node(symbol.name(), start, end));
+            }
+        });
+        functions.forEach((start, function) -> decode(function, start, image));
+        findPointers(symbols, image);
+    }
+
+    /** Notes each function whose address is stored in the Image. */
+    private void findPointers(NavigableMap<Long, ElfSymbol> symbols, ByteBuffer image) {
+        for (int offset = 0; offset + Long.BYTES <= image.limit(); offset += Long.BYTES) {
+            Node target = functions.get(image.getLong(offset));
+            if (target == null) {
+                continue;
+            }
+            Map.Entry<Long, ElfSymbol> table = symbols.floorEntry(text + offset);
+            if (table != null && table.getValue().name().equals("sys_call_table")) {
+                target.systemCalls.add((int) (text + offset - table.getKey()) / Long.BYTES);
+            } else {
+                target.addressTaken = true;
+            }
+        }
+    }
+
+    /** Notes what a function calls, and which addresses it computes. */
+    private void decode(Node function, long start, ByteBuffer image) {
+        Set<Long> pages = new HashSet<>();
+        Set<Integer> offsets = new HashSet<>();
+        for (long pc = start;
+                pc < start + (long) A64.INSTRUCTION_BYTES * (function.end - function.first);
+                pc += A64.INSTRUCTION_BYTES) {
+            int word = image.getInt((int) (pc - text));
+            if (A64.isDirectBranch(word)) {
+                Node callee =
+                        at(Trace.instruction(pc) + A64.branchDistance(word)).orElse(null);
+                if (callee != null && callee != function) {
+                    callee.callers.add(function);
+                }
+            } else if (A64.isAdr(word)) {
+                noteAddressTaken(A64.adrTarget(word, pc), function);
+            } else if (A64.isAdrp(word)) {
+                pages.add(A64.adrpTarget(word, pc));
+            } else if (A64.isAddImmediate(word)) {
+                offsets.add(A64.addImmediate(word));
+            }
+        }
+        // Pairing each ADRP with each ADD spares following registers, and errs towards reachable.
+        pages.forEach(page -> offsets.forEach(offset -> noteAddressTaken(page + offset, function)));
+    }
+
+    private void noteAddressTaken(long address, Node user) {
+        Node function = functions.get(address);
+        if (function != null && function != user) {
+            function.addressTaken = true;
+        }
+    }
+
+    /** The function that has an instruction. */
+    Optional<Node> at(int instruction) {
+        long address = text + (long) A64.INSTRUCTION_BYTES * (instruction - Trace.instruction(text));
+        Map.Entry<Long, Node> entry = functions.floorEntry(address);
+        return entry == null || instruction >= entry.getValue().end ? Optional.empty() : Optional.of(entry.getValue());
+    }
+}

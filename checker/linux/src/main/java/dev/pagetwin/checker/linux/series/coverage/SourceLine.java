@@ -1,0 +1,9 @@
+package dev.pagetwin.checker.linux.series.coverage;
+
+/** A line of a file in the kernel's tree, counted from 1. */
+record SourceLine(String path, int number) {
+    @Override
+    public String toString() {
+        return path + ":" + number;
+    }
+}

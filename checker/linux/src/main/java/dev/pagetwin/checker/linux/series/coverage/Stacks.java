@@ -1,0 +1,291 @@
+package dev.pagetwin.checker.linux.series.coverage;
+
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.host.SetupException;
+import dev.pagetwin.checker.linux.guest.setup.Toolchain;
+import dev.pagetwin.checker.linux.guest.vm.Trace;
+import dev.pagetwin.checker.linux.series.kbuild.Build;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Finds the source of instructions, and adds file and line to the frames of a kernel's report, such as {@code
+ * unuse_pte+0x1c/0x2a0}. Instructions are numbered as by {@link Trace#instruction}.
+ */
+public final class Stacks {
+    private static final Pattern FRAME = Pattern.compile("(?m)^(?<prefix>(?:\\[[^]\n]*])? *(?:(?<register>pc|lr) : )?)"
+            + "(?<frame>(?<symbol>[A-Za-z_][\\w.]*)\\+0x(?<offset>\\p{XDigit}{1,8})"
+            + "(?:/0x(?<size>\\p{XDigit}{1,8}))?)(?: \\(\\w+\\))?$");
+    private static final Pattern PC = Pattern.compile("pc : (\\S+)");
+    private static final Pattern ADDR2LINE_ROW = Pattern.compile(
+            "(?m)^(?:0x(?<address>\\p{XDigit}+):| \\(inlined by\\)) (?<function>\\S+) at (?<file>\\S+):(?<line>\\d+|\\?)");
+    private static final Pattern MM_FILE = Pattern.compile("(mm/|fs/|kernel/fork|arch/arm64/(mm/|kernel/mte)).*\\.c");
+
+    /** A function. Its {@code size} reaches to the next symbol, as in kallsyms. */
+    private record Symbol(long address, long size) {
+        long end() {
+            return address + size;
+        }
+    }
+
+    private record Source(String function, SourceLine line) {}
+
+    private final Build build;
+    private final Toolchain tools;
+    private final Map<String, List<Symbol>> symbols = new HashMap<>();
+
+    /** {@code build} is the kernel that printed the reports. */
+    public Stacks(Build build, Toolchain tools) {
+        this.build = build;
+        this.tools = tools;
+    }
+
+    /** Adds file and line to each frame of a report. Inlined functions get lines of their own, and an ambiguous frame stays as it is. */
+    public String withLines(String report) {
+        try {
+            Map<Integer, Long> addresses = frameAddresses(report);
+            Map<Long, List<Source>> sources = sources(addresses.values());
+            StringBuilder annotated = new StringBuilder();
+            Matcher frame = FRAME.matcher(report);
+            while (frame.find()) {
+                Long address = addresses.get(frame.start());
+                List<Source> inlined = address == null ? null : sources.get(address);
+                if (inlined != null) {
+                    frame.appendReplacement(annotated, Matcher.quoteReplacement(annotate(frame, inlined)));
+                }
+            }
+            return frame.appendTail(annotated).toString();
+        } catch (SetupException e) {
+            // The failure matters more than its line numbers.
+            return report + "\nno line numbers: " + e.getMessage();
+        }
+    }
+
+    /** The address to look up for each frame, by the frame's offset in the report. */
+    private Map<Integer, Long> frameAddresses(String report) {
+        Set<String> programCounters = PC.matcher(report)
+                .results()
+                .map(match -> String.valueOf(match.group(1)))
+                .collect(Collectors.toSet());
+        Map<Integer, Long> addresses = new HashMap<>();
+        Matcher frame = FRAME.matcher(report);
+        while (frame.find()) {
+            List<Symbol> candidates = candidates(frame);
+            if (candidates.size() == 1) {
+                long address = candidates.get(0).address + hex(frame, "offset");
+                boolean exact = programCounters.contains(group(frame, "frame"))
+                        || frame.group().endsWith(" (P)");
+                // Any other frame is a return address, which may belong to the line after the call.
+                addresses.put(frame.start(), exact ? address : address - A64.INSTRUCTION_BYTES);
+            }
+        }
+        return addresses;
+    }
+
+    private List<Symbol> candidates(Matcher frame) {
+        List<Symbol> named = symbols().getOrDefault(group(frame, "symbol"), List.of());
+        if (named.size() < 2 || frame.group("size") == null) {
+            return named;
+        }
+        return named.stream()
+                .filter(symbol -> symbol.size == hex(frame, "size"))
+                .toList();
+    }
+
+    private static String annotate(Matcher frame, List<Source> inlined) {
+        StringBuilder text = new StringBuilder();
+        if (frame.group("register") == null) {
+            for (Source source : inlined.subList(0, inlined.size() - 1)) {
+                text.append(group(frame, "prefix") + source.function + " " + source.line + " [inline]\n");
+            }
+        }
+        return text + frame.group() + " " + outermost(inlined);
+    }
+
+    /** The conditional branches of the functions that have one of some instructions, each with its line and those where it was inlined. */
+    Map<Integer, List<SourceLine>> branchesNear(BitSet instructions) {
+        ByteBuffer image = ByteBuffer.wrap(build.imageBytes()).order(ByteOrder.LITTLE_ENDIAN);
+        long imageStart = imageStart();
+        List<Long> branches = new ArrayList<>();
+        for (Symbol function : functions()) {
+            boolean inImage = function.address - imageStart >= 0 && function.end() - imageStart <= image.limit();
+            if (!inImage
+                    || instructions
+                            .get(Trace.instruction(function.address), Trace.instruction(function.end()))
+                            .isEmpty()) {
+                continue;
+            }
+            for (long pc = function.address;
+                    pc + A64.INSTRUCTION_BYTES <= function.end();
+                    pc += A64.INSTRUCTION_BYTES) {
+                if (A64.isConditionalBranch(image.getInt((int) (pc - imageStart)))) {
+                    branches.add(pc);
+                }
+            }
+        }
+        Map<Integer, List<SourceLine>> lines = new HashMap<>();
+        sources(branches)
+                .forEach((address, inlined) -> lines.put(
+                        Trace.instruction(address),
+                        inlined.stream().map(Source::line).toList()));
+        return lines;
+    }
+
+    /**
+     * Names the first of some instructions that is in a C file of mm or of a file system.
+     *
+     * @return a place such as {@code mm/rmap.c:12 in try_to_unmap_one()}; empty if there is none
+     * @throws SetupException if nm or addr2line fails
+     */
+    public String firstInMm(List<Integer> instructions) {
+        List<Long> addresses = instructions.stream().map(this::addressOf).toList();
+        Map<Long, List<Source>> sources = sources(addresses);
+        for (long address : addresses) {
+            for (Source source : sources.getOrDefault(address, List.of())) {
+                if (MM_FILE.matcher(source.line.path()).matches()) {
+                    return source.line + " in " + source.function + "()";
+                }
+            }
+        }
+        return "";
+    }
+
+    /**
+     * The source files of some functions, by their first instructions. A function without line numbers is left out.
+     *
+     * @throws SetupException if nm or addr2line fails
+     */
+    public Map<Integer, String> files(Set<Integer> functionStarts) {
+        List<Long> addresses = functions().stream()
+                .map(Symbol::address)
+                .filter(address -> functionStarts.contains(Trace.instruction(address)))
+                .toList();
+        Map<Integer, String> files = new HashMap<>();
+        sources(addresses)
+                .forEach((address, inlined) ->
+                        files.put(Trace.instruction(address), outermost(inlined).path()));
+        return files;
+    }
+
+    /**
+     * Finds where the code of inlined calls starts or resumes.
+     *
+     * @param statements the addresses at which statements start
+     * @return some of those addresses, by the line of the call
+     * @throws SetupException if addr2line fails
+     */
+    Map<SourceLine, List<Long>> inlinedCalls(SortedSet<Long> statements) {
+        Map<Long, List<Source>> sources = sources(statements);
+        Map<SourceLine, List<Long>> starts = new HashMap<>();
+        List<Source> previousCalls = List.of();
+        for (long address : statements) {
+            List<Source> calls =
+                    sources.getOrDefault(address, List.of()).stream().skip(1).toList();
+            for (Source call : calls) {
+                if (!previousCalls.contains(call)) {
+                    starts.computeIfAbsent(call.line, line -> new ArrayList<>()).add(address);
+                }
+            }
+            previousCalls = calls;
+        }
+        return starts;
+    }
+
+    private static SourceLine outermost(List<Source> inlined) {
+        return inlined.get(inlined.size() - 1).line;
+    }
+
+    private long addressOf(int instruction) {
+        long imageStart = imageStart();
+        return imageStart + (long) A64.INSTRUCTION_BYTES * (instruction - Trace.instruction(imageStart));
+    }
+
+    private long imageStart() {
+        List<Symbol> start = symbols().get(ElfSymbol.IMAGE_START);
+        return start == null ? 0 : start.get(0).address;
+    }
+
+    private List<Symbol> functions() {
+        return symbols().values().stream().flatMap(List::stream).toList();
+    }
+
+    /** The functions by name. Static functions may share one. */
+    private Map<String, List<Symbol>> symbols() {
+        if (!symbols.isEmpty()) {
+            return symbols;
+        }
+        List<ElfSymbol> code = ElfSymbol.parse(run("nm", List.of("--defined-only"))).stream()
+                .filter(ElfSymbol::isCode)
+                .toList();
+        TreeSet<Long> starts = new TreeSet<>();
+        code.forEach(symbol -> starts.add(symbol.address()));
+        for (ElfSymbol symbol : code) {
+            Long next = starts.higher(symbol.address());
+            long size = next == null ? 0 : next - symbol.address();
+            symbols.computeIfAbsent(symbol.name(), name -> new ArrayList<>()).add(new Symbol(symbol.address(), size));
+        }
+        return symbols;
+    }
+
+    /** For each address, the function that has it and the functions that this is inlined into, innermost first. */
+    private Map<Long, List<Source>> sources(Collection<Long> addresses) {
+        List<String> words =
+                addresses.stream().distinct().map(Long::toHexString).toList();
+        Map<Long, List<Source>> sources = new HashMap<>();
+        if (!words.isEmpty()) {
+            // The sandbox takes at most 9,000 arguments.
+            Directories.withTemporary(build.directory(), scratch -> {
+                Path list = Files.write(scratch.resolve("addresses"), words);
+                parseSources(run("addr2line", List.of("@" + list, "-a", "-f", "-i", "-p", "-e")), sources);
+            });
+        }
+        return sources;
+    }
+
+    private void parseSources(String output, Map<Long, List<Source>> sources) {
+        long address = 0;
+        Matcher row = ADDR2LINE_ROW.matcher(output);
+        while (row.find()) {
+            if (row.group("address") != null) {
+                address = hex(row, "address");
+            }
+            if (!group(row, "line").equals("?")) {
+                SourceLine line = new SourceLine(
+                        build.relative(group(row, "file")), Integer.parseUnsignedInt(group(row, "line")));
+                sources.computeIfAbsent(address, absent -> new ArrayList<>())
+                        .add(new Source(group(row, "function"), line));
+            }
+        }
+    }
+
+    private static String group(Matcher match, String name) {
+        return String.valueOf(match.group(name));
+    }
+
+    private static long hex(Matcher match, String name) {
+        return Long.parseUnsignedLong(group(match, name), 16);
+    }
+
+    /** Runs one of the binutils, with vmlinux as its last argument. */
+    private String run(String tool, List<String> options) {
+        String[] arguments = Stream.concat(
+                        options.stream(), Stream.of(build.vmlinux().toString()))
+                .toArray(String[]::new);
+        return tools.run(build.directory(), tool, arguments).orThrow(tool + ": ");
+    }
+}

@@ -1,0 +1,257 @@
+package dev.pagetwin.checker.linux.series.kbuild;
+
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Output;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.FileTime;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** The built kernels and their workspaces, in {@code builds} below the cache directory. */
+public final class BuildCache implements Closeable {
+    /** The environment variable that limits the size of {@link #root}. */
+    static final String LIMIT = "PAGETWIN_CACHE_GB";
+
+    /** Room for three workspaces and some dozens of kernels. */
+    private static final String DEFAULT_GB = "10";
+
+    private static final String SIZE = "size";
+
+    /**
+     * The lock files that this process holds. Closing any channel to a file drops the process's lock on it, so threads
+     * must exclude each other first.
+     */
+    private static final Set<Path> LOCKED = ConcurrentHashMap.newKeySet();
+
+    private final Path root;
+
+    private final Map<Path, FileLock> leases = new HashMap<>();
+
+    /** The directories whose subdirectories can be evicted. */
+    enum Kind {
+        WORKSPACES,
+        KERNELS,
+        INDEXES,
+        RESULTS,
+        LOGS,
+        TRASH
+    }
+
+    /** A kernel or a workspace. */
+    public record Entry(Path directory, String description, long bytes) {}
+
+    /**
+     * Opens the cache below a directory, which need not exist yet.
+     *
+     * @throws dev.pagetwin.checker.common.host.SetupException if the path cannot be resolved
+     */
+    public BuildCache(Path cacheDirectory) {
+
+        try {
+            root = cacheDirectory.resolve("builds").toFile().getCanonicalFile().toPath();
+        } catch (IOException e) {
+            throw Directories.failed(cacheDirectory, e);
+        }
+    }
+
+    public Path root() {
+        return root;
+    }
+
+    /**
+     * Converts a value of {@link #LIMIT} to bytes.
+     *
+     * @throws BadInput if the value is not a number
+     */
+    static long limit(@Nullable String value) {
+        String gigabytes = value == null || value.isEmpty() ? DEFAULT_GB : value;
+        if (!gigabytes.matches("\\d+(\\.\\d+)?")) {
+            throw new BadInput(LIMIT + ": found '" + gigabytes + "', expected a number of gigabytes, such as 20");
+        }
+        return (long) (Double.parseDouble(gigabytes) * 1e9);
+    }
+
+    private Path directory(Kind kind) {
+        return root.resolve(kind.name().toLowerCase(Locale.ROOT));
+    }
+
+    private List<Path> entries(Kind... kinds) {
+        return Stream.of(kinds)
+                .flatMap(kind -> Directories.directories(directory(kind)).stream())
+                .toList();
+    }
+
+    /** The directory of an entry, which need not exist yet. No process evicts it before {@link #close}. */
+    Path use(Kind kind, String name) throws IOException {
+        Path entry = directory(kind).resolve(name);
+        if (!leases.containsKey(entry)) {
+            leases.put(entry, Leases.share(root, entry));
+            entry.toFile().setLastModified(System.currentTimeMillis());
+        }
+        return entry;
+    }
+
+    /** Returns the file for a small cached result, and protects it as {@link #use} does. */
+    Path result(String key) throws IOException {
+        return use(Kind.RESULTS, key).resolve("result");
+    }
+
+    /**
+     * Lets other processes evict the entries that this one has used.
+     *
+     * @throws IOException if a lease cannot be released
+     */
+    @Override
+    public void close() throws IOException {
+        for (FileLock lease : leases.values()) {
+            lease.release();
+        }
+        leases.clear();
+    }
+
+    /** Evicts the least recently used entries until the rest fit into {@code limit} bytes, or are all in use. */
+    void trim(long limit) throws IOException {
+        record Aged(Path entry, long time, long bytes) {}
+        List<Aged> byAge = new ArrayList<>();
+        for (Path entry : entries(Kind.values())) {
+            byAge.add(new Aged(entry, entry.toFile().lastModified(), measure(entry)));
+        }
+        byAge.sort(Comparator.comparingLong(Aged::time));
+        long total = byAge.stream().mapToLong(Aged::bytes).sum();
+        for (Aged oldest : byAge) {
+            if (total > limit && evict(oldest.entry())) {
+                total -= oldest.bytes();
+            }
+        }
+    }
+
+    /**
+     * Returns an entry's size in bytes. A workspace has too many files to count in each run, so its size is remembered
+     * until {@link #resized}.
+     */
+    private long measure(Path entry) throws IOException {
+        Path memo = entry.resolve(SIZE);
+        if (entry.startsWith(directory(Kind.WORKSPACES)) && !Files.exists(memo)) {
+            tryLocked(entry, locked -> {
+                FileTime lastUse = Files.getLastModifiedTime(entry);
+                StateFiles.write(memo, Long.toString(Directories.size(entry)));
+                Files.setLastModifiedTime(entry, lastUse);
+            });
+        }
+        String known = StateFiles.read(memo);
+        return known.matches("\\d{1,18}") ? Long.parseLong(known) : Directories.size(entry);
+    }
+
+    /** Forgets a workspace's size. The caller holds the workspace's lock. */
+    void resized(Path workspace) throws IOException {
+        Files.deleteIfExists(workspace.resolve(SIZE));
+    }
+
+    /** Deletes an entry, or returns false if it is in use. */
+    private boolean evict(Path entry) throws IOException {
+        try (FileLock exclusive = Leases.tryExclusive(root, entry)) {
+            if (exclusive == null) {
+                return false;
+            }
+            if (entry.startsWith(directory(Kind.WORKSPACES))) {
+                return tryLocked(entry, this::discard);
+            }
+            discard(entry);
+            return true;
+        }
+    }
+
+    /**
+     * Lists the workspaces and kernels.
+     *
+     * @throws BadInput if the cache cannot be read
+     */
+    public List<Entry> list() {
+        List<Entry> entries = new ArrayList<>();
+        try {
+            for (Path entry : entries(Kind.WORKSPACES, Kind.KERNELS)) {
+                entries.add(new Entry(entry, StateFiles.read(entry.resolve("description")), Directories.size(entry)));
+            }
+        } catch (IOException e) {
+            throw new BadInput(root + ": cannot be read, " + Output.reason(e));
+        }
+
+        return entries;
+    }
+
+    /**
+     * Deletes all builds, and returns the bytes freed.
+     *
+     * @throws BadInput at the first entry that is in use or cannot be deleted
+     */
+    public long clean() {
+        long bytes = Directories.size(root);
+        try {
+            for (Path entry : entries(Kind.values())) {
+                if (!evict(entry)) {
+                    throw new BadInput(entry + ": in use by a running command; try again when it has ended");
+                }
+            }
+
+        } catch (IOException e) {
+            throw new BadInput(root + ": cannot be cleaned, " + Output.reason(e));
+        }
+        return bytes;
+    }
+
+    /** Fills a directory, and then puts it in an entry's place. What an interruption leaves is trash, which is evicted. */
+    void publish(Path entry, Directories.Work work) throws IOException {
+        Path staged = Files.createDirectories(use(Kind.TRASH, UUID.randomUUID().toString()));
+        try {
+            work.fill(staged);
+            discard(entry);
+            Files.createDirectories(Directories.parent(entry));
+            Files.move(staged, entry, StandardCopyOption.ATOMIC_MOVE);
+        } finally {
+            Directories.delete(staged);
+        }
+    }
+
+    /** Deletes a directory after moving it to the trash, so that an interruption leaves nothing half deleted in use. */
+    void discard(Path directory) throws IOException {
+        if (Files.exists(directory)) {
+            Files.createDirectories(directory(Kind.TRASH));
+            Directories.delete(
+                    Files.move(directory, use(Kind.TRASH, UUID.randomUUID().toString())));
+        }
+    }
+
+    /** Does the work under the workspace's lock, or returns false if someone else holds it. */
+    boolean tryLocked(Path workspace, Directories.Work work) throws IOException {
+        Path file = Files.createDirectories(root.resolve("locks")).resolve(Directories.name(workspace));
+        if (!LOCKED.add(file)) {
+            return false;
+        }
+        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+            if (channel.tryLock() == null) {
+                return false;
+            }
+            work.fill(workspace);
+            return true;
+        } finally {
+            LOCKED.remove(file);
+        }
+    }
+}

@@ -1,0 +1,99 @@
+package dev.pagetwin.checker.linux.series.kbuild;
+
+import dev.pagetwin.checker.common.result.Progress;
+import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.common.stop.Unsupported;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+
+/** Reports a build's progress with an estimate of the time left, and ends the build on request. */
+final class BuildProgress {
+    /** The fixed cost of compiling a file, mostly for its headers. Work is counted in bytes of source. */
+    private static final long FILE_WORK = 20_000;
+
+    private static final long LINK_WORK = 10 * FILE_WORK;
+
+    /** How long this machine's speed is measured before the first estimate. */
+    private static final int MEASURING_SECONDS = 10;
+
+    private static final int MAX_SECONDS_SHOWN = 99;
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
+
+    static final int JOBS = Runtime.getRuntime().availableProcessors();
+
+    private final Progress progress;
+    private final Stop stop;
+    private String notice = "";
+
+    BuildProgress(Progress progress, Stop stop) {
+        this.progress = progress;
+        this.stop = stop;
+    }
+
+    /** Puts something that cannot wait for the summary in front of all further reports. */
+    void announce(String text) {
+        notice = text + "; ";
+    }
+
+    void phase(String message) {
+        checkStop();
+        progress.at(notice + message, 0, 0);
+    }
+
+    /**
+     * Starts the clock for some objects, named by their paths without the suffix.
+     *
+     * @return takes the objects that make has begun so far
+     */
+    Consumer<List<String>> compiling(Path tree, List<String> objects) {
+        Map<String, Long> work = new HashMap<>();
+        objects.forEach(stem ->
+                work.put(stem, work(stem, tree.resolve(stem + ".c").toFile().length())));
+        long start = System.nanoTime();
+        return started -> compiled(work, started, (System.nanoTime() - start) / 1e9);
+    }
+
+    /** Estimates the work of compiling a file. cached-headers optimises some directories more than others. */
+    private static long work(String path, long bytes) {
+        return FILE_WORK + bytes * (path.matches("(mm|arch|kernel/sched)/.*") ? 2 : 1);
+    }
+
+    /** Reports the progress after some seconds, given each object's work and the objects that make has started. */
+    void compiled(Map<String, Long> work, List<String> started, double seconds) {
+        List<String> startedTargets =
+                started.stream().filter(work::containsKey).distinct().toList();
+        long total = work.values().stream().mapToLong(Long::longValue).sum() + LINK_WORK;
+        long done = startedTargets.stream()
+                .mapToLong(stem -> work.getOrDefault(stem, 0L))
+                .sum();
+        String message = startedTargets.size() == work.size()
+                ? "linking"
+                : "compiling file " + startedTargets.size() + " of " + work.size();
+        if (seconds >= MEASURING_SECONDS && done > 0) {
+            long left = (long) Math.ceil(seconds * (total - done) / done);
+            message += ", about " + rounded(left) + " left";
+        }
+        progress.at(notice + message, done, total);
+    }
+
+    private static String rounded(long seconds) {
+        return seconds <= MAX_SECONDS_SHOWN ? seconds + " s" : Math.round(seconds / 60.0) + " min";
+    }
+
+    /** Throws {@link Unsupported} if the user has asked to stop. */
+    void checkStop() {
+        if (stop.requested() || Thread.currentThread().isInterrupted()) {
+            throw new Unsupported("the kernel build was interrupted; the same command resumes it");
+        }
+    }
+
+    /** Waits between two polls. */
+    static void pause() {
+        LockSupport.parkNanos(POLL_INTERVAL.toNanos());
+    }
+}

@@ -1,0 +1,157 @@
+package dev.pagetwin.checker.linux.series.kbuild;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.linux.guest.setup.KernelConfig;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * The options that are requested from Kconfig.
+ *
+ * @param origin the file of {@code --config}, for messages
+ * @param user the user's options in order; within a Kconfig choice the last one wins
+ * @param full whether the user gave a whole .config and not a fragment
+ * @param needed further options that the changed code needs
+ */
+record ConfigRequest(String origin, Map<String, String> user, boolean full, DebugOptions debug, List<String> needed) {
+    /** The name of the shipped fragment. A file of that name is {@code ./android}. */
+    private static final Path ANDROID = Path.of("android");
+
+    private static final Pattern SET = Pattern.compile("CONFIG_\\w+=([\\w-]*|\".*\")");
+    private static final Pattern UNSET = Pattern.compile("# CONFIG_\\w+ is not set");
+
+    /**
+     * The options that a full config gets besides the required ones: their dependencies, /proc files and swap devices.
+     */
+    private static final List<String> BASICS = options(
+            "ARM64_PAN MULTIUSER SYSCTL PROC_SYSCTL PROC_PAGE_MONITOR ZSMALLOC ZRAM CRYPTO CRYPTO_LZO BLK_DEV_RAM BLK_DEV_LOOP");
+
+    private static List<String> options(String names) {
+        return Stream.of(names.split(" ")).map(name -> "CONFIG_" + name).toList();
+    }
+
+    /**
+     * Reads the file of {@code --config}, or without one returns the default request.
+     *
+     * @throws BadInput if the file is unreadable, malformed, empty or for another architecture
+     */
+    static ConfigRequest read(@Nullable Path file, DebugOptions debug) {
+        if (file == null) {
+            return new ConfigRequest("default config", Map.of(), /* full= */ false, debug, List.of());
+        }
+        try {
+            String text = file.equals(ANDROID) ? KernelConfig.android() : new String(Files.readAllBytes(file), UTF_8);
+            Map<String, String> user = parse(file.toString(), text);
+            boolean full = user.containsKey("CONFIG_CC_VERSION_TEXT");
+            if (user.isEmpty() || full && !user.containsKey("CONFIG_ARM64")) {
+                throw new BadInput(file + ": found " + (full ? "another architecture's config" : "no option")
+                        + ", expected a fragment or an arm64 .config");
+            }
+            if (!full) {
+                // Modules are not built.
+                user.replaceAll((option, value) -> value.equals("m") ? "y" : value);
+            }
+            return new ConfigRequest(file.toString(), user, full, debug, List.of());
+        } catch (IOException e) {
+            throw new BadInput(file + ": cannot be read, " + Output.reason(e));
+        }
+    }
+
+    /**
+     * Returns the value of each option in a config, with "n" for one that is not set.
+     *
+     * @throws BadInput with the first malformed line
+     */
+    static Map<String, String> parse(String origin, String text) {
+        Map<String, String> values = new LinkedHashMap<>();
+        int number = 0;
+        for (String line : text.lines().map(String::strip).toList()) {
+            number++;
+            if (SET.matcher(line).matches()) {
+                String[] sides = line.split("=", 2);
+                append(values, sides[0], sides[1]);
+            } else if (UNSET.matcher(line).matches()) {
+                append(values, line.split(" ")[1], "n");
+            } else if (UNSET.matcher(line).lookingAt() || !line.isEmpty() && !line.startsWith("#")) {
+                throw new BadInput(origin + ":" + number + ": found '" + Output.oneLine(line)
+                        + "', expected CONFIG_NAME=VALUE or '# CONFIG_NAME is not set'");
+            }
+        }
+        return values;
+    }
+
+    /** Sets an option and moves it to the end of the map. */
+    private static void append(Map<String, String> values, String option, String value) {
+        values.remove(option);
+        values.put(option, value);
+    }
+
+    ConfigRequest without(Set<String> options) {
+        Map<String, String> rest = new LinkedHashMap<>(user);
+        options.forEach(rest::remove);
+        return new ConfigRequest(origin, rest, full, debug, needed);
+    }
+
+    ConfigRequest needing(List<String> options) {
+        return new ConfigRequest(origin, user, full, debug, options);
+    }
+
+    /** Whether the user's fragment decides this option. */
+    boolean pins(String option) {
+        return !full && user.containsKey(option);
+    }
+
+    List<String> required() {
+        List<String> required = new ArrayList<>(KernelConfig.required());
+        required.addAll(debug.options());
+        return required;
+    }
+
+    /** The input for Kconfig, with {@code extra} switched on. */
+    String text(Collection<String> extra) {
+        Map<String, String> defaults = parse("default config", KernelConfig.enough());
+        Map<String, String> values = full ? adaptFull(defaults) : addFragment(defaults);
+        Stream.of(needed, extra, required()).flatMap(Collection::stream).forEach(option -> append(values, option, "y"));
+        StringBuilder text = new StringBuilder();
+        values.forEach((option, value) ->
+                text.append(value.equals("n") ? "# " + option + " is not set\n" : option + "=" + value + "\n"));
+        return text.toString();
+    }
+
+    private Map<String, String> addFragment(Map<String, String> values) {
+        // Makes the partition parsers optional, so that allnoconfig drops them.
+        values.put("CONFIG_PARTITION_ADVANCED", "y");
+        // 39 address bits exist only with 4K pages.
+        if ("y".equals(user.get("CONFIG_ARM64_16K_PAGES")) || "y".equals(user.get("CONFIG_ARM64_64K_PAGES"))) {
+            values.remove("CONFIG_ARM64_VA_BITS_39");
+            values.put("CONFIG_ARM64_VA_BITS_48", "y");
+        }
+        user.forEach((option, value) -> append(values, option, value));
+        return values;
+    }
+
+    /** Makes a distribution's config usable: what the guest needs is built in, and foreign files are dropped. */
+    private Map<String, String> adaptFull(Map<String, String> defaults) {
+        Map<String, String> values = new LinkedHashMap<>(user);
+        values.replaceAll((option, value) -> value.equals("m") && defaults.containsKey(option) ? "y" : value);
+        BASICS.forEach(option -> values.put(option, "y"));
+        // We pass debug flags of our own, and these files exist only where the config was made.
+        values.keySet().removeIf(option -> option.startsWith("CONFIG_DEBUG_INFO"));
+        options("SYSTEM_TRUSTED_KEYS SYSTEM_REVOCATION_KEYS MODULE_SIG_KEY INITRAMFS_SOURCE")
+                .forEach(values::remove);
+        return values;
+    }
+}

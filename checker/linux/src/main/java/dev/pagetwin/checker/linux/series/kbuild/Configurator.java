@@ -1,0 +1,127 @@
+package dev.pagetwin.checker.linux.series.kbuild;
+
+import dev.pagetwin.checker.common.host.Digest;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.linux.guest.setup.KernelConfig;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/** Writes a workspace's .config, and checks that the request took effect. */
+record Configurator(Make make, ConfigRequest request) {
+    /**
+     * Writes .config with the {@code added} options on if possible, and returns notes for the summary.
+     *
+     * @param files the digest of each source file
+     * @throws BadInput if a required option, or one of the user's fragment, did not take effect
+     */
+    List<String> configure(Map<String, String> files, List<String> added) throws IOException {
+        Map<String, String> result = resolve(
+                rules(files),
+                added.stream().filter(option -> !request.pins(option)).toList());
+        check(result);
+        return notes(result, added);
+    }
+
+    /** Returns the options that the changed code needs. The workspace is left with the last config tried. */
+    List<String> choose(Map<String, String> files, NeededOptions needed) throws IOException {
+        return needed.choose(options -> resolve(rules(files), options));
+    }
+
+    /** Joins the digests of the files on which Kconfig's answers depend. */
+    private static String rules(Map<String, String> files) {
+        StringBuilder inputs = new StringBuilder();
+        files.forEach((path, digest) -> {
+            if (Kconfig.isKconfig(path) || path.startsWith("scripts/") || path.equals("Makefile")) {
+                inputs.append(digest);
+            }
+        });
+        return inputs.toString();
+    }
+
+    private static boolean isOn(Map<String, String> config, String option) {
+        return "y".equals(config.get(option));
+    }
+
+    private Path file() {
+        return make.workspace().config();
+    }
+
+    /** Runs Kconfig, unless .config already is its answer to this input. */
+    private Map<String, String> resolve(String rules, Collection<String> extra) throws IOException {
+        String text = request.text(extra);
+        Path stamp = make.workspace().active().directory().resolve("configured");
+        if (!StateFiles.read(stamp).equals(Digest.of(make.tools().prefix() + rules, text, StateFiles.read(file())))) {
+            Path input = request.full() ? file() : make.workspace().fragment();
+            StateFiles.write(input, text);
+            make.configure(request.full() ? "olddefconfig" : "allnoconfig", input);
+            StateFiles.write(stamp, Digest.of(make.tools().prefix() + rules, text, StateFiles.read(file())));
+        }
+        return ConfigRequest.parse(file().toString(), StateFiles.read(file()));
+    }
+
+    /** Returns the user's options that have another value in the resulting config. */
+    private List<String> overridden(Map<String, String> result) {
+        List<String> options = new ArrayList<>(request.user().keySet());
+        options.removeIf(
+                option -> result.getOrDefault(option, "n").equals(request.user().get(option)));
+        return options;
+    }
+
+    private void check(Map<String, String> result) {
+        List<String> errors = new ArrayList<>();
+        List<String> required = request.required();
+        for (String option : overridden(result)) {
+            if (request.pins(option)) {
+
+                errors.add(request.origin() + ": found " + option + "=" + result.getOrDefault(option, "n")
+                        + " after configuring, expected " + request.user().get(option) + "; "
+                        + whyOverridden(option, result));
+            }
+        }
+        addIfAny(
+                errors,
+                request.origin() + ": required options have unmet dependencies",
+                required.stream().filter(option -> !isOn(result, option)));
+        if (!errors.isEmpty()) {
+            throw new BadInput(errors);
+        }
+    }
+
+    private String whyOverridden(String option, Map<String, String> result) {
+        if (request.required().contains(option)) {
+            return "pagetwin needs it";
+        }
+        return isOn(result, option) ? "Kconfig forces it on" : "check its name and dependencies";
+    }
+
+    private List<String> notes(Map<String, String> result, List<String> added) throws IOException {
+        List<String> notes = new ArrayList<>();
+        addIfAny(notes, "new options switched on", added.stream().filter(option -> isOn(result, option)));
+        addIfAny(
+                notes,
+                "switched on for the changed code, with and without the series",
+                request.needed().stream().filter(option -> isOn(result, option)));
+        addIfAny(notes, "new options that stayed off", added.stream().filter(option -> !isOn(result, option)));
+        List<String> overridden = overridden(result);
+        addIfAny(notes, "built in on top of --config", overridden.stream().filter(option -> isOn(result, option)));
+        addIfAny(
+                notes, "changed or dropped from --config", overridden.stream().filter(option -> !isOn(result, option)));
+        if (result.containsValue("m")) {
+            notes.add("modules (=m) were not built");
+        }
+        KernelConfig.missing(StateFiles.read(file())).forEach(missing -> notes.add(missing.line()));
+        return notes;
+    }
+
+    private static void addIfAny(List<String> notes, String heading, Stream<String> options) {
+        List<String> names = options.toList();
+        if (!names.isEmpty()) {
+            notes.add(heading + ": " + String.join(", ", names));
+        }
+    }
+}

@@ -1,0 +1,138 @@
+package dev.pagetwin.checker.linux.series.kbuild;
+
+import dev.pagetwin.checker.common.host.Digest;
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.linux.series.kbuild.ObjectSet.State;
+import dev.pagetwin.checker.linux.series.patch.Overlay;
+import dev.pagetwin.checker.linux.series.reuse.ChangedHeaders;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+
+/**
+ * Makes the objects from which a series that changes headers starts: a copy of the base's, in which those that do not
+ * use the change count as up to date. kbuild compiles the others, and all that a changed C file, flag or generated
+ * header puts out of date.
+ *
+ * <p>The set depends only on the base and the headers. It is marked as valid last, so a killed run leaves nothing to
+ * repair.
+ */
+record HeaderObjects(SeriesBuilds builds, Jobs jobs, Workspace workspace) {
+    /** Files that cannot change the config. A reused object's record lacks the options that its headers now test. */
+    private static final Pattern KEEPS_CONFIG =
+            Pattern.compile("(?!scripts/).*\\.[chS]|(?!arch/|scripts/).+/Makefile|MAINTAINERS");
+
+    /** We follow only gcc's output. With all symbols in the kernel, names made from __COUNTER__ are data. */
+    private static final Pattern UNSUPPORTED_CONFIG = Pattern.compile("CONFIG_(CC_IS_CLANG|KALLSYMS_ALL)=y");
+
+    /** Returns the set for a version, unless it would reuse nothing. The base's objects must be up to date. */
+    Optional<ObjectSet> prepare(ObjectSet base, Overlay version) throws IOException {
+        Set<String> changed = jobs.changed(version);
+        Map<String, Overlay.Entry> headers = new TreeMap<>();
+        for (String path : changed) {
+            Overlay.Entry entry = Snapshot.read(jobs.tree(), version, path);
+            if (!KEEPS_CONFIG.matcher(path).matches()
+                    || entry.kind() == Overlay.Kind.SYMLINK
+                    || inBase(path).kind() == Overlay.Kind.SYMLINK) {
+                return Optional.empty();
+            }
+            if (path.endsWith(".h")) {
+                headers.put(path, entry);
+            }
+        }
+        if (headers.isEmpty()) {
+            return Optional.empty();
+        }
+        ObjectSet set = workspace.headerSet();
+        String key = Digest.of(base.get(State.BUILT), headers.toString());
+        if (!set.get(State.HEADERS).equals(key)) {
+            workspace.useCopy(base, set);
+            if (!UNSUPPORTED_CONFIG.matcher(StateFiles.read(workspace.config())).find()) {
+                reuseObjects(headers);
+            }
+            set.set(State.HEADERS, key);
+        }
+        return set.get(State.REUSED).isEmpty() ? Optional.empty() : Optional.of(set);
+    }
+
+    private Overlay.Entry inBase(String path) throws IOException {
+        return Snapshot.read(jobs.tree(), jobs.series().base(), path);
+    }
+
+    private void reuseObjects(Map<String, Overlay.Entry> headers) throws IOException {
+        Jobs.Job baseJob = builds.job(jobs.series().base());
+        Make make = builds.configure(baseJob, Set.of()).make();
+        Preprocessor base = new Preprocessor(make, workspace.preprocessed(), baseJob.key());
+        List<CompileCommand> readers = preprocessReaders(base, headers.keySet());
+
+        Overlay withHeaders = new Overlay(new TreeMap<>(jobs.series().base().files()));
+        withHeaders.files().putAll(headers);
+        new SourceCopy(workspace, make.progress()).sync(jobs.disk().with(withHeaders), Set.of());
+        ChangedHeaders changed = new ChangedHeaders(this::treePath);
+        for (Map.Entry<String, Overlay.Entry> header : headers.entrySet()) {
+            changed.add(
+                    header.getKey(),
+                    inBase(header.getKey()).text(),
+                    header.getValue().text());
+        }
+
+        ObjectSet set = workspace.active();
+        Preprocessor patched = new Preprocessor(make, set.directory().resolve("preprocessed"), "");
+        HeaderUsers users = new HeaderUsers(base, patched, changed);
+        Map<String, byte[]> reusable = users.findReusable(readers);
+        Directories.delete(patched.directory());
+        for (Map.Entry<String, byte[]> object : reusable.entrySet()) {
+            // This also makes the object newer than the headers.
+            Files.write(workspace.objects().resolve(object.getKey()), object.getValue());
+        }
+        set.set(State.REUSED, String.join("\n", reusable.keySet()));
+        set.set(State.REASONS, String.join("\n", users.reasons()));
+    }
+
+    /** Returns the objects of the base that read a file with the name of one of these headers, and preprocesses them. */
+    private List<CompileCommand> preprocessReaders(Preprocessor base, Set<String> headers) throws IOException {
+        List<String> names = headers.stream()
+                .map(path -> "/" + Directories.name(Path.of(path)))
+                .toList();
+        List<CompileCommand> commands = new ArrayList<>();
+        List<CompileCommand> readers = new ArrayList<>();
+        for (String object :
+                new TreeSet<>(new BuildRecords(workspace).targets(base.make().tools()))) {
+            String record = StateFiles.read(new KbuildTarget(workspace.objects().resolve(object)).commandFile());
+            Optional<CompileCommand> command = CompileCommand.of(workspace, object, record);
+            command.ifPresent(commands::add);
+            if (names.stream().anyMatch(record::contains)) {
+                command.ifPresent(readers::add);
+            }
+        }
+        base.keepOnly(commands);
+        base.runOnCommonHeaders(readers);
+        base.runOnSources(readers);
+        return readers;
+    }
+
+    /** Resolves a file's name in a line marker, in the debug information or in {@code __FILE__}. */
+    private String treePath(String name) {
+        try {
+            Path file = Path.of(name);
+            if (file.startsWith(Make.DEBUG_PREFIX.resolve("source"))) {
+                file = workspace.directory().resolve(Make.DEBUG_PREFIX.relativize(file));
+            }
+            return workspace
+                    .source()
+                    .relativize(workspace.source().resolve(file).toRealPath())
+                    .toString();
+        } catch (IOException | InvalidPathException notInTheTree) {
+            return name.replace(workspace.source() + "/", "");
+        }
+    }
+}

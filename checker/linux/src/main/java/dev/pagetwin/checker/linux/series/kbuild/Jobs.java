@@ -1,0 +1,114 @@
+package dev.pagetwin.checker.linux.series.kbuild;
+
+import dev.pagetwin.checker.common.host.Digest;
+import dev.pagetwin.checker.linux.series.patch.Overlay;
+import dev.pagetwin.checker.linux.series.patch.Series;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+
+/**
+ * Turns the versions of a series into build jobs, and computes their cache keys.
+ *
+ * @param disk the user's tree as it is
+ * @param builder a digest of what else decides a kernel's files, such as the tools
+ */
+record Jobs(Path tree, Snapshot disk, String release, Series series, ConfigRequest config, String builder) {
+    /** Files that no build runs. Any header may be part of a host program, and so may a C file elsewhere. */
+    private static final Pattern ONLY_COMPILED =
+            Pattern.compile("(mm|arch/arm64/mm|kernel|block|drivers/block|fs(?!/unicode))/.*\\.c");
+
+    /**
+     * One version to build.
+     *
+     * @param strict the C files that it changes
+     * @param added the options that it adds
+     * @param key equal for versions that give the same kernel
+     */
+    record Job(
+            Snapshot sources, ConfigRequest config, Set<String> strict, List<String> added, String name, String key) {}
+
+    /** Returns the paths in which any version differs from the user's tree. */
+    private Set<String> paths() {
+        Set<String> paths = new TreeSet<>(series.base().files().keySet());
+        series.patches().forEach(patch -> paths.addAll(patch.after().files().keySet()));
+        paths.removeIf(Snapshot::isUnused);
+        return paths;
+    }
+
+    static boolean isOnlyCompiled(String path) {
+        return ONLY_COMPILED.matcher(path).matches();
+    }
+
+    static boolean isSource(String path) {
+        return path.endsWith(".c") || path.endsWith(".S");
+    }
+
+    /**
+     * Returns a digest of all code that the series' build may execute: the base, and each changed file that is not
+     * merely compiled. Series with equal digests can trust each other's objects.
+     */
+    String lineage(Job base) throws IOException {
+        Set<String> parts = new TreeSet<>(Set.of(base.key()));
+        for (Series.Patch patch : series.patches()) {
+            parts.addAll(executed(patch.after()));
+        }
+        return Digest.of(parts.toString());
+    }
+
+    /** Returns a digest for each file that a version changes, and that is not merely compiled. */
+    List<String> executed(Overlay version) throws IOException {
+        List<String> digests = new ArrayList<>();
+        for (String path : changed(version)) {
+            if (!isOnlyCompiled(path)) {
+                digests.add(Digest.of(path, Snapshot.read(tree, version, path).toString()));
+            }
+        }
+        return digests;
+    }
+
+    /** The files in which a version differs from the base. */
+    Set<String> changed(Overlay version) throws IOException {
+        return changed(series.base(), version);
+    }
+
+    Set<String> changed(Overlay from, Overlay version) throws IOException {
+        Set<String> changed = new TreeSet<>();
+        for (String path : paths()) {
+            if (!Snapshot.read(tree, version, path).equals(Snapshot.read(tree, from, path))) {
+                changed.add(path);
+            }
+        }
+        return changed;
+    }
+
+    /**
+     * Returns the job that builds a version.
+     *
+     * @param lineage the series' {@link #lineage}; empty for the base
+     */
+    Job of(Overlay version, String lineage) throws IOException {
+        Set<String> strict = changed(version);
+        strict.removeIf(path -> !path.endsWith(".c"));
+        Set<String> paths = paths();
+        Kconfig kconfig = Kconfig.read(tree, version, paths);
+        List<String> added = kconfig.addedSince(Kconfig.read(tree, series.base(), paths)).stream()
+                .filter(kconfig::isSwitch)
+                .toList();
+        // The user's config may name options that only a later patch adds.
+        ConfigRequest request =
+                config.without(Kconfig.read(tree, series.patched(), paths).addedSince(kconfig));
+        Snapshot sources = disk.with(version);
+        String key = Digest.of(sources.digest(), request.text(List.of()), lineage, builder);
+        String name = "Linux " + release + " from " + tree
+                + (lineage.isEmpty() ? "" : " with " + series.description()) + ", " + config.origin()
+                + (config.debug() == DebugOptions.NONE
+                        ? ""
+                        : ", " + config.debug().label());
+        return new Job(sources, request, strict, added, name, key);
+    }
+}

@@ -1,0 +1,108 @@
+package dev.pagetwin.checker.linux.series.kbuild;
+
+import dev.pagetwin.checker.common.host.Directories;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.util.List;
+
+/**
+ * A file that make produces, and the records beside it. A recipe writes the file and its {@code .warnings} first, and
+ * its {@code .cmd} file last.
+ */
+record KbuildTarget(Path file) {
+    private static final String COMMAND_SUFFIX = ".cmd";
+    private static final String WARNINGS_SUFFIX = ".warnings";
+    private static final String NAMES_SUFFIX = ".names";
+
+    /** The end of the last line that fixdep writes, which is a rule for all dependencies. */
+    private static final String END_OF_DEPENDENCIES = "):\n";
+
+    /** Returns the target that a file is, or whose record the file is. */
+    static KbuildTarget owning(Path file) {
+        String name = Directories.name(file);
+        if (name.startsWith(".") && name.substring(1).endsWith(COMMAND_SUFFIX)) {
+            return new KbuildTarget(file.resolveSibling(name.substring(1, name.length() - COMMAND_SUFFIX.length())));
+        }
+        if (name.endsWith(".o" + WARNINGS_SUFFIX) || name.endsWith(".o" + NAMES_SUFFIX)) {
+            return new KbuildTarget(file.resolveSibling(name.substring(0, name.lastIndexOf('.'))));
+        }
+        return new KbuildTarget(file);
+    }
+
+    /** The makefile fragment with the target's command line and dependencies. */
+    Path commandFile() {
+        return file.resolveSibling("." + Directories.name(file) + COMMAND_SUFFIX);
+    }
+
+    /** The compiler's output, which cached-headers keeps. */
+    Path warningsFile() {
+        return file.resolveSibling(Directories.name(file) + WARNINGS_SUFFIX);
+    }
+
+    /** A header with the object's own macros, which cached-headers writes and the object depends on. */
+    Path namesFile() {
+        return file.resolveSibling(Directories.name(file) + NAMES_SUFFIX);
+    }
+
+    boolean isObject() {
+        return Directories.name(file).endsWith(".o");
+    }
+
+    /** Returns whether the recipe has begun to write anything since it last wrote the .cmd file. */
+    boolean isNewerThanCommandFile() throws IOException {
+        if (!Files.isRegularFile(commandFile())) {
+            return false;
+        }
+        FileTime recorded = Files.getLastModifiedTime(commandFile());
+        for (Path output : List.of(file, warningsFile(), namesFile())) {
+            if (Files.exists(output) && Files.getLastModifiedTime(output).compareTo(recorded) > 0) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Returns whether the .cmd file was cut short. make would stop at its syntax, or overlook a changed header. */
+    boolean hasTruncatedCommandFile() throws IOException {
+        if (!Files.isRegularFile(commandFile()) || endsWithDependencies()) {
+            return false;
+        }
+        String text = StateFiles.read(commandFile());
+        if (!text.endsWith("\n")) {
+            return true;
+        }
+        boolean writtenByFixdep = text.contains("\nsource_") || text.endsWith("\n\n") && text.contains("-MMD");
+        return writtenByFixdep && !text.contains(END_OF_DEPENDENCIES);
+    }
+
+    /** Reads only the end of the .cmd file. Those of a whole kernel have about 100 MB. */
+    private boolean endsWithDependencies() throws IOException {
+        try (InputStream in = Files.newInputStream(commandFile())) {
+            in.skipNBytes(Files.size(commandFile()) - END_OF_DEPENDENCIES.length());
+            return new String(in.readAllBytes(), StandardCharsets.ISO_8859_1).equals(END_OF_DEPENDENCIES);
+        }
+    }
+
+    /**
+     * Returns whether an object exports symbols whose checksums {@code CONFIG_MODVERSIONS} has yet to append to its
+     * .cmd file.
+     */
+    boolean lacksSymbolVersions() throws IOException {
+        String object = Directories.text(file);
+        boolean exports = object.contains("__export_symbol_") || object.contains("__ksymtab_");
+        return exports && !StateFiles.read(commandFile()).contains("#SYMVER");
+    }
+
+    /** Deletes the target and then its records, so that make builds it again. */
+    void delete() throws IOException {
+        for (Path path : List.of(file, warningsFile(), namesFile(), commandFile())) {
+            if (Files.isRegularFile(path)) {
+                Files.delete(path);
+            }
+        }
+    }
+}

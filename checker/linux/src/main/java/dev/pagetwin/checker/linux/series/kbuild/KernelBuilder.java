@@ -1,0 +1,176 @@
+package dev.pagetwin.checker.linux.series.kbuild;
+
+import dev.pagetwin.checker.common.host.SetupException;
+import dev.pagetwin.checker.common.host.Subprocess;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.common.result.Progress;
+import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.linux.guest.setup.DiskSpace;
+import dev.pagetwin.checker.linux.guest.setup.Toolchain;
+import dev.pagetwin.checker.linux.series.patch.Overlay;
+import dev.pagetwin.checker.linux.series.patch.Series;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Builds arm64 kernels from a tree without modifying it.
+ *
+ * <p>Kernels are cached by the content of their sources, the config and the compiler. All trees of one release share a
+ * workspace, so only what depends on a difference is compiled again. No kernel is evicted until its builder is closed.
+ */
+public final class KernelBuilder implements AutoCloseable {
+    private final Path tree;
+    private final ConfigRequest config;
+    private final BuildCache cache;
+    private final Toolchain tools;
+    private final BuildProgress progress;
+    private final long cacheLimit = BuildCache.limit(Subprocess.getenv(BuildCache.LIMIT));
+    private @Nullable SeriesBuilds last;
+
+    /**
+     * Prepares to build kernels from a tree.
+     *
+     * @param config a fragment on top of the default config, or a full config
+     * @throws BadInput if the config or the cache's limit is malformed
+     */
+    public KernelBuilder(
+            Path tree,
+            @Nullable Path config,
+            DebugOptions debug,
+            Path cacheDirectory,
+            Toolchain tools,
+            Progress progress,
+            Stop stop) {
+        this.tree = tree.toAbsolutePath().normalize();
+        this.config = ConfigRequest.read(config, debug);
+        this.cache = new BuildCache(cacheDirectory);
+        this.tools = tools;
+        this.progress = new BuildProgress(progress, stop);
+    }
+
+    /** Whether a path of a tree is a source, and not made by a build, an editor or a check. */
+    public static boolean isSource(Path tree, String path) {
+        return !Snapshot.isProduct(path, other -> Files.exists(tree.resolve(other)));
+    }
+
+    /**
+     * Compiles the files that a series changes before any other, so that an error in one shows within seconds.
+     *
+     * @throws BadInput if they compile only without the series
+     * @throws Unsupported if the build fails because the host is short of resources
+     */
+    public void compileChanged(Series series) {
+        guarded(() -> {
+            builds(series).compileChanged();
+            return series;
+        });
+    }
+
+    /**
+     * Builds {@code version}, which is the series' base or the kernel after one of its patches.
+     *
+     * @throws CompileError if the sources give no kernel
+     * @throws BadInput if the tree, the config or the host's tools give no kernel
+     * @throws Unsupported if the build was stopped, or failed for a reason that is not in the sources
+     */
+    public Build build(Series series, Overlay version) {
+        return guarded(() -> builds(series).build(version));
+    }
+
+    /**
+     * Gives types and variables to the C files at or below some paths of the tree, in the kernel after the last patch.
+     *
+     * @throws BadInput if that kernel has none at one of the paths
+     * @throws Unsupported if it would change the kernel's code
+     */
+    public DebugInfo debugInfo(Series series, List<Path> paths) {
+        return guarded(() -> builds(series).debugInfo(paths));
+    }
+
+    /**
+     * Returns the compiler warnings that the patched kernel has and the base has not.
+     *
+     * @throws BadInput if the cache cannot be written
+     * @throws Unsupported if the build was stopped, or failed because of the host
+     */
+    public List<Warning> newWarnings(Series series, Build base, Build patched) {
+        return guarded(() -> builds(series).tests().newWarnings(base, patched));
+    }
+
+    /**
+     * Runs the compiler's front end after each patch but the last: on the files that the patch changes and, if they are
+     * not all C or assembly, on those that later patches change. One file that includes a header stands for it.
+     *
+     * @throws BadInput if the cache cannot be written
+     * @throws Unsupported if the build was stopped, or failed because of the host
+     */
+    public List<MiddlePatch> middlePatches(Series series, Build base, Build patched) {
+        return guarded(() -> builds(series).tests().middlePatches(base, patched));
+    }
+
+    /** Returns the builds of a series, with the options that it needs. The tree is read once for each series. */
+    private SeriesBuilds builds(Series series) throws IOException {
+        SeriesBuilds builds = last;
+        if (builds == null || !builds.series().equals(series)) {
+            builds = new SeriesBuilds(tree, series, config, cache, tools, progress);
+            List<String> needed = builds.neededOptions();
+            if (!needed.isEmpty()) {
+                builds = new SeriesBuilds(tree, series, config.needing(needed), cache, tools, progress);
+            }
+        }
+        last = builds;
+        return builds;
+    }
+
+    @FunctionalInterface
+    private interface Task<T> {
+        /** @throws IOException if the tree or the build directory cannot be accessed */
+        T run() throws IOException;
+    }
+
+    /** Runs a task, and turns each failure into one of the exceptions that the public methods document. */
+    private <T> T guarded(Task<T> task) {
+        try {
+            return task.run();
+        } catch (IOException e) {
+            requireWorkingHost();
+            String where = e instanceof FileSystemException failed
+                    ? failed.getFile()
+                    : cache.root().toString();
+            throw new BadInput(where + ": cannot build the kernel, " + Output.reason(e));
+        } catch (SetupException e) {
+            requireWorkingHost();
+            throw new BadInput("kernel build: " + e.getMessage());
+        } catch (BadInput e) {
+            requireWorkingHost();
+            throw e;
+        }
+    }
+
+    /** Throws {@link Unsupported} after Ctrl-C or on a full disk. Both make any program fail, whatever the input. */
+    private void requireWorkingHost() {
+        progress.checkStop();
+        Optional<String> shortage = DiskSpace.shortage(cache.root());
+        if (shortage.isPresent()) {
+            throw new Unsupported("INCONCLUSIVE: " + shortage.get());
+        }
+    }
+
+    /** Evicts old entries until the cache is within its limit. This builder's kernels and workspace stay. */
+    @Override
+    public void close() {
+        try (cache) {
+            cache.trim(cacheLimit);
+        } catch (IOException | UncheckedIOException e) {
+            // This error must not cost the user a verdict. The next run tries again.
+        }
+    }
+}

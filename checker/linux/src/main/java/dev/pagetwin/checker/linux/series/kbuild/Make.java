@@ -1,0 +1,388 @@
+package dev.pagetwin.checker.linux.series.kbuild;
+
+import dev.pagetwin.checker.common.host.Digest;
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.host.Resource;
+import dev.pagetwin.checker.common.host.Sandbox;
+import dev.pagetwin.checker.common.host.Subprocess;
+import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.linux.guest.setup.Toolchain;
+import dev.pagetwin.checker.linux.guest.vm.Layout;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Runs the tree's own kbuild in a sandbox, in which it can write only the workspace's objects.
+ *
+ * @param strict the C files that get no precompiled header
+ */
+record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgress progress) {
+    static final String IMAGE = "arch/arm64/boot/Image";
+
+    /**
+     * The workspace's name in the debug information. The Image has a hash of that information, its build ID, and must
+     * not depend on where the cache is.
+     */
+    static final Path DEBUG_PREFIX = Path.of("/pagetwin");
+
+    private static final List<String> RESOURCES = List.of("cached-headers", "common-headers.h", "sub-make");
+    private static final List<String> VARIABLES = List.of(
+            "ARCH=arm64",
+            "KCFLAGS=$(COMPILER_FLAGS) $(PREFIX_MAP) -DPAGETWIN_FLAGS_END",
+            "KAFLAGS=-g $(PREFIX_MAP)",
+            "HOSTCFLAGS=-O1 -pipe",
+            "KBUILD_BUILD_TIMESTAMP=2026-01-01",
+            "KBUILD_BUILD_USER=pagetwin",
+            "KBUILD_BUILD_HOST=pagetwin",
+            "KBUILD_BUILD_VERSION=1");
+    /** Ends the process group when stdin closes, which happens even if the JVM is killed. */
+    private static final String SUPERVISOR = "exec 3<&0; (read -r <&3; kill 0) & trap : TERM; \"$@\" </dev/null 3<&-";
+
+    /** The status with which sub-make asks for a whole make. */
+    private static final int NOT_RECORDED = 97;
+
+    private static final int POLLS_PER_REPORT = 10;
+
+    /** The variables and scripts by which pagetwin affects the objects. They are part of the cache's keys. */
+    static String recipe() {
+        return VARIABLES + RESOURCES.stream().map(Make::resource).collect(Collectors.joining());
+    }
+
+    private static String resource(String name) {
+        return Resource.text(Make.class, name);
+    }
+
+    /** Runs a Kconfig target, such as allnoconfig, with the options in the file {@code request}. */
+    void configure(String target, Path request) throws IOException {
+        requireNoError(run(List.of(), make("KCONFIG_ALLCONFIG=" + request, target), "configuring"));
+    }
+
+    /** Builds the host's tools and the generated headers. */
+    void prepare() throws IOException {
+        requireNoError(run(List.of(), make("prepare"), "generating headers"));
+    }
+
+    /** Compiles those of these files that the config selects, and links the kernel if no other is out of date. */
+    MakeOutput compileOnly(Set<String> sources) throws IOException {
+        return wholeMake(List.of(onlyVariable(sources)), "compiling the changed files");
+    }
+
+    private static String onlyVariable(Set<String> sources) {
+        return "PAGETWIN_ONLY=" + String.join(" ", sources);
+    }
+
+    /** Runs make over all Makefiles. Naming single objects would compile them even if the config leaves them out. */
+    private MakeOutput wholeMake(List<String> environment, String phase) throws IOException {
+        workspace.cache().discard(workspace.recordedSteps());
+        return requireNoError(run(environment, make("-k", "Image"), phase));
+    }
+
+    /**
+     * Runs the compiler's front end on those of the strict files that the config selects, and returns their number.
+     *
+     * @param sameRules whether the Makefiles and the config are those of the last make
+     */
+    int parse(boolean sameRules, String phase) throws IOException {
+        List<String> environment = List.of(onlyVariable(strict), "PAGETWIN_SYNTAX=1");
+        MakeOutput quick = sameRules ? run(environment, replayCommand("--visit", strict), phase) : null;
+        // The shortcut generates no header, so only a whole make can confirm an error.
+        MakeOutput output = quick == null || quick.hasError() ? wholeMake(environment, phase) : quick;
+        return Set.copyOf(output.endedWith(MakeOutput.PARSED)).size();
+    }
+
+    /**
+     * Builds the Image from the recorded sub-makes, and returns the number of files compiled. Nothing but the text of
+     * the {@code edited} files may have changed since the last Image.
+     */
+    int relink(Set<String> edited) throws IOException {
+        MakeOutput output = run(List.of(), replayCommand("--relink", edited), "compiling the changed files");
+        return output.status() == NOT_RECORDED
+                ? image(edited)
+                : requireNoError(output).started().size();
+    }
+
+    /**
+     * Builds the Image, and returns the number of files compiled. A first pass compiles only {@code first}, so that an
+     * error there shows within seconds. That pass also lists the outdated files for the time estimate.
+     *
+     * @throws CompileError if the sources give no kernel
+     * @throws Unsupported if the build was interrupted, or failed because of the host
+     */
+    int image(Set<String> first) throws IOException {
+        MakeOutput output = compileOnly(first);
+        List<String> left = output.endedWith(MakeOutput.SKIPPED);
+        int compiled = output.started().size() - left.size();
+        if (output.status() != 0) {
+            output = makeImage(left);
+            compiled += output.started().size();
+        }
+        requireKernel(output);
+        return compiled;
+    }
+
+    /**
+     * Builds the Image as {@link #image} does, but saves the first pass.
+     *
+     * @param outdated the objects for the time estimate, without the suffix
+     */
+    int imageInOnePass(List<String> outdated) throws IOException {
+        workspace.cache().discard(workspace.recordedSteps());
+        MakeOutput output = makeImage(outdated);
+        requireKernel(output);
+        return output.started().size();
+    }
+
+    private MakeOutput makeImage(List<String> outdated) throws IOException {
+        Consumer<List<String>> estimate = progress.compiling(workspace.source(), outdated);
+        return requireNoError(run(List.of(), make("Image"), soFar -> estimate.accept(soFar.started())));
+    }
+
+    private void requireKernel(MakeOutput output) throws IOException {
+        for (String product : List.of(IMAGE, "vmlinux")) {
+            if (output.status() != 0 || !Files.isRegularFile(workspace.objects().resolve(product))) {
+                throw new CompileError("; make left no " + product, saveLog(output), List.of(), Set.of());
+            }
+        }
+    }
+
+    /** Runs shell commands of one line each among the objects, in parallel. The status is 0 if all succeed. */
+    MakeOutput runAll(List<String> commands, String phase) throws IOException {
+        if (commands.isEmpty()) {
+            return new MakeOutput("", 0);
+        }
+        Path list = Files.write(workspace.objects().resolve(".commands"), commands);
+        List<String> program =
+                new ArrayList<>(List.of("env", "-C", workspace.objects().toString()));
+        program.addAll(
+                List.of("xargs", "-a", list.toString(), "-d", "\\n", "-n1", "-P" + BuildProgress.JOBS, "sh", "-c"));
+        MakeOutput output = run(List.of(), program, phase);
+        Files.delete(list);
+        return output;
+    }
+
+    /** Compiles some C files of a kernel that was just built again, with types and variables, and links it. */
+    void addDebugInfo(List<String> files) throws IOException {
+        List<String> program =
+                new ArrayList<>(List.of("env", "-C", workspace.objects().toString()));
+        program.addAll(List.of("bash", "-c", resource("debug-info"), "debug-info", "" + BuildProgress.JOBS));
+        program.addAll(files);
+        Consumer<List<String>> estimate = progress.compiling(
+                workspace.source(),
+                files.stream().map(file -> file.replaceFirst("\\.c$", "")).toList());
+        MakeOutput output = run(List.of(), program, soFar -> estimate.accept(soFar.started()));
+        if (output.status() != 0) {
+            throw new Unsupported("--gdb: cannot add debug information; see " + saveLog(output));
+        }
+    }
+
+    /**
+     * Returns the text of the {@link Layout} of the kernel that was just built.
+     *
+     * @throws Unsupported if the script was interrupted, since its output would lack values
+     */
+    String layout() throws IOException {
+        BuildRecovery recovery = new BuildRecovery(workspace);
+        recovery.beginWriting();
+        Path memo = Files.createDirectories(workspace.recordedSteps()).resolve("layout-" + Digest.of(layoutRecipe()));
+        List<String> command = new ArrayList<>(workspace.writerLock().commandPrefix());
+        command.addAll(List.of(
+                "bash",
+                "-c",
+                resource("layout"),
+                "layout",
+                resource("layout.c"),
+                workspace.source().toString(),
+                memo.toString()));
+        Sandbox sandbox = tools.sandbox()
+                .reading(
+                        workspace.source(),
+                        workspace.objects(),
+                        wrapper(),
+                        workspace.writerLock().file())
+                .writing(workspace.recordedSteps());
+        Subprocess.Result result = new Subprocess(sandbox.wrap(command))
+                .in(workspace.objects())
+                .run(workspace.directory(), Duration.ofMinutes(10));
+        finish(new MakeOutput(result.err(), result.code()), recovery);
+        return result.out();
+    }
+
+    /** The script and source of {@link #layout}. A change to them needs no new objects. */
+    static String layoutRecipe() {
+        return resource("layout") + resource("layout.c");
+    }
+
+    private MakeOutput output(int status) throws IOException {
+        return new MakeOutput(StateFiles.read(workspace.log()).replace(workspace.source() + "/", ""), status);
+    }
+
+    private MakeOutput run(List<String> environment, List<String> program, String phase) throws IOException {
+        return run(environment, program, soFar -> progress.phase(phase));
+    }
+
+    /** Runs a program that writes to the objects. The watcher gets its output so far, about once a second. */
+    private MakeOutput run(List<String> environment, List<String> program, Consumer<MakeOutput> watcher)
+            throws IOException {
+        installWrappers();
+        BuildRecovery recovery = new BuildRecovery(workspace);
+        recovery.beginWriting();
+        Files.createDirectories(workspace.recordedSteps());
+        // Sources and config are fixed during one make, so a header that lives no longer cannot be stale.
+        Directories.delete(workspace.precompiled());
+        Files.createDirectories(workspace.precompiled());
+        MakeOutput output = output(runLogged(command(environment, program), watcher));
+        finish(output, recovery);
+        Directories.delete(workspace.precompiled());
+        return output;
+    }
+
+    /**
+     * Accepts the files that a program has written, if it ended by itself.
+     *
+     * @throws Unsupported if a signal or the host cut it short; the next build then repairs the objects
+     */
+    private void finish(MakeOutput output, BuildRecovery recovery) throws IOException {
+        progress.checkStop();
+        if (output.failedOnHost()) {
+            throw output.failure(saveLog(output));
+        }
+        workspace.writerLock().release();
+        workspace.sanitize();
+        recovery.endWriting();
+    }
+
+    /** Runs a command with its output in the workspace's log, and returns its exit status. */
+    private int runLogged(List<String> command, Consumer<MakeOutput> watcher) throws IOException {
+        OutputStream log = Files.newOutputStream(workspace.log());
+        Process process = new ProcessBuilder(command)
+                .directory(workspace.source().toFile())
+                .redirectErrorStream(true)
+                .start();
+        // The output goes through a pipe: with a descriptor of the log, the build could change its mode.
+        CompletableFuture<Long> logged = CompletableFuture.supplyAsync(() -> copyOutput(process, log), Make::start);
+        awaitExit(process, watcher);
+        try {
+            logged.join();
+        } catch (CompletionException e) {
+            throw new IOException(e.getCause());
+        }
+        return process.exitValue();
+    }
+
+    /** Waits for a process, and ends it with all its children if the user stops the build. */
+    private void awaitExit(Process process, Consumer<MakeOutput> watcher) throws IOException {
+        try {
+            for (int poll = 0; process.isAlive(); poll++) {
+                if (poll % POLLS_PER_REPORT == 0) {
+                    watcher.accept(output(0));
+                }
+                progress.checkStop();
+                BuildProgress.pause();
+            }
+        } finally {
+            process.getOutputStream().close();
+            if (tools.sandbox().confines()) {
+                tools.sandbox().kill(process);
+            }
+            process.onExit().join();
+        }
+    }
+
+    private static void start(Runnable work) {
+        new Thread(work, "kbuild's output").start();
+    }
+
+    private static long copyOutput(Process from, OutputStream to) {
+        try (to;
+                InputStream output = from.getInputStream()) {
+            return output.transferTo(to);
+        } catch (IOException e) {
+            throw new CompletionException(e);
+        }
+    }
+
+    private void installWrappers() throws IOException {
+        for (String name : RESOURCES) {
+            Path file = workspace.directory().resolve(name);
+            if (!StateFiles.read(file).equals(resource(name))) {
+                StateFiles.write(file, resource(name));
+            }
+            Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwxr-xr-x"));
+        }
+    }
+
+    private Path wrapper() {
+        return workspace.directory().resolve("cached-headers");
+    }
+
+    private Path subMake() {
+        return workspace.directory().resolve("sub-make");
+    }
+
+    private List<String> make(String... arguments) {
+        List<String> make = new ArrayList<>(List.of("make", "-j" + BuildProgress.JOBS, "--no-print-directory"));
+        make.addAll(List.of("O=" + workspace.objects(), "MAKE=" + subMake()));
+        make.addAll(tools.kbuildVariables());
+        make.addAll(List.of("CC=" + wrapper() + " " + tools.compiler(), "COMPILER_FLAGS=" + tools.flags()));
+        make.add("PREFIX_MAP=-fdebug-prefix-map=" + workspace.directory() + "=" + DEBUG_PREFIX);
+        make.addAll(VARIABLES);
+        make.addAll(List.of(arguments));
+        return make;
+    }
+
+    /** The command that repeats the recorded sub-makes of these files. */
+    private List<String> replayCommand(String mode, Set<String> files) {
+        Stream<String> program =
+                Stream.of("env", "-C", workspace.objects().toString(), subMake().toString(), mode);
+        return Stream.concat(program, files.stream()).toList();
+    }
+
+    private List<String> command(List<String> environment, List<String> program) throws IOException {
+        List<String> command = new ArrayList<>(environment);
+        command.add("PAGETWIN_PCH=" + workspace.precompiled());
+        command.add("PAGETWIN_STEPS=" + workspace.recordedSteps());
+        command.add("PAGETWIN_CHANGED=" + String.join(" ", strict));
+        command.addAll(List.of("setsid", "-w", "bash", "-c", SUPERVISOR, "kbuild"));
+        // After the supervisor, which would close the lock's descriptor.
+        command.addAll(workspace.writerLock().commandPrefix());
+        command.addAll(program);
+        return tools.sandbox()
+                .reading(
+                        workspace.source(),
+                        workspace.fragment(),
+                        workspace.writerLock().file())
+                .reading(RESOURCES.stream().map(workspace.directory()::resolve).toArray(Path[]::new))
+                .writing(workspace.objects(), workspace.precompiled())
+                .wrap(command);
+    }
+
+    private MakeOutput requireNoError(MakeOutput output) throws IOException {
+        if (output.hasError()) {
+            throw output.failure(saveLog(output));
+        }
+        return output;
+    }
+
+    /** Saves a log under a name that no other output gets. */
+    private Path saveLog(MakeOutput output) throws IOException {
+        Path log = workspace
+                .cache()
+                .use(BuildCache.Kind.LOGS, Digest.of(output.text()))
+                .resolve("make.log");
+        StateFiles.write(log, output.text());
+        return log;
+    }
+}

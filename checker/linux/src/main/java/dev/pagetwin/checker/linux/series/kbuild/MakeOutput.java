@@ -1,0 +1,110 @@
+package dev.pagetwin.checker.linux.series.kbuild;
+
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.common.text.Phrases;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+
+/** The output of one make, with paths relative to the tree, and its exit status. */
+record MakeOutput(String text, int status) {
+    /** The statuses of cached-headers: a compiler's own, a file that was only parsed, and one that was skipped. */
+    static final int FAILED = 1;
+
+    static final int PARSED = 98;
+    static final int SKIPPED = 99;
+
+    /** A process that a signal has ended has this status plus the signal's number. */
+    private static final int KILLED_BY_SIGNAL = 128;
+
+    private static final Pattern STARTED = Pattern.compile("(?m)^  (?:CC|AS) +(\\S+/\\S+)\\.o$");
+    private static final Pattern CHATTER = Pattern.compile("  [A-Z][A-Z0-9_]+ +\\S+|#.*|"
+            + "|make.*(Error \\d+|Waiting for unfinished.*|not remade because of errors.)");
+    private static final Pattern MISSING_TOOL = Pattern.compile("(\\S+): (command )?not found");
+    private static final Pattern SOURCE_ERROR =
+            Pattern.compile("(?m)\\*\\*\\* .*(] Error 1|  Stop\\.|, needed by .*)$");
+
+    /** Errors of the host. Lines with a leading bar are source code that gcc quotes, and do not count. */
+    private static final Pattern HOST_ERROR = Pattern.compile(
+            "(?m)^(bwrap: |(?![ \\d]*\\|).*("
+                    + ": (No space left on device|Disk quota exceeded|Cannot allocate memory|internal compiler error"
+                    + "|error while loading shared libraries|Killed signal)|out of memory allocating|] (Killed|Terminated)$)).*");
+
+    /** The number of lines after which no further error is shown. An error in a header repeats in every file. */
+    private static final int ENOUGH_LINES = 40;
+
+    /** The lines before an error that name its function and the chain of includes. */
+    private static final int CONTEXT_LINES = 10;
+
+    /** The objects that make began, without the suffix. */
+    List<String> started() {
+        return groups(STARTED);
+    }
+
+    /** The objects whose compiler ended with a status, without the suffix. */
+    List<String> endedWith(int code) {
+        return groups(Pattern.compile("(?m)^make.*[ \\[](\\S+)\\.o] Error " + code + "$"));
+    }
+
+    private List<String> groups(Pattern pattern) {
+        return pattern.matcher(text)
+                .results()
+                .map(match -> String.valueOf(match.group(1)))
+                .toList();
+    }
+
+    /** Returns whether make failed for another reason than that files were skipped or only parsed. */
+    boolean hasError() {
+        if (status == 0) {
+            return false;
+        }
+        boolean stoppedOnPurpose =
+                !endedWith(SKIPPED).isEmpty() || !endedWith(PARSED).isEmpty();
+        return failedOnHost() || SOURCE_ERROR.matcher(text).find() || !stoppedOnPurpose;
+    }
+
+    /** Returns whether a signal, a full disk or another problem of the host has cut the build short. */
+    boolean failedOnHost() {
+        return status > KILLED_BY_SIGNAL
+                || status != 0 && HOST_ERROR.matcher(text).find();
+    }
+
+    /** A {@link CompileError}, unless the host is to blame. {@code log} is where this output is kept. */
+    RuntimeException failure(Path log) {
+        if (failedOnHost()) {
+            Matcher host = HOST_ERROR.matcher(text);
+            String cause = host.find()
+                    ? Output.oneLine(host.group())
+                    : "it was killed by signal " + (status - KILLED_BY_SIGNAL);
+            return new Unsupported("INCONCLUSIVE: the build failed on this machine, and not on the sources: " + cause
+                    + "; full output in " + log);
+        }
+        Matcher tool = MISSING_TOOL.matcher(text);
+        String reason = tool.find() ? " without " + tool.group(1) + ", which is not installed" : "";
+        Set<String> sources = new TreeSet<>();
+        endedWith(FAILED).forEach(stem -> sources.addAll(List.of(stem + ".c", stem + ".S")));
+        return new CompileError(reason, log, errors(), sources);
+    }
+
+    /** Returns the lines to show: they start just before the first error, and cut no error short. */
+    private List<String> errors() {
+        List<String> lines =
+                text.lines().filter(CHATTER.asMatchPredicate().negate()).toList();
+        int[] errors = IntStream.range(0, lines.size())
+                .filter(i -> lines.get(i).contains("error: "))
+                .toArray();
+        int from = errors.length == 0 ? 0 : Math.max(0, errors[0] - CONTEXT_LINES);
+        int[] later = IntStream.of(errors).filter(i -> i >= from + ENOUGH_LINES).toArray();
+        List<String> shown = new ArrayList<>(lines.subList(from, later.length == 0 ? lines.size() : later[0]));
+        if (later.length > 0) {
+            shown.add("and " + Phrases.count(later.length, "more error"));
+        }
+        return shown;
+    }
+}

@@ -1,0 +1,159 @@
+package dev.pagetwin.checker.linux.series.kbuild;
+
+import dev.pagetwin.checker.common.host.Digest;
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.linux.series.kbuild.CompileCommand.CommonHeaders;
+import dev.pagetwin.checker.linux.series.reuse.MustCompile;
+import dev.pagetwin.checker.linux.series.reuse.Preprocessed;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Runs {@code gcc -E} on the sources that are in the workspace, and keeps the output.
+ *
+ * <p>The common headers are most of each file's output. So they are preprocessed once for each variant, and their users
+ * start from their macros alone.
+ *
+ * @param directory holds the outputs; none that is there is made again
+ * @param version the key of the sources and the config
+ */
+record Preprocessor(Make make, Path directory, String version) {
+    /** Where gcc writes, in the object directory. Only complete files are moved on from there. */
+    private static final String UNFINISHED = ".preprocessing/";
+
+    private static final String OPTIONS = " -Wno-error -ftrack-macro-expansion=0 -D__COUNTER__=" + Preprocessed.COUNTER;
+    private static final Pattern WARNING = Pattern.compile("warning: .*");
+
+    /** The output of gcc. The warnings are without their positions. */
+    record Printed(String code, List<String> warnings) {}
+
+    private String key(CommonHeaders common) {
+        return Digest.of(version, common.toString());
+    }
+
+    static List<CommonHeaders> variants(List<CompileCommand> commands) {
+        return commands.stream()
+                .flatMap(command -> Stream.ofNullable(command.common()))
+                .distinct()
+                .toList();
+    }
+
+    /** Preprocesses the common headers of these objects. */
+    void runOnCommonHeaders(List<CompileCommand> commands) throws IOException {
+        List<String> jobs = new ArrayList<>();
+        for (CommonHeaders common : variants(commands)) {
+            String command = common.compiler() + " " + common.includes() + " -x c /dev/null";
+            addJob(jobs, command, key(common));
+            addJob(jobs, command + " -dM", key(common) + ".macros");
+        }
+        run(jobs, "reading the common headers");
+    }
+
+    /** Preprocesses the sources of these objects, after {@link #runOnCommonHeaders}. */
+    void runOnSources(List<CompileCommand> commands) throws IOException {
+        List<CompileCommand> missing = commands.stream()
+                .filter(command -> !Files.exists(output(command.key())))
+                .toList();
+        List<String> precompile = new ArrayList<>();
+        for (CommonHeaders common : variants(missing)) {
+            Path macros = output(key(common) + ".macros");
+            if (Files.exists(macros)) {
+                Files.copy(macros, unfinished().resolve(macroHeader(common)));
+                precompile.add(common.compiler() + OPTIONS + " -w " + UNFINISHED + macroHeader(common));
+            }
+        }
+        make.runAll(precompile, "reading the common headers");
+        List<String> jobs = new ArrayList<>();
+        for (CompileCommand command : missing) {
+            CommonHeaders common = command.common();
+            String start = common == null
+                    ? ""
+                    : common.compiler() + " -dU -fpch-preprocess -include " + UNFINISHED + macroHeader(common) + " ";
+            addJob(jobs, start + command.arguments(), command.key());
+        }
+        run(jobs, "finding the users of the changed headers");
+    }
+
+    /** The output names this file, so the name is the same for all versions. */
+    private static String macroHeader(CommonHeaders common) {
+        return Digest.of(common.toString()) + ".h";
+    }
+
+    private void addJob(List<String> jobs, String command, String key) {
+        if (!Files.exists(output(key))) {
+            jobs.add(command
+                    + OPTIONS
+                    + " -E -o %1$s.i 2>%1$s.err || { rm -f %1$s.i; cat %1$s.err; false; }".formatted(UNFINISHED + key));
+        }
+    }
+
+    private void run(List<String> jobs, String phase) throws IOException {
+        Path unfinished = unfinished();
+        make.runAll(jobs, phase);
+        Files.createDirectories(directory);
+        for (String suffix : List.of(".err", ".i")) {
+            for (Path file : Directories.files(unfinished)) {
+                if (file.toString().endsWith(suffix)) {
+                    Files.move(file, directory.resolve(Directories.name(file)), StandardCopyOption.ATOMIC_MOVE);
+                }
+            }
+        }
+        Directories.delete(unfinished);
+    }
+
+    private Path unfinished() throws IOException {
+        return Files.createDirectories(make.workspace().objects().resolve(UNFINISHED));
+    }
+
+    private Path output(String key) {
+        return directory.resolve(key + ".i");
+    }
+
+    /** Deletes the outputs that belong to none of these objects. */
+    void keepOnly(List<CompileCommand> commands) throws IOException {
+        Set<String> keys = new HashSet<>();
+        commands.forEach(command -> keys.add(command.key()));
+        variants(commands).forEach(common -> keys.add(key(common)));
+        for (String suffix : List.of(".i", ".err")) {
+            for (Path file : Directories.files(directory)) {
+                if (file.toString().endsWith(suffix)
+                        && !keys.contains(Directories.name(file).split("\\.")[0])) {
+                    Files.delete(file);
+                }
+            }
+        }
+    }
+
+    Printed read(CompileCommand command) throws MustCompile {
+        return read(command.key());
+    }
+
+    Printed read(CommonHeaders common) throws MustCompile {
+        return read(key(common));
+    }
+
+    /** Returns the definitions of all macros at the end of the common headers. */
+    String macros(CommonHeaders common) throws MustCompile {
+        return read(key(common) + ".macros").code();
+    }
+
+    private Printed read(String key) throws MustCompile {
+        // A crash of the host can leave an empty file.
+        if (output(key).toFile().length() == 0) {
+            throw new MustCompile("the preprocessor fails");
+        }
+        Matcher warnings = WARNING.matcher(Directories.text(directory.resolve(key + ".err")));
+        return new Printed(
+                Directories.text(output(key)),
+                warnings.results().map(warning -> warning.group()).toList());
+    }
+}

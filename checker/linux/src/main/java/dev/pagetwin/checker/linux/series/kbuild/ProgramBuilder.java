@@ -1,0 +1,269 @@
+package dev.pagetwin.checker.linux.series.kbuild;
+
+import dev.pagetwin.checker.common.host.Digest;
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.host.Resource;
+import dev.pagetwin.checker.common.host.Sandbox;
+import dev.pagetwin.checker.common.host.Subprocess;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.common.result.Progress;
+import dev.pagetwin.checker.linux.guest.setup.Cpio;
+import dev.pagetwin.checker.linux.guest.setup.Setup;
+import dev.pagetwin.checker.linux.guest.setup.Toolchain;
+import dev.pagetwin.checker.linux.guest.vm.Protocol;
+import dev.pagetwin.checker.linux.guest.vm.VmConfig;
+import dev.pagetwin.checker.linux.series.patch.Overlay;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Compiles a {@link UserProgram} in the sandbox, against a tree's headers, and packs it for a guest. It needs no built
+ * kernel, so an error shows first.
+ *
+ * @param linux the tree under test, or null
+ * @param version the files in which that tree differs from the disk
+ */
+public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version, Progress progress) {
+    /** The paths that {@code make headers} can see. Its result serves every series that leaves them alone. */
+    private static final String FOR_HEADERS =
+            "Makefile scripts include/uapi include/asm-generic/Kbuild arch/arm64/Makefile"
+                    + " arch/arm64/tools arch/arm64/include/uapi arch/arm64/include/asm/Kbuild arch/arm64/kernel/Makefile.syscalls";
+
+    private static final String FOR_SELFTESTS = UserProgram.SELFTESTS
+            + " tools/arch tools/build tools/include tools/lib tools/scripts scripts include lib mm arch/arm64/include arch/arm64/tools";
+    private static final String FOR_FILES =
+            UserProgram.SELFTESTS + "kselftest.h " + UserProgram.SELFTESTS + "kselftest_harness.h";
+    private static final Pattern NEEDED = Pattern.compile("(?:Shared library: \\[|interpreter: /lib/)([^]/]+)]");
+    private static final int ERROR_LINES = 20;
+
+    /** The C file that is linked with those of the user. */
+    private static final String RUNTIME = "user-runtime.c";
+
+    /**
+     * Returns a cpio archive with the program, its libraries and its command line.
+     *
+     * @throws BadInput with the compiler's error, or if a file or a library is missing
+     */
+    public byte[] build(UserProgram program) {
+        Cpio archive = setup.programArchive().directory("bin").directory("lib");
+        String path = "bin/" + Directories.name(program.file()).replaceFirst("\\.c$", "");
+        try (BuildCache builds = new BuildCache(setup.cache().root())) {
+            Path scratch = builds.use(BuildCache.Kind.TRASH, "programs");
+            if (program.tree() != null || program.file().toString().endsWith(".c")) {
+                Directories.withTemporary(scratch, work -> archive.file(path, compile(program, builds, work)));
+            } else {
+                archive.file(path, Files.readAllBytes(program.file()));
+                addLibraries(program.file(), program.file().toRealPath(), archive, new HashSet<>());
+            }
+        } catch (IOException e) {
+            throw new BadInput(program.file() + ": cannot be built, " + Output.reason(e));
+        }
+        List<String> words = new ArrayList<>(program.environment());
+        words.add("/" + path);
+        words.addAll(program.arguments());
+        String command = String.join("\0", words) + "\0";
+        return archive.file(Protocol.COMMAND_FILE, command.getBytes(StandardCharsets.UTF_8))
+                .end();
+    }
+
+    /**
+     * Writes a guest's initramfs, followed by the archive of {@link #build}, to a directory. Linux unpacks both.
+     *
+     * @throws IOException if the file cannot be written
+     */
+    public static Path initramfs(VmConfig vm, byte[] archive, Path to) throws IOException {
+        return Files.write(Files.copy(vm.initramfs(), to.resolve("initramfs")), archive, StandardOpenOption.APPEND);
+    }
+
+    private byte[] compile(UserProgram program, BuildCache builds, Path work) throws IOException {
+        Path selftestTree = program.tree();
+        Path tree = linux == null ? selftestTree : linux;
+        List<String> files;
+        progress.at("compiling " + program.name(), 0, 0);
+        if (selftestTree != null) {
+            String file = program.file().toString();
+            files = List.of(file);
+            if (!Files.isDirectory(selftestTree)
+                    || !UserProgram.hasMain(file, read(selftestTree, file).text())) {
+                throw new BadInput(
+                        file + ": found no such program in " + selftestTree + ", expected a C file with main()");
+            }
+            copy(selftestTree, FOR_SELFTESTS, work);
+        } else {
+            files = copySources(program, work.resolve("program"));
+            Files.writeString(work.resolve(RUNTIME), Resource.text(ProgramBuilder.class, RUNTIME));
+            if (tree != null) {
+                copy(tree, FOR_FILES, work);
+            }
+        }
+        Path headers = tree == null ? work.resolve("none") : headers(tree, builds);
+        return Files.readAllBytes(step(work, headers, selftestTree == null ? "file" : "selftest", files));
+    }
+
+    /** Copies a user's C files and their headers, as they lie to each other. Returns the C files, relative to {@code to}. */
+    private static List<String> copySources(UserProgram program, Path to) throws IOException {
+        List<Path> sources = Stream.concat(Stream.of(program.file()), program.moreSources().stream())
+                .map(source -> source.toAbsolutePath().normalize())
+                .distinct()
+                .toList();
+        Path top = Directories.parent(sources.get(0));
+        Set<Path> files = new HashSet<>(sources);
+        sources.forEach(source -> files.addAll(UserProgram.headersOf(source)));
+        for (Path file : files) {
+            while (!file.startsWith(top)) {
+                top = Directories.parent(top);
+            }
+        }
+        for (Path file : files) {
+            Path copy = to.resolve(top.relativize(file));
+            Files.createDirectories(Directories.parent(copy));
+            Files.copy(file, copy);
+        }
+        return sources.stream().map(top::relativize).map(Path::toString).toList();
+    }
+
+    /** Returns the cached result of {@code make headers} for a tree. */
+    private Path headers(Path tree, BuildCache builds) throws IOException {
+        StringBuilder key = new StringBuilder(script());
+        for (String path : files(tree, FOR_HEADERS)) {
+            key.append(Digest.of(path, read(tree, path).toString()));
+        }
+        Path headers = builds.result(Digest.of(key.toString()));
+        if (!Files.exists(headers)) {
+            Directories.withTemporary(Directories.parent(headers), work -> {
+                copy(tree, FOR_HEADERS, work);
+                Path installed = step(work, headers, "headers", List.of("make headers"));
+                // Another run may have been faster.
+                if (!installed.toFile().renameTo(headers.toFile()) && !Files.exists(headers)) {
+                    throw new IOException("the headers cannot be moved");
+                }
+            });
+        }
+        return headers;
+    }
+
+    private static String script() {
+        return Resource.text(ProgramBuilder.class, "user-program.sh");
+    }
+
+    /**
+     * Runs one step of user-program.sh, and returns its result. A link is refused, as it could lead out of the sandbox.
+     *
+     * @throws BadInput with the compiler's errors
+     */
+    private Path step(Path work, Path headers, String step, List<String> files) {
+        String file = String.join(" ", files);
+        Toolchain tools = setup.toolchain();
+        Path libc = setup.libc();
+        progress.at(step.equals("headers") ? "installing the headers" : "compiling " + file, 0, 0);
+        Sandbox sandbox =
+                HostTools.visibleIn(tools.sandbox()).reading(libc, headers).writing(work);
+        List<String> command = new ArrayList<>(
+                List.of("sh", "-c", script(), "sh", tools.prefix(), libc.toString(), headers.toString(), step));
+        command.addAll(files);
+        Subprocess.Result result =
+                new Subprocess(sandbox.wrap(command)).in(work).run(Directories.parent(work), Duration.ofMinutes(15));
+        Path output = work.resolve("result");
+        if (result.succeeded()
+                && !Files.isSymbolicLink(output)
+                && (Files.isRegularFile(output) || Files.isDirectory(output))) {
+            return output;
+        }
+        boolean lacksAFile = step.equals("file") && result.err().contains("undefined reference");
+        String advice = lacksAFile ? "; quote all C files of a program together, as in 'main.c util.c'" : "";
+        throw compileError(
+                file + ": does not compile" + advice,
+                result.err().replace(work + "/src/", "").lines().toList());
+    }
+
+    private static BadInput compileError(String heading, List<String> lines) {
+        List<String> errors = lines.stream()
+                .filter(Pattern.compile("[Ee]rror: |undefined ref|multiple def|cannot find")
+                        .asPredicate())
+                .toList();
+        return new BadInput(Stream.concat(
+                        Stream.of(heading),
+                        (errors.isEmpty() ? lines : errors).stream().limit(ERROR_LINES))
+                .toList());
+    }
+
+    private Overlay overlay(Path tree) throws IOException {
+        return linux != null && Files.isSameFile(linux, tree) ? version : Overlay.NONE;
+    }
+
+    private Overlay.Entry read(Path tree, String path) throws IOException {
+        return Snapshot.read(tree.toAbsolutePath().normalize(), overlay(tree), path);
+    }
+
+    /**
+     * Lists the sources at or below some paths. A link comes after what is below it, so nothing is written through one.
+     */
+    private Set<String> files(Path tree, String paths) throws IOException {
+        Set<String> found = new TreeSet<>(Comparator.<String>reverseOrder());
+        for (String root : paths.split(" ")) {
+            Path top = tree.resolve(root);
+            List<Path> onDisk = Files.isRegularFile(top) ? List.of(top) : Directories.files(top);
+            onDisk.forEach(file -> found.add(tree.relativize(file).toString()));
+            for (String path : overlay(tree).files().keySet()) {
+                if (Path.of(path).startsWith(root)) {
+                    found.add(path);
+                }
+            }
+        }
+        Set<String> sources = new LinkedHashSet<>(found);
+        sources.removeIf(path -> Snapshot.isProduct(path, found::contains));
+        return sources;
+    }
+
+    private void copy(Path tree, String paths, Path work) throws IOException {
+        for (String path : files(tree, paths)) {
+            Overlay.Entry entry = read(tree, path);
+            Path file = work.resolve("src").resolve(path);
+            if (entry.kind() != Overlay.Kind.DELETED) {
+                Directories.parent(file).toFile().mkdirs();
+                SourceCopy.write(file, entry);
+            }
+        }
+    }
+
+    /** Adds the shared libraries that an object needs, from beside the program or else from the fetched libc. */
+    private void addLibraries(Path program, Path object, Cpio archive, Set<String> added) throws IOException {
+        Subprocess.Result headers =
+                setup.toolchain().run(Directories.parent(object), "readelf", "-Wdl", object.toString());
+        // readelf exits with 0 on a file that is cut short.
+        if (!headers.succeeded() || headers.err().contains("Error:")) {
+            throw new BadInput(object + ": found a damaged file, expected an arm64 binary; " + headers.errorLine());
+        }
+        Matcher needed = NEEDED.matcher(headers.out());
+        while (needed.find()) {
+            String name = String.valueOf(needed.group(1));
+            if (added.add(name)) {
+                Path beside = program.resolveSibling(name);
+                Path library =
+                        Files.exists(beside) ? beside : setup.libc().resolve("usr/lib/aarch64-linux-gnu/" + name);
+                if (!Files.exists(library)) {
+                    throw new BadInput(
+                            program + ": found no " + name + ", expected it beside the program, or a static binary");
+                }
+                archive.file("lib/" + name, Files.readAllBytes(library));
+                addLibraries(program, library.toRealPath(), archive, added);
+            }
+        }
+    }
+}

@@ -1,0 +1,307 @@
+package dev.pagetwin.checker.linux.series.kbuild;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import dev.pagetwin.checker.common.host.Digest;
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.host.Subprocess;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.linux.series.patch.Overlay;
+import dev.pagetwin.checker.linux.series.patch.TreeFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** The sources of one version: the user's tree without its build products, plus an overlay. Only reads the tree. */
+final class Snapshot {
+    private static final Set<String> PRODUCT_SUFFIXES = Set.of(
+            "o", "a", "s", "i", "ko", "mod", "dtb", "dtbo", "order", "gcno", "dwo", "su", "lst", "pyc", "orig", "rej");
+    /** Generated files for which kbuild leaves no .cmd file. */
+    private static final Set<String> PRODUCT_NAMES = Set.of(
+            "utsversion-tmp.h",
+            "devicetable-offsets.h",
+            "config_data",
+            "av_permissions.h",
+            "flask.h",
+            "hyp_constants.h",
+            "x509.genkey",
+            "signing_key.pem",
+            "dtbs-list");
+
+    /** A third of a tree's files, which no arm64 Image is made from. Kconfig files and tables there are still read. */
+    private static final Pattern UNUSED =
+            Pattern.compile("Documentation/(?!Kconfig).*|tools/(testing/selftests|perf)/.*"
+                    + "|arch/(?!arm64/)[^/]+/boot/dts/.*\\.dts.?|arch/(?!arm)[^/]+/.*\\.[chS]");
+
+    private static final int FILES_PER_COMMAND = 1000;
+
+    private final Path tree;
+    private final Overlay overlay;
+    private final Path index;
+    private final BuildProgress progress;
+    private final String listing;
+    private final String listingDigest;
+    private final @Nullable Snapshot disk;
+    private @Nullable SortedMap<String, String> files;
+    private @Nullable Map<String, String> sourceStamps;
+
+    /**
+     * Lists a tree's files.
+     *
+     * @param index a directory that remembers this tree's digests between runs
+     */
+    Snapshot(Path tree, Path index, BuildProgress progress) throws IOException {
+        this.tree = tree;
+        this.overlay = Overlay.NONE;
+        this.index = index;
+        this.progress = progress;
+        this.listing = list(tree, index);
+        this.listingDigest = Digest.of(listing);
+        this.disk = null;
+    }
+
+    private Snapshot(Snapshot disk, Overlay overlay) {
+        this.tree = disk.tree;
+        this.overlay = overlay;
+        this.index = disk.index;
+        this.progress = disk.progress;
+        this.listing = disk.listing;
+        this.listingDigest = disk.listingDigest;
+        this.disk = disk;
+    }
+
+    static boolean isUnused(String path) {
+        return UNUSED.matcher(path).matches();
+    }
+
+    /** Returns another version, on top of the same listing of the tree. */
+    Snapshot with(Overlay other) {
+        return new Snapshot(disk == null ? this : disk, other);
+    }
+
+    /** Lists a stamp and a path for each file. The stamp holds the ctime, which every edit changes. */
+    private static String list(Path tree, Path scratch) throws IOException {
+        List<String> command = new ArrayList<>(List.of("find", "-H"));
+        try (Stream<Path> top = Files.list(tree)) {
+            top.filter(TreeFiles::isSource).map(Directories::name).sorted().forEach(command::add);
+        }
+        // A very recent file could change again within one tick of its clock, so its stamp is made unique.
+        String expression = "-type d ( -name .* -o -path include/config -o -path *include/generated ) -prune -o"
+                + " ( -type f -o -type l ) -printf %i:%s:%C@ ( ! -newerct @"
+                + (Instant.now().getEpochSecond() - 2)
+                + " -o -printf :" + UUID.randomUUID() + " ) -printf \\0%p\\0";
+        command.addAll(List.of(expression.split(" ")));
+        Subprocess.Result result = new Subprocess(command).in(tree).run(scratch, Duration.ofMinutes(30));
+        if (!result.succeeded()) {
+            throw new BadInput(tree + ": cannot be read, " + result.errorLine());
+        }
+        return result.out();
+    }
+
+    /**
+     * Returns whether a build, an editor or a check has made a file.
+     *
+     * @param exists tells which other paths the tree has
+     */
+    static boolean isProduct(String path, Predicate<String> exists) {
+        int start = path.lastIndexOf('/') + 1;
+        String name = path.substring(start);
+        return name.startsWith(".")
+                || name.endsWith("~")
+                || name.endsWith(".mod.c")
+                || name.endsWith(".tab.h")
+                || name.endsWith(".tab.c")
+                || name.contains(".asn1.")
+                || TreeFiles.isOutput(path, exists)
+                || PRODUCT_NAMES.contains(name)
+                || PRODUCT_SUFFIXES.contains(name.substring(name.lastIndexOf('.') + 1))
+                || exists.test(path.substring(0, start) + "." + name + ".cmd");
+    }
+
+    /** Returns a digest of all sources, which does not depend on where the tree is. */
+    String digest() throws IOException {
+        Path memo = index.resolve(Digest.of(listingDigest, overlay.toString()));
+        String digest = StateFiles.read(memo);
+        if (digest.isEmpty()) {
+            digest = Digest.of(files().toString());
+            StateFiles.write(memo, digest);
+        }
+        return digest;
+    }
+
+    /** The digest of each file, by path. */
+    SortedMap<String, String> files() throws IOException {
+        if (files != null) {
+            return files;
+        }
+        SortedMap<String, String> digests = disk == null ? filesOnDisk() : new TreeMap<>(disk.files());
+        overlay.files().forEach((path, entry) -> {
+            if (entry.kind() == Overlay.Kind.DELETED || isUnused(path)) {
+                digests.remove(path);
+            } else {
+                digests.put(path, digest(entry));
+            }
+        });
+        files = digests;
+        return digests;
+    }
+
+    /** Returns the digest of each source in the user's tree. Only files with a new stamp are read. */
+    private SortedMap<String, String> filesOnDisk() throws IOException {
+        Map<String, String> stampByPath = sourceStamps();
+        Map<String, String> knownByStamp = StateFiles.readMap(index.resolve("stamps"));
+        List<String> unknown = new ArrayList<>();
+        stampByPath.forEach((path, stamp) -> {
+            if (!knownByStamp.containsKey(stamp) && !Files.isSymbolicLink(tree.resolve(path))) {
+                unknown.add(path);
+            }
+        });
+        Map<String, String> freshByPath = digests(unknown);
+        Map<String, String> byStamp = new HashMap<>(2 * stampByPath.size());
+        SortedMap<String, String> byPath = new TreeMap<>();
+        for (Map.Entry<String, String> file : stampByPath.entrySet()) {
+            progress.checkStop();
+            String path = file.getKey();
+            String digest = freshByPath.containsKey(path) ? freshByPath.get(path) : knownByStamp.get(file.getValue());
+            if (digest == null) {
+                digest = digest(read(tree, Overlay.NONE, path));
+            }
+            byStamp.put(file.getValue(), digest);
+            byPath.put(path, digest);
+        }
+        if (!byStamp.equals(knownByStamp)) {
+            StateFiles.writeMap(index.resolve("stamps"), byStamp);
+        }
+        return byPath;
+    }
+
+    /** Returns the stamp of each file in the listing, without unused files and build products. */
+    private Map<String, String> sourceStamps() {
+        if (disk != null) {
+            return disk.sourceStamps();
+        }
+        if (sourceStamps != null) {
+            return sourceStamps;
+        }
+        String[] fields = listing.split("\0");
+        Map<String, String> listed = new LinkedHashMap<>(fields.length);
+        for (int i = 0; i + 1 < fields.length; i += 2) {
+            if (!isUnused(fields[i + 1])) {
+                listed.put(fields[i + 1], fields[i]);
+            }
+        }
+        Map<String, String> sources = new LinkedHashMap<>(listed);
+        sources.keySet().removeIf(path -> isProduct(path, listed::containsKey));
+        sourceStamps = sources;
+        return sources;
+    }
+
+    /** Hashes regular files, and leaves out the unreadable ones. sha256sum is several times as fast as a cold JVM. */
+    private Map<String, String> digests(List<String> paths) {
+        Map<String, String> digests = new HashMap<>();
+        for (int from = 0; from < paths.size(); from += FILES_PER_COMMAND) {
+            progress.checkStop();
+            List<String> command = new ArrayList<>(List.of("sha256sum", "--zero", "--"));
+            command.addAll(paths.subList(from, Math.min(paths.size(), from + FILES_PER_COMMAND)));
+            String output = new Subprocess(command)
+                    .in(tree)
+                    .run(index, Duration.ofMinutes(30))
+                    .out();
+            // If sha256sum was killed, its last line may name only the start of a path.
+            String wholeLines = output.substring(0, output.lastIndexOf('\0') + 1);
+            for (String line : wholeLines.split("\0")) {
+                String[] fields = line.split("  ", 2);
+                if (fields.length == 2) {
+                    digests.put(fields[1], kind(tree.resolve(fields[1])).name().charAt(0) + Digest.ofSha256(fields[0]));
+                }
+            }
+        }
+        return digests;
+    }
+
+    private static Overlay.Kind kind(Path regularFile) {
+        return regularFile.toFile().canExecute() ? Overlay.Kind.EXECUTABLE : Overlay.Kind.FILE;
+    }
+
+    /**
+     * Returns a file as it was when the snapshot was taken.
+     *
+     * @throws BadInput if it has changed since
+     */
+    Overlay.Entry read(String path) throws IOException {
+        Overlay.Entry entry = read(tree, overlay, path);
+        // Hashing a whole tree again would cost more than copying it.
+        if (!hasListedStamp(path) && !digest(entry).equals(files().get(path))) {
+            throw new BadInput(tree.resolve(path) + ": changed while the tree was being read; run the command again");
+        }
+        return entry;
+    }
+
+    /** Whether a file of the tree still has the stamp that {@link #list} gave it. A very recent file never has. */
+    boolean hasListedStamp(String path) {
+        try {
+            Map<String, Object> stat =
+                    Files.readAttributes(tree.resolve(path), "unix:ino,size,ctime", LinkOption.NOFOLLOW_LINKS);
+            if (!(stat.get("ctime") instanceof FileTime ctime)) {
+                return false;
+            }
+            Instant changed = ctime.toInstant();
+            // find prints ten decimal places.
+            String time = String.format(Locale.ROOT, "%d.%09d0", changed.getEpochSecond(), changed.getNano());
+            return (stat.get("ino") + ":" + stat.get("size") + ":" + time)
+                    .equals(sourceStamps().get(path));
+        } catch (IOException vanished) {
+            return false;
+        }
+    }
+
+    /**
+     * Returns a file of the overlay, or else of the tree as it is now.
+     *
+     * @throws BadInput for a symbolic link that leaves the tree
+     */
+    static Overlay.Entry read(Path tree, Overlay overlay, String path) throws IOException {
+        Overlay.Entry entry = overlay.files().get(path);
+        if (entry != null) {
+            return entry;
+        }
+        Path file = tree.resolve(path);
+        if (Files.isSymbolicLink(file)) {
+            Path parent = Directories.parent(file);
+            Path target = parent.resolve(Files.readSymbolicLink(file)).normalize();
+            // Edits behind such a link would go unnoticed.
+            if (!target.startsWith(tree) && Files.exists(file)) {
+                throw new BadInput(file + ": found a link to " + target + ", expected one within the tree");
+            }
+            return new Overlay.Entry(
+                    Overlay.Kind.SYMLINK,
+                    target.equals(parent) ? "." : parent.relativize(target).toString());
+        }
+        if (!Files.isRegularFile(file)) {
+            return new Overlay.Entry(Overlay.Kind.DELETED, "");
+        }
+        return new Overlay.Entry(kind(file), Files.readString(file, ISO_8859_1));
+    }
+
+    private static String digest(Overlay.Entry entry) {
+        return entry.kind().name().charAt(0) + Digest.of(entry.text().getBytes(ISO_8859_1));
+    }
+}

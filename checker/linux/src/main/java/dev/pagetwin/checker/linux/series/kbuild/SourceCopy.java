@@ -1,0 +1,169 @@
+package dev.pagetwin.checker.linux.series.kbuild;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.linux.series.kbuild.ObjectSet.State;
+import dev.pagetwin.checker.linux.series.patch.Overlay;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+
+/**
+ * A workspace's copy of the kernel sources. Hard links would let the user's edits into a running build.
+ *
+ * <p>A manifest maps each path to a stamp: the file's digest, a plus if it is compiled without the precompiled header, and
+ * its modification time. The copy has a manifest of what is on disk, and each object set has one of what make last saw.
+ */
+record SourceCopy(Workspace workspace, BuildProgress progress) {
+    /** The time of the sources in a new set, in microseconds. All sets use the same, so that switching is cheap. */
+    private static final long LONG_AGO = 1_000_000_000_000_000L;
+
+    /**
+     * Makes the copy equal to a version. Files that differ from what the active set last saw get the present time, and
+     * the others the time that they had then.
+     *
+     * @param strict the C files that get no precompiled header; a file that joins or leaves them counts as edited
+     * @return the paths that differ from what the active set last saw
+     * @throws BadInput if a path leaves the tree, or names both a file and a directory
+     */
+    Set<String> sync(Snapshot snapshot, Set<String> strict) throws IOException {
+        ObjectSet set = workspace.active();
+        Map<String, String> oldStamps = StateFiles.readMap(set.file(State.MANIFEST));
+        // This write also yields the file system's present time, which lags behind the clock.
+        set.set(State.BUILT, "");
+        long now = oldStamps.isEmpty()
+                ? LONG_AGO
+                : Files.getLastModifiedTime(set.file(State.BUILT)).to(TimeUnit.MICROSECONDS);
+        Map<String, String> stamps = new HashMap<>(2 * oldStamps.size());
+        Set<String> edited = new TreeSet<>();
+        snapshot.files().forEach((path, digest) -> {
+            String content = digest + (strict.contains(path) ? "+" : " ");
+            String stamp = oldStamps.remove(path);
+            if (stamp == null || !stamp.startsWith(content)) {
+                edited.add(path);
+                stamp = content + " " + now;
+            }
+            stamps.put(path, stamp);
+        });
+        edited.addAll(oldStamps.keySet());
+        StateFiles.writeMap(set.file(State.MANIFEST), stamps);
+        rewrite(snapshot, stamps);
+        return edited;
+    }
+
+    /** Returns the paths in which a version differs from what a set last saw. */
+    static Set<String> differences(ObjectSet set, Snapshot snapshot) throws IOException {
+        Map<String, String> stamps = StateFiles.readMap(set.file(State.MANIFEST));
+        Set<String> paths = new HashSet<>();
+        snapshot.files().forEach((path, digest) -> {
+            String stamp = stamps.remove(path);
+            if (stamp == null || !stamp.startsWith(digest)) {
+                paths.add(path);
+            }
+        });
+        paths.addAll(stamps.keySet());
+        return paths;
+    }
+
+    private void rewrite(Snapshot snapshot, Map<String, String> stamps) throws IOException {
+        TreeSet<String> outdated = outdatedPaths(snapshot, stamps);
+        // After an interruption the next run must not trust these files. Of two entries for a path, the later counts.
+        String unknown = outdated.stream().map(path -> path + "\0unknown\0").collect(Collectors.joining());
+        StateFiles.write(manifest(), StateFiles.read(manifest()) + unknown);
+        Files.createDirectories(workspace.source());
+        for (String path : outdated.descendingSet()) {
+            if (workspace.source().resolve(path).toFile().exists() || !stamps.containsKey(path)) {
+                Directories.delete(resolveInside(path));
+            }
+        }
+        copyFiles(outdated, snapshot, stamps);
+        StateFiles.write(manifest(), workspace.active().get(State.MANIFEST));
+    }
+
+    private Path manifest() {
+        return workspace.directory().resolve("manifest");
+    }
+
+    /** Returns the paths that must be written or deleted. */
+    private TreeSet<String> outdatedPaths(Snapshot snapshot, Map<String, String> stamps) throws IOException {
+        Map<String, String> onDisk = StateFiles.readMap(manifest());
+        TreeSet<String> outdated = new TreeSet<>();
+        for (Map.Entry<String, String> file : stamps.entrySet()) {
+            if (!file.getValue().equals(onDisk.remove(file.getKey()))) {
+                requireDistinct(file.getKey(), snapshot.files());
+                outdated.add(file.getKey());
+            }
+        }
+        outdated.addAll(onDisk.keySet());
+        return outdated;
+    }
+
+    private void copyFiles(Set<String> paths, Snapshot snapshot, Map<String, String> stamps) throws IOException {
+        Set<Path> createdDirectories = new HashSet<>();
+        for (String path : paths) {
+            progress.checkStop();
+            String stamp = stamps.get(path);
+            if (stamp == null) {
+                continue;
+            }
+            Path file = workspace.source().resolve(path).normalize();
+            if (createdDirectories.add(Directories.parent(file))) {
+                Files.createDirectories(Directories.parent(resolveInside(path)));
+            }
+            write(file, snapshot.read(path));
+            if (!Files.isSymbolicLink(file)) {
+                Files.setLastModifiedTime(file, timeOf(stamp));
+            }
+        }
+    }
+
+    private static FileTime timeOf(String stamp) {
+        return FileTime.from(Long.parseLong(stamp.substring(stamp.lastIndexOf(' ') + 1)), TimeUnit.MICROSECONDS);
+    }
+
+    /** Refuses a path that would be written over a directory or through a link, which the manifest could not follow. */
+    private static void requireDistinct(String path, SortedMap<String, String> files) {
+        boolean clashes =
+                !files.subMap(path + "/", path + "/" + Character.MAX_VALUE).isEmpty();
+        for (int slash = path.indexOf('/'); slash > 0; slash = path.indexOf('/', slash + 1)) {
+            clashes |= files.containsKey(path.substring(0, slash));
+        }
+        if (clashes) {
+            throw new BadInput(path + ": found one name for a file and a directory, expected only one of them");
+        }
+    }
+
+    private Path resolveInside(String path) throws IOException {
+        Path file = workspace.source().resolve(path).normalize();
+        if (!Directories.parent(file).toFile().getCanonicalFile().toPath().startsWith(workspace.source())) {
+            throw new BadInput(path + ": found a path that leaves the tree, expected one within it");
+        }
+        return file;
+    }
+
+    /** Writes a source file or symbolic link into an existing directory. */
+    static void write(Path file, Overlay.Entry entry) throws IOException {
+        // A dangling link may still be here.
+        Files.deleteIfExists(file);
+        if (entry.kind() == Overlay.Kind.SYMLINK) {
+            Files.createSymbolicLink(file, Path.of(entry.text()));
+            return;
+        }
+        Files.write(file, entry.text().getBytes(ISO_8859_1));
+        if (entry.kind() == Overlay.Kind.EXECUTABLE) {
+            Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwxr-xr-x"));
+        }
+    }
+}

@@ -1,0 +1,217 @@
+package dev.pagetwin.checker.linux.series.kbuild;
+
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.linux.guest.vm.Protocol;
+import dev.pagetwin.checker.linux.triage.cex.CReproducer;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.StringJoiner;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * A program that the user has named, or a selftest of the series.
+ *
+ * @param environment its variables, each as {@code NAME=VALUE}
+ * @param file the C file or binary; for a selftest, its C file relative to the tree
+ * @param moreSources the further C files of the program
+ * @param tree where a selftest is; null for a C file or a binary
+ */
+public record UserProgram(
+        List<String> environment,
+        Path file,
+        List<Path> moreSources,
+        List<String> arguments,
+        @Nullable Path tree) {
+    public static final String SELFTESTS = "tools/testing/selftests/";
+
+    private static final Pattern INCLUDE = Pattern.compile("#\\s*include\\s*\"([\\w.][\\w./+-]*\\.h)\"");
+    private static final Pattern VARIABLE = Pattern.compile("[A-Za-z_]\\w*=.*");
+    private static final String ELF = "\177ELF";
+    private static final int HEADER_BYTES = 4096;
+    private static final int MACHINE_OFFSET = 18;
+    private static final char AARCH64 = 183;
+    private static final int MAX_COMMAND_BYTES = Protocol.COMMAND_SIZE / 2;
+
+    /** A program of one file. */
+    public UserProgram(Path file, List<String> arguments, @Nullable Path tree) {
+        this(List.of(), file, List.of(), arguments, tree);
+    }
+
+    /**
+     * Reads a file name, which further C files and then arguments may follow after spaces. As in a shell, words such as
+     * {@code NAME=VALUE} may come first. Empty if it names no program.
+     *
+     * @param linux the tree of {@code --linux}, or null. Its selftests need not exist before the series is applied.
+     * @throws BadInput for a missing C file, a binary for another machine, or too many arguments
+     */
+    public static Optional<UserProgram> parse(String text, @Nullable Path linux) {
+        List<String> words = commandWords(text);
+        List<String> environment = leadingVariables(words);
+        return parse(words.subList(environment.size(), words.size()), linux)
+                .map(program -> new UserProgram(
+                        environment, program.file, program.moreSources, program.arguments, program.tree));
+    }
+
+    /** The assignments at the start of a command. A file's name may look like one, and the last word is never one. */
+    private static List<String> leadingVariables(List<String> words) {
+        return words.stream()
+                .limit(words.size() - 1)
+                .takeWhile(word -> VARIABLE.matcher(word).matches() && !Files.exists(Path.of(word)))
+                .toList();
+    }
+
+    private static Optional<UserProgram> parse(List<String> words, @Nullable Path linux) {
+        Path file = Path.of(words.get(0)).normalize();
+        List<String> arguments = words.subList(1, words.size());
+        boolean inLinux = linux != null && file.startsWith(SELFTESTS);
+        String path = (inLinux
+                ? linux + "/" + file
+                : file.toAbsolutePath().normalize().toString());
+        String header = inLinux ? "" : header(file);
+        int selftests = path.lastIndexOf("/" + SELFTESTS) + 1;
+        if (header.startsWith(ELF)) {
+            if (header.indexOf(AARCH64, MACHINE_OFFSET) != MACHINE_OFFSET) {
+                throw new BadInput(file + ": found a binary for another machine, expected one for arm64");
+            }
+        } else if (selftests > 0 && !path.endsWith(".litmus")) {
+            Path source =
+                    Path.of(path.substring(selftests) + (Directories.name(file).contains(".") ? "" : ".c"));
+            return Optional.of(new UserProgram(source, arguments, Path.of(path.substring(0, selftests))));
+        } else if (header.startsWith("#!/")) {
+            throw new BadInput(file + ": found a script, expected a C file or an arm64 binary; the guest has no shell");
+        } else if (!path.endsWith(".c")) {
+            return Optional.empty();
+        } else if (header.contains(CReproducer.ONLY_AS_INIT)) {
+            throw new BadInput(
+                    file
+                            + ": found a reproducer that runs only as init, expected a program; use pagetwin replay on its .cex file");
+        } else {
+            return Optional.of(ofSources(words));
+        }
+        return Optional.of(new UserProgram(file, arguments, null));
+    }
+
+    private static UserProgram ofSources(List<String> words) {
+        List<Path> sources = leadingFiles(words);
+        for (Path source : sources) {
+            if (header(source).isEmpty()) {
+                throw new BadInput(source + ": found nothing to read, expected a C file");
+            }
+        }
+        return new UserProgram(
+                List.of(),
+                sources.get(0),
+                sources.subList(1, sources.size()),
+                words.subList(sources.size(), words.size()),
+                null);
+    }
+
+    /** The first word of a command, and the C files that follow it. */
+    private static List<Path> leadingFiles(List<String> words) {
+        Stream<String> moreSources = words.stream().skip(1).takeWhile(word -> word.endsWith(".c"));
+        return Stream.concat(Stream.of(words.get(0)), moreSources)
+                .map(word -> Path.of(word).normalize())
+                .toList();
+    }
+
+    /**
+     * The files that a text for {@link #parse} names. They need not exist or be well-formed.
+     *
+     * @throws BadInput for too many arguments
+     */
+    public static List<Path> filesIn(String text) {
+        List<String> words = commandWords(text);
+        return leadingFiles(words.subList(leadingVariables(words).size(), words.size()));
+    }
+
+    /** The headers of a user's C file, as absolute paths: those beside it, and all that they or it include by a relative path. */
+    public static Set<Path> headersOf(Path source) {
+        Path file = source.toAbsolutePath().normalize();
+        Set<Path> headers = new TreeSet<>(headersBeside(file));
+        Deque<Path> unread = new ArrayDeque<>(headers);
+        unread.add(file);
+        while (!unread.isEmpty()) {
+            for (Path header : includedBy(unread.remove())) {
+                if (headers.add(header)) {
+                    unread.add(header);
+                }
+            }
+        }
+        return headers;
+    }
+
+    private static List<Path> includedBy(Path file) {
+        try {
+            return INCLUDE.matcher(Files.readString(file, StandardCharsets.ISO_8859_1))
+                    .results()
+                    .map(include -> file.resolveSibling(String.valueOf(include.group(1)))
+                            .normalize())
+                    .filter(Files::isRegularFile)
+                    .toList();
+        } catch (IOException reportedByTheBuild) {
+            return List.of();
+        }
+    }
+
+    private static List<Path> headersBeside(Path source) {
+        String[] names = Directories.parent(source).toFile().list((directory, name) -> name.endsWith(".h"));
+        return names == null
+                ? List.of()
+                : Stream.of(names)
+                        .sorted()
+                        .map(source::resolveSibling)
+                        .filter(Files::isReadable)
+                        .toList();
+    }
+
+    /** Splits a command at spaces, unless it is the name of a file as it stands. */
+    private static List<String> commandWords(String text) {
+        List<String> words = Files.exists(Path.of(text))
+                ? List.of(text)
+                : List.of(text.strip().split(" +"));
+        if (text.getBytes(StandardCharsets.UTF_8).length > MAX_COMMAND_BYTES) {
+            throw new BadInput(
+                    words.get(0) + ": found a longer command, expected at most " + MAX_COMMAND_BYTES + " bytes");
+        }
+        return words;
+    }
+
+    /** Returns the start of a readable regular file, or else an empty string. A pipe must keep its bytes. */
+    private static String header(Path file) {
+        try (InputStream in = Files.isRegularFile(file) ? Files.newInputStream(file) : InputStream.nullInputStream()) {
+            return new String(in.readNBytes(HEADER_BYTES), StandardCharsets.ISO_8859_1);
+        } catch (IOException reportedByTheCaller) {
+            return "";
+        }
+    }
+
+    /** Whether a C file of the selftests is a program, and not a helper. */
+    public static boolean hasMain(String path, String text) {
+        return path.endsWith(".c")
+                && Pattern.compile("\\bmain\\s*\\(|TEST_HARNESS_MAIN")
+                        .matcher(text)
+                        .find();
+    }
+
+    /** Returns the program's variables, name and arguments, for reports. */
+    public String name() {
+        StringJoiner name = new StringJoiner(" ");
+        environment.forEach(name::add);
+        name.add(file.toString().replace(SELFTESTS, "selftests/"));
+        moreSources.forEach(source -> name.add(source.toString()));
+        arguments.forEach(name::add);
+        return name.toString();
+    }
+}

@@ -1,0 +1,78 @@
+package dev.pagetwin.checker.linux.series.kbuild;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+
+/**
+ * A compiler warning.
+ *
+ * @param object the first object that gave it, such as {@code mm/memory.o}
+ * @param text gcc's line, such as {@code mm/memory.c:12:6: warning: unused variable 'x' [-Wunused-variable]}
+ * @param code the source line that gcc quotes, or empty
+ */
+public record Warning(String object, String text, String code) {
+    private static final Pattern PRINTED = Pattern.compile("(?m)^(\\S+: warning: .*)(?:\n *\\d+ \\|(.*))?");
+
+    /** The warnings in the compiler's output for an object. */
+    static List<Warning> in(String object, String output) {
+        return PRINTED.matcher(output.replace('\t', ' '))
+                .results()
+                .map(match -> {
+                    String code = match.group(2);
+                    return new Warning(object, String.valueOf(match.group(1)), code == null ? "" : code.strip());
+                })
+                .toList();
+    }
+
+    /** Returns the form in which the cache keeps this warning. */
+    String line() {
+        return String.join("\t", object, text, code);
+    }
+
+    static List<Warning> read(Path file) throws IOException {
+        return StateFiles.read(file)
+                .lines()
+                .map(line -> line.split("\t", 3))
+                .map(fields -> new Warning(fields[0], fields[1], fields[2]))
+                .toList();
+    }
+
+    /**
+     * Returns the new warnings. Each old warning cancels one with the same file and message, preferably one that also
+     * quotes the same code.
+     */
+    static List<Warning> added(List<Warning> before, List<Warning> after) {
+        List<Warning> added = new ArrayList<>(after);
+        List<Warning> unmatched = new ArrayList<>();
+        Set<String> seen = new HashSet<>();
+        for (Warning old : before) {
+            if (seen.add(old.text)
+                    && !removeFirst(added, warning -> warning.resembles(old) && warning.code.equals(old.code))) {
+                unmatched.add(old);
+            }
+        }
+        unmatched.forEach(old -> removeFirst(added, old::resembles));
+        return added;
+    }
+
+    private static boolean removeFirst(List<Warning> warnings, Predicate<Warning> test) {
+        for (int i = 0; i < warnings.size(); i++) {
+            if (test.test(warnings.get(i))) {
+                warnings.remove(i);
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Returns whether two warnings differ at most in their line and column. */
+    private boolean resembles(Warning other) {
+        return text.replaceFirst(":[\\d:]+ ", "").equals(other.text.replaceFirst(":[\\d:]+ ", ""));
+    }
+}

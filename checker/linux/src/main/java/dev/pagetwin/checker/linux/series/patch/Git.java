@@ -1,0 +1,87 @@
+package dev.pagetwin.checker.linux.series.patch;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.host.SetupException;
+import dev.pagetwin.checker.common.host.Subprocess;
+import dev.pagetwin.checker.common.result.BadInput;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Runs git with byte-exact input and output: one character for each byte. */
+record Git(Path directory, Path scratch) {
+    /** The name of the index in the scratch directory. git refreshes this one instead of the user's. */
+    static final String INDEX = "index";
+
+    private static final String SCRIPT = """
+            unset GIT_DIR GIT_WORK_TREE GIT_DIFF_OPTS
+            exec git -c core.fsmonitor=false -c core.splitIndex=false -c core.autocrlf=false \
+            -c core.hooksPath=/dev/null "$@" <"$SCRATCH/stdin" >"$SCRATCH/stdout"
+            """;
+    private static final int NOT_FOUND = 127;
+
+    /**
+     * Runs a git command with {@code input} on its standard input.
+     *
+     * @throws SetupException if git is not installed
+     */
+    Subprocess.Result run(String input, String... arguments) throws IOException {
+        Files.writeString(scratch.resolve("stdin"), input, ISO_8859_1);
+        List<String> command = new ArrayList<>(List.of("sh", "-c", SCRIPT, "git"));
+        command.addAll(List.of(arguments));
+        Subprocess.Result result = new Subprocess(command)
+                .in(directory)
+                .with("SCRATCH", scratch.toString())
+                .with("GIT_INDEX_FILE", scratch.resolve(INDEX).toString())
+                // Below another repository, git apply would skip every file and succeed.
+                .with("GIT_CEILING_DIRECTORIES", Directories.parent(directory).toString())
+                .run(scratch, Duration.ofMinutes(10));
+        if (result.code() == NOT_FOUND) {
+            throw new SetupException("git: not found; install it to read patches");
+        }
+        return new Subprocess.Result(
+                result.code(), Files.readString(scratch.resolve("stdout"), ISO_8859_1), result.err());
+    }
+
+    /**
+     * Returns the output of a git command.
+     *
+     * @throws BadInput if git fails; the message blames the input called {@code where}
+     */
+    String output(String where, String input, String... arguments) throws IOException {
+        Subprocess.Result result = run(input, arguments);
+        if (!result.succeeded()) {
+            throw new BadInput(where + ": " + error(result));
+        }
+        return result.out();
+    }
+
+    static String error(Subprocess.Result result) {
+        return errors(result).get(0);
+    }
+
+    static List<String> errors(Subprocess.Result result) {
+        List<String> errors = result.err()
+                .lines()
+                .filter(line -> line.matches("(error|fatal): (?!while searching).*"))
+                .map(line -> line.substring(line.indexOf(' ') + 1))
+                .toList();
+        return errors.isEmpty() ? List.of(result.errorLine()) : errors;
+    }
+
+    /** Decodes a text that has one character for each byte. */
+    static String utf8(String bytes) {
+        return new String(bytes.getBytes(ISO_8859_1), UTF_8);
+    }
+
+    /** Splits the output of {@code -z}. */
+    static List<String> fields(String output) {
+        return output.isEmpty() ? List.of() : List.of(utf8(output).split("\0"));
+    }
+}

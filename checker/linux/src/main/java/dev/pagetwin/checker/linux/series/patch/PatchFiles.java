@@ -1,0 +1,135 @@
+package dev.pagetwin.checker.linux.series.patch;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.result.BadInput;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.FileInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import java.util.zip.GZIPInputStream;
+
+/** Reads the mails of a file or a directory. */
+record PatchFiles(Git git, Notes notes) {
+    private static final String QUILT_SERIES = "series";
+    private static final List<String> MAILDIR = List.of("cur", "new");
+    private static final Pattern HIDDEN_OR_BACKUP = Pattern.compile("\\..*|.*(~|\\.orig|\\.rej)");
+    private static final Pattern DIGITS = Pattern.compile("\\d+");
+    private static final int LONGEST_NAME = 255;
+    private static final String GZIP_MAGIC = "\u001f\u008b";
+    private static final int MAX_UNPACKED_MEGABYTES = 128;
+
+    /**
+     * Reads a file, a maildir, a quilt series or a directory of patches.
+     *
+     * @return groups of mails, within which threads are resolved. A quilt series fixes the order, so each of its files
+     *     is a group.
+     */
+    List<List<PatchMail>> read(Path path) throws IOException {
+        if (Files.isDirectory(path)) {
+            boolean maildir = MAILDIR.stream().map(path::resolve).allMatch(Files::isDirectory);
+            return maildir ? List.of(readMaildir(path)) : readDirectory(path);
+        }
+        List<PatchMail> mails = mails(path);
+        if (path.endsWith(QUILT_SERIES) && mails.stream().noneMatch(PatchMail::hasDiff)) {
+            return read(Directories.parent(path));
+        }
+        return List.of(mails);
+    }
+
+    private List<PatchMail> readMaildir(Path maildir) throws IOException {
+        List<PatchMail> mails = new ArrayList<>();
+        for (String subdirectory : MAILDIR) {
+            read(maildir.resolve(subdirectory)).forEach(mails::addAll);
+        }
+        return mails;
+    }
+
+    private List<List<PatchMail>> readDirectory(Path directory) throws IOException {
+        Path quilt = directory.resolve(QUILT_SERIES);
+        boolean hasQuiltSeries = Files.isRegularFile(quilt);
+        List<Path> entries = entries(directory);
+        List<Path> files = hasQuiltSeries
+                ? listedIn(quilt)
+                : entries.stream().filter(PatchFiles::mayBePatch).toList();
+        for (Path entry : entries) {
+            if (!entry.equals(quilt) && files.stream().noneMatch(file -> file.startsWith(entry))) {
+                notes.add(Notes.Kind.LEFT_OUT, Directories.name(entry) + (Files.isDirectory(entry) ? "/" : ""));
+            }
+        }
+        List<List<PatchMail>> groups = new ArrayList<>();
+        for (Path file : files) {
+            groups.add(mails(file));
+        }
+        return hasQuiltSeries
+                ? groups
+                : List.of(groups.stream().flatMap(List::stream).toList());
+    }
+
+    private static boolean mayBePatch(Path file) {
+        return Files.isRegularFile(file)
+                && !HIDDEN_OR_BACKUP.matcher(Directories.name(file)).matches();
+    }
+
+    /** Lists a directory by name, with numbers by value: 2-b.patch comes before 10-a.patch. */
+    private static List<Path> entries(Path directory) throws IOException {
+        Comparator<Path> byPaddedName = Comparator.comparing(file -> DIGITS.matcher(Directories.name(file))
+                .replaceAll(digits -> "0".repeat(LONGEST_NAME - digits.group().length()) + digits.group()));
+        try (Stream<Path> entries = Files.list(directory)) {
+            return entries.sorted().sorted(byPaddedName).toList();
+        }
+    }
+
+    private static List<Path> listedIn(Path quilt) throws IOException {
+        List<Path> files = new ArrayList<>();
+        List<String> lines =
+                Git.utf8(Files.readString(quilt, ISO_8859_1)).lines().toList();
+        for (int i = 0; i < lines.size(); i++) {
+            String name = lines.get(i).replaceFirst("(^|\\s)#.*", "").strip().replaceFirst("\\s+-p1$", "");
+            if (name.isEmpty()) {
+                continue;
+            }
+            if (!ScratchTree.staysInside(name) || !Files.isRegularFile(quilt.resolveSibling(name))) {
+                throw new BadInput("%s:%d: found %s, expected a file in this directory and no option but -p1"
+                        .formatted(quilt, i + 1, name));
+            }
+            files.add(quilt.resolveSibling(Path.of(name).normalize()));
+        }
+        return files;
+    }
+
+    private List<PatchMail> mails(Path file) throws IOException {
+        try (InputStream in = new FileInputStream(file.toFile())) {
+            return mails(Directories.name(file), in);
+        }
+    }
+
+    List<PatchMail> mails(String name, InputStream in) throws IOException {
+        // readAllBytes() seeks, which a pipe refuses.
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        in.transferTo(bytes);
+        String text = bytes.toString(ISO_8859_1);
+        return PatchMail.split(git, name, text.startsWith(GZIP_MAGIC) ? gunzip(name, bytes.toByteArray()) : text);
+    }
+
+    private static String gunzip(String name, byte[] bytes) {
+        try (InputStream in = new GZIPInputStream(new ByteArrayInputStream(bytes))) {
+            byte[] text = in.readNBytes(MAX_UNPACKED_MEGABYTES << 20);
+            if (in.read() >= 0) {
+                throw new BadInput(name + ": found more than " + MAX_UNPACKED_MEGABYTES + " MB, expected a series");
+            }
+            return new String(text, ISO_8859_1);
+        } catch (IOException e) {
+            throw new BadInput(name + ": found a damaged gzip file, expected a whole one");
+        }
+    }
+}

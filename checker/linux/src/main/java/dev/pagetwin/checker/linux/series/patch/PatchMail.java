@@ -1,0 +1,134 @@
+package dev.pagetwin.checker.linux.series.patch;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.host.Subprocess;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.format.DateTimeFormatter;
+import java.time.format.DateTimeParseException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.TreeSet;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+
+/**
+ * A decoded mail, or a bare diff with its file name as the subject.
+ *
+ * @param id the Message-ID, or empty
+ * @param references the ids of the mails above it in its thread; the last is its parent
+ * @param baseCommit what its {@code base-commit} line says, or empty
+ * @param diff the text after the commit message
+ * @param diffLine the line of the input at which {@code diff} starts; 0 if the mail's encoding hides that
+ */
+record PatchMail(
+        SubjectLine subject,
+        String id,
+        List<String> references,
+        Instant date,
+        String baseCommit,
+        String diff,
+        int diffLine) {
+    private static final Pattern ID = Pattern.compile("<[^<>\\s]+>");
+    private static final Pattern FILE_WITH_HUNK = Pattern.compile("(?m)^\\+\\+\\+ .*\n@@ -");
+    private static final Pattern DATE = Pattern.compile("\\d{1,2} \\w{3} \\d{4} [\\d:]{5,8}( [+-]\\d{4})?");
+    private static final Pattern BASE_COMMIT = Pattern.compile("(?m)(?<=^base-commit: )[0-9a-f]{7,64}\\b");
+
+    /** Decodes an mbox, a mail or a diff. */
+    static List<PatchMail> split(Git git, String name, String input) throws IOException {
+        // Where only some lines end in CR, they belong to a file that has such lines.
+        String text = input.startsWith("\r", input.indexOf('\n') - 1) ? input.replace("\r\n", "\n") : input;
+        if (!Pattern.compile("From |[\\w-]+: ").matcher(text).lookingAt()
+                || header(text, "Subject").isEmpty()) {
+            return List.of(new PatchMail(
+                    SubjectLine.untagged(name), "", List.of(), Instant.EPOCH, first(BASE_COMMIT, text), text, 1));
+        }
+        Path directory = Files.createTempDirectory(git.scratch(), "mails");
+        git.output(name, text, "mailsplit", "-b", "--mboxrd", "--keep-cr", "-o" + directory);
+        List<PatchMail> mails = new ArrayList<>();
+        for (Path file : new TreeSet<>(Directories.files(directory))) {
+            mails.add(decode(git, name, Files.readString(file, ISO_8859_1), text));
+        }
+        return mails;
+    }
+
+    private static PatchMail decode(Git git, String name, String mail, String input) throws IOException {
+        Subprocess.Result decoded = git.run(mail, "mailinfo", "-k", "--encoding=UTF-8", "message", "diff");
+        // An unknown charset only affects the subject.
+        String info =
+                decoded.succeeded() ? decoded.out() : git.output(name, mail, "mailinfo", "-k", "-n", "message", "diff");
+        String subject = header(Git.utf8(info), "Subject");
+        String message = Files.readString(git.directory().resolve("message"), ISO_8859_1);
+        String diff = Files.readString(git.directory().resolve("diff"), ISO_8859_1);
+        String patch = patchText(message, diff);
+        return new PatchMail(
+                subject.isEmpty() ? SubjectLine.untagged(name) : SubjectLine.of(subject),
+                first(ID, header(mail, "Message-ID")),
+                ID.matcher(header(mail, "References") + header(mail, "In-Reply-To"))
+                        .results()
+                        .map(MatchResult::group)
+                        .toList(),
+                date(header(mail, "Date")),
+                first(BASE_COMMIT, message + diff),
+                patch,
+                lineOf(patch, input));
+    }
+
+    /** Returns the text to apply, given the two parts into which git has split a mail. */
+    private static String patchText(String message, String diff) {
+        // git leaves an indented diff in the message. Beside a real one it is a quotation.
+        if (diff.isEmpty()) {
+            return message;
+        }
+        // Without a separator, git also leaves the first file there if its --- line is damaged.
+        boolean cutTooLate =
+                !diff.startsWith("---\n") && FILE_WITH_HUNK.matcher(message).find();
+        return cutTooLate ? message + diff : diff;
+    }
+
+    /** Returns the number of the line at which a part starts in a text, or 0 if it does not occur. */
+    private static int lineOf(String part, String text) {
+        int offset = text.indexOf(part);
+        return offset < 0
+                ? 0
+                : 1 + (int) text.chars().limit(offset).filter(c -> c == '\n').count();
+    }
+
+    private static String header(String mail, String name) {
+        int end = mail.indexOf("\n\n");
+        String unfolded = (end < 0 ? mail : mail.substring(0, end)).replaceAll("\n?[ \t]+", " ");
+        return first(Pattern.compile("(?imd)(?<=^" + name + ":).*"), unfolded).strip();
+    }
+
+    /** Parses a Date header. Unreadable dates are all equal, so such mails keep the order of the input. */
+    private static Instant date(String header) {
+        String date = first(DATE, header);
+        try {
+            return DateTimeFormatter.RFC_1123_DATE_TIME.parse(
+                    date.matches(".*[+-]\\d+") ? date : date + " GMT", Instant::from);
+        } catch (DateTimeParseException e) {
+            return Instant.EPOCH;
+        }
+    }
+
+    private static String first(Pattern pattern, String text) {
+        return pattern.matcher(text)
+                .results()
+                .map(MatchResult::group)
+                .findFirst()
+                .orElse("");
+    }
+
+    boolean hasDiff() {
+        return Diff.occursIn(diff);
+    }
+
+    /** How far below another mail this one is in its thread, from 1; 0 if it is not below it. */
+    int distanceFrom(PatchMail other) {
+        return references.contains(other.id) ? references.size() - references.lastIndexOf(other.id) : 0;
+    }
+}

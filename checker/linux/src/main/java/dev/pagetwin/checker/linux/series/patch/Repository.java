@@ -1,0 +1,149 @@
+package dev.pagetwin.checker.linux.series.patch;
+
+import dev.pagetwin.checker.common.result.BadInput;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/** Reads commits and uncommitted changes from a git checkout. */
+final class Repository {
+    private static final Pattern SOURCE =
+            Pattern.compile(".*\\.([chS]|rs)|(.*/)?(Makefile|Kbuild|Kconfig)(\\.(?!orig|rej)\\w+)?");
+
+    private final Git git;
+    private final String name;
+
+    Repository(Git git, String name) throws IOException {
+        this.git = git;
+        this.name = name;
+        Path index = Path.of(
+                Git.utf8(git.output(name, "", "rev-parse", "--absolute-git-dir"))
+                        .strip(),
+                "index");
+        if (Files.exists(index)) {
+            Files.copy(index, git.scratch().resolve(Git.INDEX), StandardCopyOption.COPY_ATTRIBUTES);
+        }
+    }
+
+    /** Adds the staged and unstaged changes and the new source files as one patch, if there are any. */
+    void uncommitted(Versions versions) throws IOException {
+        if (!git.run("", "rev-parse", "--verify", "HEAD").succeeded()) {
+            return;
+        }
+        Map<String, Overlay.Entry> base = differing("HEAD");
+        Path tree = git.directory();
+        for (String path : Git.fields(git.output(name, "", "ls-files", "-z", "--others", "--exclude-standard"))) {
+            if (SOURCE.matcher(path).matches()
+                    && TreeFiles.isSource(tree.resolve(path.split("/")[0]))
+                    && !TreeFiles.isOutput(path, file -> Files.exists(tree.resolve(file)))) {
+                base.putIfAbsent(path, Versions.ABSENT);
+            }
+        }
+        Map<String, Overlay.Entry> disk = new HashMap<>();
+        for (String path : base.keySet()) {
+            disk.put(path, Versions.read(tree.resolve(path)));
+        }
+        if (!disk.equals(base)) {
+            versions.base(base);
+            versions.patch(name, disk);
+        }
+    }
+
+    /**
+     * Adds each commit of the range as a patch. A merge counts as one.
+     *
+     * @throws BadInput if the range is empty or unknown
+     */
+    void range(Versions versions) throws IOException {
+        List<Commit> commits = commits();
+        if (commits.isEmpty()) {
+            throw new BadInput(name + ": found no commits, expected a range such as HEAD~3..HEAD");
+        }
+        String start = commits.get(0).id() + "^";
+        Map<String, Overlay.Entry> base = differing(start);
+        // A file that the range adds may be on disk, untracked.
+        base.putAll(differing(start, commits.get(commits.size() - 1).id()));
+        versions.base(base);
+        for (Commit commit : commits) {
+            versions.patch(commit.subject(), differing(commit.id(), commit.id() + "^"));
+        }
+    }
+
+    private record Commit(String id, String subject) {}
+
+    /** Returns the commits of the range, the oldest first. */
+    private List<Commit> commits() throws IOException {
+        String log = git.output(
+                name,
+                "",
+                "log",
+                "--reverse",
+                "--first-parent",
+                "--no-show-signature",
+                "--encoding=UTF-8",
+                "--format=%H %s",
+                "--end-of-options",
+                name.replace("...", ".."),
+                "--");
+        return Git.utf8(log)
+                .lines()
+                .map(line -> line.split(" ", 2))
+                .map(fields -> new Commit(fields[0], fields[1]))
+                .toList();
+    }
+
+    /** The files of the first commit that differ from the second, or from the disk if there is no second. */
+    private Map<String, Overlay.Entry> differing(String... commits) throws IOException {
+        String command =
+                "diff --raw -z --no-abbrev --no-renames --ignore-submodules " + String.join(" ", commits) + " --";
+        List<String> fields = Git.fields(git.output(name, "", command.split(" ")));
+        List<Blob> changed = new ArrayList<>();
+        for (int i = 0; i < fields.size(); i += 2) {
+            // Each path follows its old and new mode, and its old and new blob ID.
+            String[] modesAndIds = fields.get(i).split(" ");
+            changed.add(new Blob(fields.get(i + 1), kind(modesAndIds[0]), modesAndIds[2]));
+        }
+        return contents(changed);
+    }
+
+    private record Blob(String path, Overlay.Kind kind, String id) {}
+
+    /** Reads blobs with one git command, which prints a line with the size before each. */
+    private Map<String, Overlay.Entry> contents(List<Blob> wanted) throws IOException {
+        String ids = wanted.stream().map(blob -> blob.id() + "\n").collect(Collectors.joining());
+        String blobs = git.output(name, ids, "cat-file", "--batch=%(objectsize)");
+        Map<String, Overlay.Entry> files = new HashMap<>();
+        int offset = 0;
+        for (Blob blob : wanted) {
+            String size = blobs.substring(offset, blobs.indexOf('\n', offset));
+            offset += size.length() + 1;
+
+            String text = "";
+            if (blob.kind() != Overlay.Kind.DELETED) {
+                if (size.endsWith("missing")) {
+                    throw new BadInput(name + ": the repository lacks the contents of " + blob.path());
+                }
+                text = blobs.substring(offset, offset + Integer.parseInt(size));
+                offset += text.length() + 1;
+            }
+            files.put(blob.path(), new Overlay.Entry(blob.kind(), text));
+        }
+        return files;
+    }
+
+    private static Overlay.Kind kind(String mode) {
+        return switch (mode) {
+            case ":000000" -> Overlay.Kind.DELETED;
+            case ":100755" -> Overlay.Kind.EXECUTABLE;
+            case ":120000" -> Overlay.Kind.SYMLINK;
+            default -> Overlay.Kind.FILE;
+        };
+    }
+}

@@ -1,0 +1,194 @@
+package dev.pagetwin.checker.linux.series.patch;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.host.SetupException;
+import dev.pagetwin.checker.common.host.Subprocess;
+import dev.pagetwin.checker.common.result.BadInput;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Copies of the files that a series names, to which its untrusted diffs are applied as {@code patch -p1} does. */
+final class ScratchTree {
+    private static final Pattern FILE =
+            Pattern.compile("(?:patching (?:file|symbolic link) |\\|(?:\\+\\+\\+|---|diff --git) [^/\\s]+/)(\\S+).*");
+    private static final Pattern FUZZ = Pattern.compile("Hunk #\\d+ succeeded at (\\d+) with fuzz .*");
+    private static final Pattern FAILED = Pattern.compile("Hunk #(\\d+) FAILED at (\\d+)(.*)\\.");
+    private static final Pattern NOISE = Pattern.compile("Hunk #\\d+ succeeded .*|\\d+ out of \\d+ hunks? .*|[|(-].*"
+            + "|can't find file .*|Perhaps you .*|The text leading .*|");
+
+    private static final String SYMLINK_MODE = "120000";
+
+    private final Path tree;
+    private final Path scratch;
+    private final Path copy;
+    private final Notes notes;
+    private final Set<Path> fetched = new HashSet<>();
+
+    ScratchTree(Path tree, Path scratch, Notes notes) throws IOException {
+        this.tree = tree;
+        this.scratch = scratch;
+        this.copy = Files.createDirectory(scratch.resolve("tree"));
+        this.notes = notes;
+    }
+
+    /** Whether a path, read as text, names something below the directory that it is relative to. */
+    static boolean staysInside(String path) {
+        try {
+            return !path.isEmpty()
+                    && !Path.of(path).isAbsolute()
+                    && Stream.of(path.split("/")).noneMatch(Set.of("..", ".git")::contains);
+        } catch (InvalidPathException e) {
+            return false;
+        }
+    }
+
+    /**
+     * Returns the files that the diff names, as they are afterwards.
+     *
+     * @throws BadInput with one line for each hunk that fails
+     */
+    Map<String, Overlay.Entry> apply(Diff diff) throws IOException {
+        Set<Path> paths = checkedPaths(diff);
+        for (Path path : paths) {
+            fetch(path);
+        }
+        diff.strays().forEach(line -> notes.add(Notes.Kind.IGNORED, line));
+        List<String> failures = diff.binary() ? gitApply(diff) : gnuPatch(diff);
+        if (!failures.isEmpty()) {
+            throw new BadInput(failures);
+        }
+        return collect(paths);
+    }
+
+    /** Returns the paths of a diff, after checking that none leaves the tree by its name or through a link. */
+    private Set<Path> checkedPaths(Diff diff) {
+        Set<Path> paths = new HashSet<>();
+        for (String path : diff.paths()) {
+            if (!staysInside(path)) {
+                throw outside(path);
+            }
+            paths.add(Path.of(path).normalize());
+        }
+        boolean makesLinks = diff.text().contains(" " + SYMLINK_MODE);
+        for (Path path : paths) {
+            for (Path above = path.getParent(); above != null; above = above.getParent()) {
+                if (Files.isSymbolicLink(copy.resolve(above)) || (makesLinks && paths.contains(above))) {
+                    throw outside(path.toString());
+                }
+            }
+        }
+        return paths;
+    }
+
+    private static BadInput outside(String path) {
+        return new BadInput("found the path " + path + ", expected a source file inside the tree");
+    }
+
+    /** Copies a file from the user's tree, unless an earlier patch has named it. */
+    private void fetch(Path path) throws IOException {
+        if (fetched.add(path) && Versions.read(tree.resolve(path)).kind() != Overlay.Kind.DELETED) {
+            Files.createDirectories(Directories.parent(copy.resolve(path)));
+            Files.copy(tree.resolve(path), copy.resolve(path), LinkOption.NOFOLLOW_LINKS);
+        }
+    }
+
+    /**
+     * Reads the patched files, following no link. A file that no diff has named is refused: the tool has then read a
+     * name differently than we did.
+     */
+    private Map<String, Overlay.Entry> collect(Set<Path> paths) throws IOException {
+        Set<Path> present;
+        try (Stream<Path> files = Files.walk(copy)) {
+            present = files.filter(file -> !Files.isDirectory(file, LinkOption.NOFOLLOW_LINKS))
+                    .map(copy::relativize)
+                    .collect(Collectors.toSet());
+        }
+        for (Path path : present) {
+            if (!fetched.contains(path)) {
+                throw outside(path.toString());
+            }
+        }
+        Map<String, Overlay.Entry> files = new HashMap<>();
+        for (Path path : paths) {
+            files.put(path.toString(), present.contains(path) ? Versions.read(copy.resolve(path)) : Versions.ABSENT);
+        }
+        return files;
+    }
+
+    /** Applies a binary diff, which GNU patch cannot, and returns the errors. */
+    private List<String> gitApply(Diff diff) throws IOException {
+        Subprocess.Result result = new Git(copy, scratch).run(diff.text(), "apply", "--whitespace=nowarn", "--reject");
+        return result.succeeded() ? List.of() : Git.errors(result);
+    }
+
+    /** Applies a text diff, and returns the errors. */
+    private List<String> gnuPatch(Diff diff) throws IOException {
+        if (diff.paths().isEmpty()) {
+            return List.of("found no file header with a directory in it, expected a diff for patch -p1");
+        }
+        Path patch = Subprocess.onPath("patch");
+        if (patch == null) {
+            throw new SetupException("patch: not found; install GNU patch to apply a series");
+        }
+        Subprocess.Result result = new Subprocess(
+                        patch.toString(),
+                        "--strip=1",
+                        // No questions, and a patch that looks reversed fails.
+                        "--batch",
+                        "--forward",
+                        "--get=0",
+                        "--no-backup-if-mismatch",
+                        "--reject-file=-",
+                        "--quoting-style=literal",
+                        "--input=" + Files.writeString(scratch.resolve("input"), diff.text(), ISO_8859_1))
+                .in(copy)
+                .run(scratch, Duration.ofMinutes(10));
+        List<String> failures = interpret(result.out() + result.err());
+        if (result.succeeded()) {
+            return List.of();
+        }
+        return failures.isEmpty() ? List.of(result.errorLine()) : failures;
+    }
+
+    /** Reads GNU patch's output: notes the hunks that needed fuzz, and returns the errors. */
+    private List<String> interpret(String output) {
+        List<String> failures = new ArrayList<>();
+        String file = "";
+        for (String line : output.replace(",\nwhich", ", which").lines().toList()) {
+            Matcher named = FILE.matcher(line);
+            Matcher fuzz = FUZZ.matcher(line);
+            Matcher failed = FAILED.matcher(line);
+            if (named.matches()) {
+                file = String.valueOf(named.group(1));
+            } else if (fuzz.matches()) {
+                notes.add(Notes.Kind.FUZZ, file + ":" + fuzz.group(1));
+            } else if (failed.matches()) {
+                failures.add("hunk " + failed.group(1) + " at " + file + ":" + failed.group(2) + " does not apply"
+                        + failed.group(3));
+            } else if (line.startsWith("Reversed ")) {
+                failures.add("the tree already has the change to " + file + ", or the patch is reversed");
+            } else if (line.startsWith("No file to patch")) {
+                failures.add("the tree has no " + file);
+            } else if (!NOISE.matcher(line).matches()) {
+                failures.add(line.replace("  Skipping patch.", "").replace("The next patch", "it"));
+            }
+        }
+        return failures;
+    }
+}

@@ -1,0 +1,134 @@
+package dev.pagetwin.checker.linux.series.patch;
+
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.host.SetupException;
+import dev.pagetwin.checker.common.host.Subprocess;
+import dev.pagetwin.checker.common.result.BadInput;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Reads a patch series and applies it to temporary copies of the files that it touches. */
+public final class SeriesReader {
+    private static final int SHORT_ID = 12;
+
+    private final Path tree;
+    private final Git git;
+    private final Versions versions;
+    private final Notes notes = new Notes();
+
+    private SeriesReader(Path tree, Path scratch) {
+        this.tree = tree;
+        this.git = new Git(scratch, scratch);
+        this.versions = new Versions(tree);
+    }
+
+    /**
+     * Reads a series, without writing to the tree or its repository.
+     *
+     * @param spec a diff or an mbox (gzipped or not), a pipe, a directory of patches, {@code -} for stdin, or a git
+     *     range; null for the uncommitted changes, which gives no patches if the tree is clean or not a checkout
+     * @throws BadInput if there is no patch or a damaged one, or with every hunk that fails in the first patch that does not apply
+     * @throws SetupException if the tree or a temporary file cannot be accessed
+     */
+    public static Series read(Path tree, @Nullable String spec, InputStream stdin) {
+        try {
+            Path scratch = Files.createTempDirectory("pagetwin-series").toRealPath();
+            try {
+                return new SeriesReader(tree.toRealPath(), scratch).read(spec, stdin);
+            } finally {
+                Directories.delete(scratch);
+            }
+        } catch (IOException e) {
+            throw Directories.failed(tree, e);
+        }
+    }
+
+    private Series read(@Nullable String spec, InputStream stdin) throws IOException {
+        String name = describe(spec);
+        if (spec == null) {
+            if (isCheckout()) {
+                new Repository(new Git(tree, git.scratch()), name).uncommitted(versions);
+            }
+        } else if (spec.equals("-")) {
+            apply(name, List.of(new PatchFiles(git, notes).mails(name, stdin)));
+        } else if (!spec.isEmpty() && Files.isReadable(Path.of(spec))) {
+            apply(name, new PatchFiles(git, notes).read(Path.of(spec)));
+        } else if (!spec.matches(".*(\\.\\.(?!/).*|\\^!)")) {
+            throw new BadInput(
+                    spec + ": found no readable file, expected a diff, an mbox, a directory, - or a git range");
+        } else if (isCheckout()) {
+            new Repository(new Git(tree, git.scratch()), name).range(versions);
+        } else {
+            throw new BadInput(spec + ": found no .git in " + tree + ", expected a checkout for a git range");
+        }
+        return versions.series(name, notes.lines(), git);
+    }
+
+    private static String describe(@Nullable String spec) {
+        if (spec == null) {
+            return "uncommitted changes";
+        }
+        return spec.equals("-") ? "stdin" : spec;
+    }
+
+    private void apply(String name, List<List<PatchMail>> parts) throws IOException {
+        List<PatchMail> series = parts.stream()
+                .flatMap(mails -> MailThread.choose(mails, notes).stream())
+                .toList();
+        if (series.isEmpty()) {
+            throw new BadInput(name + ": found no patch, expected a unified diff or mails that hold one");
+        }
+        for (PatchMail mail : parts.stream().flatMap(List::stream).toList()) {
+            boolean coverLetter = mail.subject().isCoverLetter()
+                    && series.stream().anyMatch(patch -> patch.subject().inSeriesOf(mail.subject()));
+            if (!mail.baseCommit().isEmpty() && (coverLetter || series.contains(mail))) {
+                compareBase(mail.baseCommit());
+            }
+        }
+        applyInOrder(name, series);
+    }
+
+    private void applyInOrder(String name, List<PatchMail> series) throws IOException {
+        ScratchTree copy = new ScratchTree(tree, git.scratch(), notes);
+        for (int i = 0; i < series.size(); i++) {
+            String title = series.get(i).subject().title();
+            String where = "patch %d/%d (%s)".formatted(i + 1, series.size(), title);
+            try {
+                versions.patch(
+                        title,
+                        copy.apply(
+                                Diff.parse(series.get(i).diff(), series.get(i).diffLine())));
+            } catch (BadInput e) {
+                // Another base, or a patch that was left out, is often the cause.
+                throw new BadInput(Stream.concat(
+                                e.lines().stream().map(line -> where + ": " + line),
+                                notes.lines().stream().map(note -> name + ": " + note))
+                        .toList());
+            }
+        }
+    }
+
+    /** Adds a note unless the tree's HEAD has the same files as a mail's base-commit. */
+    private void compareBase(String commit) throws IOException {
+        String name = commit.substring(0, Math.min(commit.length(), SHORT_ID));
+        if (!isCheckout()) {
+            notes.add(Notes.Kind.BASE, name + " was not compared: the tree is not a git checkout");
+            return;
+        }
+        Subprocess.Result trees = new Git(tree, git.scratch()).run("", "rev-parse", commit + "^{tree}", "HEAD^{tree}");
+        if (!trees.succeeded()) {
+            notes.add(Notes.Kind.BASE, name + " is not in the tree's repository");
+        } else if (trees.out().lines().distinct().count() > 1) {
+            notes.add(Notes.Kind.BASE, name + " differs from the tree's HEAD");
+        }
+    }
+
+    private boolean isCheckout() {
+        return Files.exists(tree.resolve(".git"));
+    }
+}

@@ -1,0 +1,58 @@
+package dev.pagetwin.checker.linux.series.patch;
+
+import java.util.Locale;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The subject of a patch, such as {@code [RFC PATCH v2 1/3] title}.
+ *
+ * @param number 0 for a cover letter
+ * @param total 0 unless the subject numbers the patch
+ */
+record SubjectLine(String text, String title, Revision revision, int number, int total) {
+    private static final Pattern TAGS = Pattern.compile("^(\\s*\\[[^]]*])*+\\s*");
+    private static final Pattern VERSION = Pattern.compile("(?<=\\bv|patchv)\\d{1,4}\\b");
+    private static final Pattern NUMBER = Pattern.compile("\\b\\d{1,4}/\\d{1,4}\\b");
+
+    /** The tags that tell one revision of a series from another. */
+    record Revision(boolean rfc, int version, boolean resend) {
+        /** Returns whether this revision supersedes another. Versions start again when an RFC becomes a patch. */
+        boolean follows(Revision earlier) {
+            return version > earlier.version || (earlier.rfc && !rfc);
+        }
+    }
+
+    static SubjectLine untagged(String name) {
+        return new SubjectLine(name, name, new Revision(/* rfc= */ false, 1, /* resend= */ false), 1, 0);
+    }
+
+    static SubjectLine of(String text) {
+        String title = TAGS.matcher(text).replaceFirst("");
+        String tags = text.substring(0, text.length() - title.length()).toLowerCase(Locale.ROOT);
+        Matcher version = VERSION.matcher(tags);
+        Matcher number = NUMBER.matcher(tags);
+        String[] place = (number.find() ? number.group() : "1/0").split("/");
+        return new SubjectLine(
+                text,
+                title,
+                new Revision(
+                        tags.contains("rfc"),
+                        version.find() ? Integer.parseInt(version.group()) : 1,
+                        tags.contains("resend")),
+                Integer.parseInt(place[0]),
+                Integer.parseInt(place[1]));
+    }
+
+    boolean isReply() {
+        return title.matches("(?is)(re|aw):.*");
+    }
+
+    boolean isCoverLetter() {
+        return number == 0 && !isReply();
+    }
+
+    boolean inSeriesOf(SubjectLine other) {
+        return total > 0 && total == other.total && revision.equals(other.revision);
+    }
+}

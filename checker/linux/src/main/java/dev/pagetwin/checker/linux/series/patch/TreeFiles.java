@@ -1,0 +1,38 @@
+package dev.pagetwin.checker.linux.series.patch;
+
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.model.cex.Counterexamples;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/** Tells a kernel's sources from the other files that collect in a working tree. */
+public final class TreeFiles {
+    /** The name of the complete report of a check. */
+    public static final String REPORT = "pagetwin-report.txt";
+
+    private TreeFiles() {}
+
+    /** Whether an entry of the top level is part of the kernel, unlike patches, reports and O= directories. */
+    public static boolean isSource(Path top) {
+        String name = Directories.name(top);
+        if (!Files.isDirectory(top)) {
+            return name.matches("(Makefile|Kbuild|Kconfig|localversion).*");
+        }
+        return name.equals("include")
+                || name.matches("\\w.*")
+                        && !Files.isSymbolicLink(top.resolve("source"))
+                        && Stream.of("Makefile", "Kbuild", "Kconfig").anyMatch(file -> Files.exists(top.resolve(file)));
+    }
+
+    /** Whether a check wrote this file: its report, a counterexample, or the reproducer or report beside one. */
+    public static boolean isOutput(String path, Predicate<String> exists) {
+        int dot = path.lastIndexOf('.');
+        // The name ends with a hash. A user's own mm/swap.cex must not hide mm/swap.c.
+        return path.endsWith(REPORT)
+                || dot > 0
+                        && exists.test(path.substring(0, dot) + Counterexamples.ENDING)
+                        && path.matches(".*-\\p{XDigit}{8}\\.\\w+");
+    }
+}

@@ -1,0 +1,148 @@
+package dev.pagetwin.checker.linux.series.reuse;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * An object's {@code .debug_info}, which has the lines of functions and of inlined calls. They are overwritten in place.
+ * See section 7.5 of DWARF 5.
+ */
+final class DebugEntries {
+    private static final int HEADER_BYTES = 12;
+
+    private static final int AT_DECL_FILE = 0x3a;
+    private static final int AT_DECL_LINE = 0x3b;
+    private static final int AT_SPECIFICATION = 0x47;
+    private static final int AT_CALL_FILE = 0x58;
+    private static final int AT_CALL_LINE = 0x59;
+
+    private static final int FORM_ADDR = 0x01;
+    private static final int FORM_DATA2 = 0x05;
+    private static final int FORM_DATA4 = 0x06;
+    private static final int FORM_DATA8 = 0x07;
+    private static final int FORM_STRING = 0x08;
+    private static final int FORM_DATA1 = 0x0b;
+    private static final int FORM_FLAG = 0x0c;
+    private static final int FORM_SDATA = 0x0d;
+    private static final int FORM_STRP = 0x0e;
+    private static final int FORM_UDATA = 0x0f;
+    private static final int FORM_REF4 = 0x13;
+    private static final int FORM_SEC_OFFSET = 0x17;
+    private static final int FORM_EXPRLOC = 0x18;
+    private static final int FORM_FLAG_PRESENT = 0x19;
+    private static final int FORM_LINE_STRP = 0x1f;
+    private static final int FORM_IMPLICIT_CONST = 0x21;
+
+    /** An attribute of an abbreviation. With an implicit constant, that is at an offset in {@code .debug_abbrev}. */
+    private record Attribute(int name, int form, int constantOffset, int constant) {}
+
+    private final ByteBuffer entries;
+    private final ByteBuffer abbreviations;
+    private final List<String> files;
+    private final MovedLines moved;
+    private final Map<Integer, Integer> fileByEntry = new HashMap<>();
+    private final Map<Attribute, Integer> newConstants = new HashMap<>();
+
+    DebugEntries(ElfObject object, List<String> files, MovedLines moved) throws MustCompile {
+        entries = object.section(".debug_info");
+        abbreviations = object.section(".debug_abbrev");
+        this.files = files;
+        this.moved = moved;
+    }
+
+    void renumber() throws MustCompile {
+        LineProgram.requireOneUnit(entries);
+        Map<Integer, List<Attribute>> attributesByCode = readAbbreviations();
+        entries.position(HEADER_BYTES);
+        while (entries.hasRemaining()) {
+            int entry = entries.position();
+            // Code 0 ends a list of children, and has no attributes.
+            renumberEntry(entry, attributesByCode.getOrDefault(Leb128.unsigned(entries), List.of()));
+        }
+    }
+
+    private Map<Integer, List<Attribute>> readAbbreviations() {
+        Map<Integer, List<Attribute>> attributesByCode = new HashMap<>();
+        for (int code = Leb128.unsigned(abbreviations); code != 0; code = Leb128.unsigned(abbreviations)) {
+            // The tag, and whether the entry has children.
+            Leb128.unsigned(abbreviations);
+            abbreviations.get();
+            List<Attribute> attributes = new ArrayList<>();
+            for (Attribute next = readAttribute(); next.name != 0; next = readAttribute()) {
+                attributes.add(next);
+            }
+            attributesByCode.put(code, attributes);
+        }
+        return attributesByCode;
+    }
+
+    private Attribute readAttribute() {
+        int name = Leb128.unsigned(abbreviations);
+        int form = Leb128.unsigned(abbreviations);
+        int offset = abbreviations.position();
+        return new Attribute(name, form, offset, form == FORM_IMPLICIT_CONST ? Leb128.signed(abbreviations) : 0);
+    }
+
+    private void renumberEntry(int entry, List<Attribute> attributes) throws MustCompile {
+        int file = -1;
+        for (Attribute attribute : attributes) {
+            int offset = entries.position();
+            int value = readValue(attribute);
+            switch (attribute.name) {
+                case AT_SPECIFICATION -> file = fileByEntry.getOrDefault(value, -1);
+                case AT_DECL_FILE, AT_CALL_FILE -> file = value;
+                case AT_DECL_LINE, AT_CALL_LINE -> writeLine(attribute, offset, moved.newLine(files.get(file), value));
+                default -> {}
+            }
+        }
+        fileByEntry.put(entry, file);
+    }
+
+    /** Reads past a value, and returns it if it is a number of at most 32 bits. */
+    private int readValue(Attribute attribute) throws MustCompile {
+        return switch (attribute.form) {
+            case FORM_IMPLICIT_CONST, FORM_FLAG_PRESENT -> attribute.constant;
+            case FORM_DATA1, FORM_FLAG -> Byte.toUnsignedInt(entries.get());
+            case FORM_DATA2 -> entries.getChar();
+            case FORM_DATA4, FORM_REF4, FORM_STRP, FORM_LINE_STRP, FORM_SEC_OFFSET -> entries.getInt();
+            case FORM_SDATA -> Leb128.signed(entries);
+            case FORM_UDATA -> Leb128.unsigned(entries);
+            case FORM_ADDR, FORM_DATA8 -> skip(Long.BYTES);
+            case FORM_EXPRLOC -> skip(Leb128.unsigned(entries));
+            case FORM_STRING -> {
+                int length = 0;
+                while (entries.get(entries.position() + length) != 0) {
+                    length++;
+                }
+                yield skip(length + 1);
+            }
+            default -> throw new MustCompile("the debug information has the unknown form " + attribute.form);
+        };
+    }
+
+    private int skip(int bytes) {
+        entries.position(entries.position() + bytes);
+        return 0;
+    }
+
+    private void writeLine(Attribute attribute, int offset, int line) throws MustCompile {
+        if (attribute.form == FORM_DATA1 && line < 1 << Byte.SIZE) {
+            entries.put(offset, (byte) line);
+        } else if (attribute.form == FORM_DATA2 && line < 1 << Character.SIZE) {
+            entries.putChar(offset, (char) line);
+        } else if (attribute.form == FORM_IMPLICIT_CONST && fitsConstant(attribute, line)) {
+            abbreviations.put(attribute.constantOffset, Leb128.encodeSigned(line));
+        } else {
+            throw new MustCompile("the debug information has no room for line " + line);
+        }
+    }
+
+    /** All entries of an abbreviation share its constant, so they must agree on the new line. */
+    private boolean fitsConstant(Attribute attribute, int line) {
+        return newConstants.computeIfAbsent(attribute, first -> line) == line
+                && Leb128.encodeSigned(line).length == Leb128.encodeSigned(attribute.constant).length;
+    }
+}

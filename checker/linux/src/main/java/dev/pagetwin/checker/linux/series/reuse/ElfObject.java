@@ -1,0 +1,112 @@
+package dev.pagetwin.checker.linux.series.reuse;
+
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.IntUnaryOperator;
+
+/** An editable copy of a relocatable, little-endian ELF64 file. The constants are named as in {@code elf.h}. */
+final class ElfObject {
+    private static final String IDENTIFICATION = "\177ELF\2\1";
+    private static final int E_SHOFF = 40;
+    private static final int E_SHNUM = 60;
+    private static final int E_SHSTRNDX = 62;
+    private static final int SECTION_HEADER_BYTES = 64;
+    private static final int SH_FLAGS = 8;
+    private static final int SH_OFFSET = 24;
+    private static final int SH_SIZE = 32;
+    private static final int SHF_EXECINSTR = 4;
+    private static final int SHF_COMPRESSED = 0x800;
+    private static final int RELOCATION_BYTES = 24;
+    private static final int R_SYM = 12;
+    private static final int R_ADDEND = 16;
+    private static final int SYMBOL_BYTES = 24;
+    private static final int ST_SHNDX = 6;
+    private static final int ST_VALUE = 8;
+
+    private final ByteBuffer file;
+    private final List<ByteBuffer> headers = new ArrayList<>();
+    private final List<String> names = new ArrayList<>();
+
+    ElfObject(byte[] contents) throws MustCompile {
+        file = ByteBuffer.wrap(contents.clone()).order(ByteOrder.LITTLE_ENDIAN);
+        if (!string(file, 0).startsWith(IDENTIFICATION)) {
+            throw new MustCompile("the object is not little-endian ELF64");
+        }
+        for (int i = 0; i < file.getChar(E_SHNUM); i++) {
+            int offset = file.getInt(E_SHOFF) + i * SECTION_HEADER_BYTES;
+            headers.add(file.slice(offset, SECTION_HEADER_BYTES).order(file.order()));
+        }
+        int nameTable = headers.get(file.getChar(E_SHSTRNDX)).getInt(SH_OFFSET);
+        for (ByteBuffer header : headers) {
+            names.add(string(file, nameTable + header.getInt(0)));
+        }
+    }
+
+    private static String string(ByteBuffer file, int start) {
+        int end = start;
+        while (file.get(end) != 0) {
+            end++;
+        }
+        return new String(file.array(), start, end - start, StandardCharsets.ISO_8859_1);
+    }
+
+    boolean has(String section) {
+        return names.contains(section);
+    }
+
+    private ByteBuffer header(String section) throws MustCompile {
+        int index = names.indexOf(section);
+        if (index < 0
+                || index != names.lastIndexOf(section)
+                || (headers.get(index).getInt(SH_FLAGS) & SHF_COMPRESSED) != 0) {
+            throw new MustCompile(section + " is missing, repeated or compressed");
+        }
+        return headers.get(index);
+    }
+
+    /** Returns the contents of a section. Writing to them changes this object. */
+    ByteBuffer section(String name) throws MustCompile {
+        ByteBuffer header = header(name);
+        return file.slice(header.getInt(SH_OFFSET), header.getInt(SH_SIZE)).order(file.order());
+    }
+
+    /** For a section that refers only to code and strings, returns the strings by the offsets of the references. */
+    Map<Integer, String> stringReferences(String section) throws MustCompile {
+        ByteBuffer relocations = section(".rela" + section);
+        ByteBuffer symbols = section(".symtab");
+        Map<Integer, String> strings = new HashMap<>();
+        for (int entry = 0; entry < relocations.limit(); entry += RELOCATION_BYTES) {
+            int symbol = relocations.getInt(entry + R_SYM) * SYMBOL_BYTES;
+            ByteBuffer target = headers.get(symbols.getChar(symbol + ST_SHNDX));
+            if ((target.getInt(SH_FLAGS) & SHF_EXECINSTR) == 0) {
+                int offset = symbols.getInt(symbol + ST_VALUE) + relocations.getInt(entry + R_ADDEND);
+                strings.put(relocations.getInt(entry), string(file, target.getInt(SH_OFFSET) + offset));
+            }
+        }
+        return strings;
+    }
+
+    /**
+     * Returns the file with new contents for a section. They are appended, with a new section table after them.
+     *
+     * @param newOffset maps an offset in the old contents to the new contents
+     */
+    byte[] replacing(String section, byte[] contents, IntUnaryOperator newOffset) throws MustCompile {
+        ByteBuffer relocations = section(".rela" + section);
+        for (int entry = 0; entry < relocations.limit(); entry += RELOCATION_BYTES) {
+            relocations.putLong(entry, newOffset.applyAsInt(relocations.getInt(entry)));
+        }
+        header(section).putLong(SH_OFFSET, file.limit()).putLong(SH_SIZE, contents.length);
+        int table = (file.limit() + contents.length + Long.BYTES - 1) / Long.BYTES * Long.BYTES;
+        ByteBuffer result = ByteBuffer.allocate(table + headers.size() * SECTION_HEADER_BYTES)
+                .order(file.order());
+        result.put(file.array()).put(contents).putLong(E_SHOFF, table).position(table);
+        headers.forEach(result::put);
+        return result.array();
+    }
+}

@@ -1,2 +1,0 @@
-/** Translates step-level counterexamples into system calls, and replays them on a real kernel. */
-package dev.pagetwin.checker.linux.translate;

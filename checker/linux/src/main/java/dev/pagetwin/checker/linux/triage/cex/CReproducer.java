@@ -1,0 +1,370 @@
+package dev.pagetwin.checker.linux.triage.cex;
+
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.linux.guest.calls.Capabilities;
+import dev.pagetwin.checker.linux.guest.observe.LeakCounter;
+import dev.pagetwin.checker.linux.guest.vm.CSources;
+import dev.pagetwin.checker.linux.guest.vm.Disk;
+import dev.pagetwin.checker.linux.guest.vm.QemuVersion;
+import dev.pagetwin.checker.linux.guest.vm.Setting;
+import dev.pagetwin.checker.linux.guest.vm.VmConfig;
+import dev.pagetwin.checker.linux.guest.vm.VmHost;
+import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.search.translate.StepReplay;
+import dev.pagetwin.checker.linux.search.translate.Translator;
+import dev.pagetwin.checker.linux.search.translate.Untranslatable;
+import dev.pagetwin.checker.linux.triage.Finding;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.twin.Difference;
+import dev.pagetwin.spec.op.Ptrace;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Errno;
+import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.spec.syscall.Violation;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * Writes a program as one C file that runs without pagetwin: the executor's own code, and tables in place of the host.
+ */
+public final class CReproducer {
+    /** A sentence in the first comment of every such reproducer, by which one is recognised. */
+    public static final String ONLY_AS_INIT = "It runs only as init of an arm64 virtual machine.";
+
+    private static final String LICENSE = "// SPDX-License-Identifier: Apache-2.0\n";
+    /** The start of the only console report, besides warnings and oopses, that is sure to taint the kernel. */
+    private static final String BAD_PAGE = "BUG: Bad page";
+
+    private static final String PAGE_TABLES = "user space cannot see page tables: use pagetwin replay";
+    private static final int NODE_MEGABYTES = 192;
+    private static final int NAME_LENGTH = 60;
+    private static final Set<String> READ_PROPERTIES = Set.of(
+            "NoLostData", "NoLostTags", "ProgramReadsItsData", "ProgramReadsItsTags", "OnlyLazyFreeIsDiscardable");
+
+    /**
+     * The contents of a reproducer's tables.
+     *
+     * @param counters the rows of the leak counters to watch
+     * @param blindSpot why the failure may be there although no check fails, or empty
+     * @param dies whether the failure is the death of a process
+     */
+    private record Test(
+            String name,
+            int pageSize,
+            Program program,
+            List<ReproducerCheck> checks,
+            String counters,
+            String blindSpot,
+            boolean dies,
+            List<Setting> settings) {}
+
+    private CReproducer() {}
+
+    /** A reproducer that makes the settings of {@code --set} and looks for the recorded failure. */
+    public static String of(KernelCex cex) {
+        Program program = cex.finding().program();
+        Failure failure = cex.finding().failure();
+        Violation.Mismatch value = failure.mismatch();
+        List<ReproducerCheck> checks =
+                value == null ? List.of() : List.of(ReproducerCheck.recorded(program, failure.call(), value));
+        String counter = failure.source() == Failure.Source.LEAK ? row(failure.subject(), cex.pageSize()) : "";
+        boolean dies = failure.kind() == Failure.Kind.PROCESS_DIED;
+        String blindSpot = blindSpot(cex.finding(), cex.pageSize());
+        List<String> notes = new ArrayList<>(List.of("Linux " + cex.kernel() + ": " + failure.text()));
+        if (value != null && (program.uses(Arg.RACE) || program.uses(Arg.FAIL_NTH))) {
+            notes.add(
+                    "The check holds for what earlier calls observed in the recorded run. If a race or a failed allocation"
+                            + " changes that, the value may be legal: pagetwin replay judges the whole run.");
+        }
+
+        if (failure.sensitive()) {
+            notes.add(KernelCexText.SENSITIVE);
+        }
+        return source(
+                new Test(failure.title(), cex.pageSize(), program, checks, counter, blindSpot, dies, cex.settings()),
+                notes);
+    }
+
+    /** Returns why the reproducer may miss a recorded failure, or an empty string if it can see it. */
+    private static String blindSpot(Finding finding, int pageSize) {
+        Failure failure = finding.failure();
+        boolean hasValue = failure.mismatch() != null;
+        if (!finding.earlier().isEmpty()) {
+            return "the failure needs earlier programs, which only pagetwin replay runs";
+        }
+        if (hasValue && finding.program().calls().stream().anyMatch(call -> call.type() == CallType.HIBERNATE)) {
+            return "a resume keeps all tags unless the plugin clears them: use pagetwin replay";
+        }
+        boolean dies = failure.kind() == Failure.Kind.PROCESS_DIED;
+        return switch (failure.source()) {
+            case OBSERVATION, BASE -> hasValue || dies ? "" : "the counterexample records no value to check";
+            case PAGE_TABLES -> PAGE_TABLES;
+            case INVARIANTS -> "a process cannot see the kernel's counts, flags and PTEs: use pagetwin replay";
+            case MONITOR -> "a process cannot see what a TLB may hold: use pagetwin replay";
+            case LEAK -> blindSpotOfLeak(failure, pageSize);
+            case CRASH ->
+                failure.kind() != Failure.Kind.REPORT || failure.subject().startsWith(BAD_PAGE)
+                        ? ""
+                        : "this report may not taint the kernel: look for it on the console";
+        };
+    }
+
+    /** Returns why the reproducer may miss a breach of these properties, or an empty string if its reads show it. */
+    private static String blindSpot(List<String> broken) {
+        if (broken.stream().anyMatch(READ_PROPERTIES::contains)) {
+            return "";
+        }
+        if (broken.stream().anyMatch(property -> property.startsWith("Contpte"))) {
+            return PAGE_TABLES;
+        }
+        return "the failure is in kernel state that user space may not see";
+    }
+
+    /**
+     * A reproducer for a kernel with 4K pages and every feature. It causes the steps and checks all reads.
+     *
+     * @throws Untranslatable if user space cannot cause a step, or the program would expose another owner's memory
+     */
+    public static String of(Counterexample cex) throws Untranslatable {
+        if (cex.divergence().leaksInformation()
+                || cex.divergence().differences().stream().anyMatch(CReproducer::showsForeignValue)
+                || cex.ops().stream().anyMatch(Ptrace.Peek.class::isInstance)) {
+            throw new Untranslatable("it could expose another owner's data or tags");
+        }
+        Capabilities kernel = new Capabilities("", 4096, Map.of(), /* countsSlabs= */ true);
+        Program program = Translator.translate(cex, kernel);
+        List<String> broken = cex.divergence().broken();
+        boolean leaks = broken.stream().anyMatch(StepReplay.LEAKS::contains);
+        String counters = leaks
+                ? Stream.of("kmalloc-128 objects", "swap slots", "pages")
+                        .map(name -> row(name, kernel.pageSize()))
+                        .collect(Collectors.joining())
+                : "";
+        String blindSpot = leaks ? "" : blindSpot(broken);
+        List<String> notes = new ArrayList<>(List.of(
+                cex.id() + " " + cex.divergence().summary(),
+                "The calls ask the kernel for the model's steps, and then read all data and tags. The kernel may decline"
+                        + " one, such as a swap-out. pagetwin replay notices that; this program does not."));
+        Translator.caveats(cex, kernel).forEach(caveat -> notes.add("Differs from the model: " + caveat + "."));
+        return source(
+                new Test(
+                        cex.id(),
+                        kernel.pageSize(),
+                        program,
+                        Expectations.of(program),
+                        counters,
+                        blindSpot,
+                        /* dies= */ false,
+                        List.of()),
+                notes);
+    }
+
+    /** Whether data or tags are neither those that were stored nor 0. */
+    private static boolean showsForeignValue(Difference difference) {
+        // Long tags may be reduced to their first differing granule; see Difference.brief.
+        String spec = difference.spec().replaceFirst(" in granule .*", "");
+        String impl = difference.impl().replaceFirst(" \\(.* granules .*", "");
+        return difference.path().matches(".*(tags|data)")
+                && impl.matches("[0-9a-f]+")
+                && impl.length() == spec.length()
+                && IntStream.range(0, impl.length())
+                        .anyMatch(i -> impl.charAt(i) != '0' && impl.charAt(i) != spec.charAt(i));
+    }
+
+    private static String source(Test test, List<String> notes) {
+        StringBuilder text = new StringBuilder(LICENSE + comment(test, notes));
+        for (String line :
+                CSources.EXECUTOR.body(CSources.PROTOCOL_HEADER).lines().toList()) {
+            boolean wraps = line.length() > KernelCexText.WIDTH && !line.startsWith("#");
+            text.append(wraps ? String.join("\n\t", wrap(line)) : line).append('\n');
+        }
+        text.append(file("reproducer.h")).append(tables(test));
+        for (String header : CSources.EXECUTOR.withIncludes("program.h")) {
+            if (!header.equals(CSources.PROTOCOL_HEADER)) {
+                text.append(file(header));
+            }
+        }
+        return text.append(file("reproducer.c")).toString();
+    }
+
+    private static String file(String name) {
+        return CSources.EXECUTOR.body(name).replace(LICENSE, "\n");
+    }
+
+    /** A {@code struct leak_counter} of reproducer.h, or nothing if there is no such leak counter. */
+    private static String row(String name, int pageSize) {
+        return LeakCounter.named(name, pageSize)
+                .map(counter -> counter.terms().stream()
+                        .map(term ->
+                                "\t\t{ " + term.factor() + ", \"" + term.path() + "\", \"" + term.key() + "\" },\n")
+                        .collect(Collectors.joining(
+                                "",
+                                "\t{ \"" + name + (counter.unit().isEmpty() ? "" : " in" + counter.unit()) + "\", {\n",
+                                "\t} },\n")))
+                .orElse("");
+    }
+
+    private static String comment(Test test, List<String> notes) {
+        List<String> paragraphs = new ArrayList<>(notes);
+        if (!test.blindSpot().isEmpty()) {
+            paragraphs.add("Reports SKIP unless a check fails, because " + test.blindSpot() + ".");
+        }
+        paragraphs.add(
+                "Generated by pagetwin. It repeats the calls in program[] below, prints KTAP and powers off. \"not ok\""
+                        + " means that a check failed, a leak counter kept growing or the kernel became tainted. After a panic or a lockup there is no result line.");
+        paragraphs.add(ONLY_AS_INIT + " The kernel needs " + test.pageSize() / 1024
+                + "K pages, MTE, memory cgroups, debugfs, devtmpfs and the driver of the swap device. Add any modules to the archive as"
+                + " 0.ko, 1.ko and so on, in loading order.");
+        paragraphs.add("With QEMU 10.2 or newer, give -cpu " + new QemuVersion(10, 2).cpu() + " instead.");
+        List<String> lines = new ArrayList<>();
+        for (String paragraph : paragraphs) {
+            lines.addAll(wrap(Output.oneLine(paragraph).replace('*', '.')));
+            lines.add("");
+        }
+        commands(test.program()).forEach(command -> command.lines().forEach(line -> lines.add("  " + line)));
+        return lines.stream()
+                .map(line -> (" * " + line).stripTrailing())
+                .collect(Collectors.joining("\n", "/*\n", "\n */\n\n"));
+    }
+
+    /** Returns the shell commands that build and boot the reproducer. */
+    private static List<String> commands(Program program) {
+        List<String> qemu =
+                new ArrayList<>(new VmConfig(VmHost.PLAIN, Path.of("Image"), Path.of("init.cpio"), NODE_MEGABYTES)
+                        .forSetup(program.setup())
+                        .command());
+        int plugin = qemu.indexOf("-plugin");
+        qemu.subList(plugin, plugin + 2).clear();
+        qemu.set(qemu.indexOf("-serial") + 1, "stdio");
+        qemu.replaceAll(word -> word.replace(VmConfig.CONSOLE, "console=ttyAMA0"));
+        qemu.replaceAll(word -> word.contains(" ") ? '"' + word.strip() + '"' : word);
+        Disk disk = program.setup().is(Arg.FILE, "large-blocks") ? Disk.LARGE_BLOCKS : Disk.ORDINARY;
+        boolean needsDisk =
+                usesDisk(program.setup()) || program.calls().stream().anyMatch(CReproducer::usesDisk);
+        return Stream.of(
+                        "aarch64-linux-gnu-gcc -O2 -static -nostdlib -ffreestanding -fno-stack-protector -mgeneral-regs-only -o init reproducer.c",
+                        needsDisk ? "mke2fs -qF " + disk.arguments() : "",
+                        "ls init" + (needsDisk ? " " + disk.image() : "") + " | cpio -o -H newc >init.cpio",
+                        String.join(" ", qemu))
+                .map(command -> String.join(" \\\n  ", wrap(command)))
+                .toList();
+    }
+
+    private static boolean usesDisk(Call call) {
+        return call.has(Arg.FILE)
+                || call.is(Arg.SWAP, "file")
+                || call.type().text().startsWith("direct.");
+    }
+
+    /** Wraps a text without breaking a word, which may be part of a command. */
+    private static List<String> wrap(String text) {
+        return text.replaceAll("(.{1,69}|\\S+)(?: +|$)", "$1\n").lines().toList();
+    }
+
+    private static String tables(Test test) {
+        String name = test.name().replaceAll("[^\\w :.-]", "_");
+        return """
+
+                static struct test test = {
+                \t.name = "%s",
+                \t.page_size = %s,
+                \t.process_dies = %s,
+                \t.blind_spot = "%s",
+                };
+
+                /* Written at boot, before the swap devices are made. */
+                static const struct setting user_settings[] = {
+                %s\t{}
+                };
+
+                /* va, len, to and off count pages. len, granules and pages default to 1. */
+                static struct call program[] = {
+                %s};
+
+                /* If one of these fails, the run says nothing. */
+                static const u8 must_succeed[CALL_TYPES] = {
+                \t[CALL_SETUP] = 1,
+                %s};
+
+                static const struct check checks[] = {
+                \t/* call, field, first and last page, first and last granule, rule, values */
+                %s\t{}
+                };
+
+                static const struct leak_counter leak_counters[] = {
+                %s\t{}
+                };
+
+                /* From 1 on. */
+                static const char *const errno_names[] = {
+                \t%s
+                };
+                """.formatted(
+                        name.substring(0, Math.min(name.length(), NAME_LENGTH)),
+                        test.pageSize(),
+                        test.dies() ? 1 : 0,
+                        test.blindSpot(),
+                        settingRows(test),
+                        programRows(test.program()),
+                        mustSucceedRows(test),
+                        test.checks().stream().map(ReproducerCheck::row).collect(Collectors.joining()),
+                        test.counters(),
+                        String.join("\n\t", wrap(errnoNames())));
+    }
+
+    private static String programRows(Program program) {
+        StringBuilder text = new StringBuilder();
+        for (int i = 0; i <= program.calls().size(); i++) {
+            Call call = i == 0 ? program.setup() : program.calls().get(i - 1);
+            text.append("\t[" + i + "] = { .type = CALL_" + call.type());
+            call.type().args().stream()
+                    .filter(call::has)
+                    .forEach(arg -> text.append(", ." + Output.lower(arg) + " = " + constant(arg, call.get(arg))));
+            text.append(" },\n");
+        }
+        return text.toString();
+    }
+
+    private static String constant(Arg arg, int value) {
+        return arg.words().isEmpty() || arg.words().contains("yes")
+                ? Integer.toString(value)
+                : "ARG_" + arg + "_" + arg.text(value).replaceAll("\\W", "_").toUpperCase(Locale.ROOT);
+    }
+
+    private static String settingRows(Test test) {
+        return test.settings().stream()
+                .map(setting -> "\t{ \"" + setting.path() + "\", \"" + setting.value() + "\\n\" },\n")
+                .collect(Collectors.joining());
+    }
+
+    private static String mustSucceedRows(Test test) {
+        return test.program().calls().stream()
+                .filter(call -> !call.has(Arg.ERROR) && !call.type().refusal())
+                .map(Call::type)
+                .filter(type -> !type.mayReturnError() && !test.program().uses(Arg.UNCHECKED))
+                .distinct()
+                .map(type -> "\t[CALL_" + type + "] = 1,\n")
+                .collect(Collectors.joining());
+    }
+
+    private static String errnoNames() {
+        return Errno.common().stream().map(error -> '"' + error + '"').collect(Collectors.joining(", "));
+    }
+
+    private static String blindSpotOfLeak(Failure leak, int pageSize) {
+        LeakCounter counter = LeakCounter.named(leak.subject(), pageSize).orElse(null);
+        if (counter == null) {
+            return "no counter is known for this leak: use pagetwin replay";
+        }
+        return counter.mayBeClamped() ? "the kernel shows a negative counter as 0: use pagetwin replay" : "";
+    }
+}

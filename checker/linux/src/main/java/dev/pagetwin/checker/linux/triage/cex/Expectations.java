@@ -1,0 +1,130 @@
+package dev.pagetwin.checker.linux.triage.cex;
+
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Content;
+import dev.pagetwin.spec.syscall.Memory;
+import dev.pagetwin.spec.syscall.Observation;
+import dev.pagetwin.spec.syscall.Oracle;
+import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.spec.syscall.Step;
+import dev.pagetwin.spec.syscall.Violation;
+import dev.pagetwin.spec.syscall.Vma;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
+
+/**
+ * The observations that the specification allows for each access of a translated program. Such a program has no race,
+ * userfaultfd or injected failure, so its VMAs decide which accesses fault. Where a page has several possible contents,
+ * each granule is checked alone: that is weaker than the oracle, and never stricter.
+ */
+final class Expectations {
+    private static final List<Long> NO_FAULT = List.of((long) Observation.Fault.NONE.ordinal());
+
+    /** Consecutive pages or granules with the same value. */
+    private record Run<T>(ReproducerCheck.Span span, T value) {}
+
+    private Expectations() {}
+
+    static List<ReproducerCheck> of(Program program) {
+        List<ReproducerCheck> checks = new ArrayList<>();
+        Oracle oracle = Oracle.initial(program.setup());
+        for (int index = 1; index <= program.calls().size(); index++) {
+            Call call = program.calls().get(index - 1);
+            Memory memory = oracle.memory();
+            List<Observation.Fault> faults = IntStream.range(0, call.type().access() ? call.len() : 0)
+                    .mapToObj(page -> fault(memory, call, page))
+                    .toList();
+            checks.addAll(faultChecks(index, call, faults));
+            if (call.type().readsMapped(Content.Field.DATA)) {
+                checks.addAll(reads(memory, index, call, Content.Field.DATA));
+            }
+            if (call.type().readsMapped(Content.Field.TAG)) {
+                checks.addAll(reads(memory, index, call, Content.Field.TAG));
+            }
+            // A read would rule out the contents that it did not return, and those are not known yet.
+            if (!isRead(call)) {
+                oracle = after(oracle, call, faults);
+            }
+        }
+        return checks;
+    }
+
+    /** Returns the checks that each page of a call faults, or does not, as predicted. */
+    private static List<ReproducerCheck> faultChecks(int index, Call call, List<Observation.Fault> faults) {
+        List<ReproducerCheck> checks = new ArrayList<>();
+        for (Run<Observation.Fault> pages : runs(0, faults.size(), faults::get)) {
+            ReproducerCheck.Rule rule = pages.value() == Observation.Fault.NONE
+                    ? ReproducerCheck.Rule.ONE_OF
+                    : ReproducerCheck.Rule.NONE_OF;
+            ReproducerCheck.Span granule = ReproducerCheck.Span.of(call.get(Arg.GRANULE));
+            checks.add(new ReproducerCheck(index, ReproducerCheck.Seen.FAULT, pages.span, granule, rule, NO_FAULT));
+        }
+        return checks;
+    }
+
+    private static boolean isRead(Call call) {
+        return call.type().readsMapped(Content.Field.DATA) || call.type().readsMapped(Content.Field.TAG);
+    }
+
+    private static Observation.Fault fault(Memory memory, Call call, int page) {
+        Vma.Flag access = isRead(call) || call.type() == CallType.PTRACE_POKE ? Vma.Flag.READ : Vma.Flag.WRITE;
+        return !call.type().takes(Arg.VA)
+                        || memory.vma(call.mm(), call.va() + page).permits(access)
+                ? Observation.Fault.NONE
+                : Observation.Fault.SIGSEGV;
+    }
+
+    private static Oracle after(Oracle oracle, Call call, List<Observation.Fault> faults) {
+        List<Observation.Access> pages = faults.stream()
+                .map(fault -> new Observation.Access(fault, Content.ZERO))
+                .toList();
+        try {
+            return oracle.after(new Step(call), List.of(new Observation(0, pages)));
+        } catch (Violation e) {
+            throw new IllegalArgumentException("cannot predict " + call, e);
+        }
+    }
+
+    /** Returns the checks of the data or tags that a call reads. */
+    private static List<ReproducerCheck> reads(Memory memory, int index, Call call, Content.Field field) {
+        ReproducerCheck.Seen seen = field == Content.Field.TAG ? ReproducerCheck.Seen.TAG : ReproducerCheck.Seen.DATA;
+        int count = call.type().takes(Arg.GRANULE) ? 1 : Content.GRANULES;
+        IntFunction<Set<Content>> visible = page -> field == Content.Field.TAG
+                        && !memory.vma(call.mm(), call.va() + page).has(Vma.Flag.MTE)
+                ? Set.of(Content.ZERO)
+                : memory.contents(call.mm(), call.va() + page);
+        List<ReproducerCheck> checks = new ArrayList<>();
+        for (Run<Set<Content>> pages : runs(0, call.len(), visible)) {
+            IntFunction<List<Long>> allowed = granule -> pages.value().stream()
+                    .map(content -> (long) content.get(field, granule))
+                    .distinct()
+                    .sorted()
+                    .toList();
+            for (Run<List<Long>> granules : runs(call.get(Arg.GRANULE), count, allowed)) {
+                checks.add(new ReproducerCheck(
+                        index, seen, pages.span, granules.span, ReproducerCheck.Rule.ONE_OF, granules.value()));
+            }
+        }
+        return checks;
+    }
+
+    /** Splits a range of indices into the longest runs with equal values. */
+    private static <T extends Object> List<Run<T>> runs(int from, int count, IntFunction<T> valueAt) {
+        List<Run<T>> runs = new ArrayList<>();
+        int at = from;
+        while (at < from + count) {
+            int first = at++;
+            T value = valueAt.apply(first);
+            while (at < from + count && value.equals(valueAt.apply(at))) {
+                at++;
+            }
+            runs.add(new Run<>(new ReproducerCheck.Span(first, at - 1), value));
+        }
+        return runs;
+    }
+}

@@ -1,0 +1,250 @@
+package dev.pagetwin.checker.linux.triage.cex;
+
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.linux.guest.vm.Setting;
+import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.triage.Finding;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Memory;
+import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.spec.syscall.Step;
+import dev.pagetwin.spec.syscall.Violation;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.IntUnaryOperator;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * A counterexample for a whole kernel: a program of system calls, and how a kernel failed on it.
+ *
+ * @param kernel the kernel's release
+ * @param pageSize in bytes
+ * @param replay the command that runs it again; it is rebuilt from its options, so that it is safe to paste
+ */
+public record KernelCex(String kernel, int pageSize, String replay, Finding finding) {
+    private static final String MAGIC = "cex syscalls 1";
+    private static final String RULE = "---";
+    private static final List<String> PAGE_SIZES = List.of("4096", "16384", "65536");
+    private static final Pattern MISMATCH = Pattern.compile(
+            "(\\S+) page=(\\d{1,4}) granule=(\\d{1,3}) found=(-?\\d{1,18}) allowed=(-?\\d{1,18}(?:,-?\\d{1,18}){0,255})");
+
+    public KernelCex {
+        replay = ReplayLine.rebuild(replay);
+    }
+
+    /** Whether a text is in this format, and not a step-level counterexample. */
+    public static boolean recognizes(String text) {
+        return text.startsWith("cex syscalls");
+    }
+
+    /**
+     * Returns the arguments of {@code --set} in the replay command.
+     *
+     * @throws BadInput if one of them is malformed
+     */
+    public List<Setting> settings() {
+        return Setting.parse(ReplayLine.values(replay, "--set"));
+    }
+
+    /** For each program the setup, and the calls with their numbers. */
+    public static List<String> listing(Finding finding) {
+        return finding.programs().stream()
+                .flatMap(program -> listing(program).stream())
+                .toList();
+    }
+
+    /** The setup, and a numbered line for each call. */
+    public static List<String> listing(Program program) {
+        List<String> lines = new ArrayList<>(List.of("     " + program.setup()));
+        program.calls().forEach(call -> lines.add(String.format(Locale.ROOT, "%3d  %s", lines.size(), call)));
+        return lines;
+    }
+
+    /** The text of the file. */
+    public String print() {
+        Failure failure = finding.failure();
+        List<String> lines = new ArrayList<>(
+                List.of(MAGIC, "kernel    " + kernel, "pagesize  " + pageSize, "replay    " + replay, RULE));
+        lines.addAll(listing(finding));
+        lines.addAll(List.of(
+                RULE,
+                "oracle    " + Output.lower(failure.source()),
+                "failure   " + failure.title(),
+                "call      " + failure.call(),
+                "message   " + failure.message()));
+        if (failure.kind() == Failure.Kind.LEAK) {
+            lines.add("amount    " + failure.amount());
+        }
+        Violation.Mismatch value = failure.mismatch();
+        if (value != null) {
+            lines.add("value     " + Output.lower(value.kind()) + " page=" + value.page() + " granule="
+                    + value.granule() + " found=" + value.found() + " allowed="
+                    + value.allowed().stream().map(String::valueOf).collect(Collectors.joining(",")));
+        }
+        failure.fullDetail().lines().forEach(line -> lines.add("| " + line));
+        return String.join("\n", lines) + "\n";
+    }
+
+    /**
+     * The inverse of {@link #print()}.
+     *
+     * @throws BadInput with the file's name, the line, what was found and what was expected
+     */
+    public static KernelCex parse(String name, String text) {
+        return parse(name, text.lines().toList(), line -> line);
+    }
+
+    /**
+     * Parses the lines of a counterexample.
+     *
+     * @param position maps the number of a line to its number in the file, which differs in a mail
+     */
+    static KernelCex parse(String name, List<String> lines, IntUnaryOperator position) {
+        Reader reader = new Reader(lines);
+        try {
+            reader.field(MAGIC);
+            String kernel = reader.field("kernel");
+            int pageSize = reader.pageSize();
+            String replay = reader.field("replay");
+            reader.field(RULE);
+            List<Program> earlier = new ArrayList<>();
+            Program program = reader.program(null);
+            while (!reader.peek().equals(RULE) && reader.line < lines.size()) {
+                earlier.add(program);
+                program = reader.program(program);
+            }
+            reader.field(RULE);
+            return new KernelCex(kernel, pageSize, replay, new Finding(earlier, program, reader.failure(program)));
+        } catch (IllegalArgumentException e) {
+            throw new BadInput(name + ":" + position.applyAsInt(reader.line) + ": " + e.getMessage());
+        }
+    }
+
+    /** A cursor in the lines. Its methods throw {@link IllegalArgumentException}, with {@code line} at the error. */
+    private static final class Reader {
+        private final List<String> lines;
+        private int line;
+
+        Reader(List<String> lines) {
+            this.lines = lines;
+        }
+
+        private String peek() {
+            return line < lines.size() ? lines.get(line) : "the end of the file";
+        }
+
+        /** Reads a line that must start with a key, and returns the rest. */
+        String field(String key) {
+            String text = peek();
+            line++;
+            if (!(text + " ").startsWith(key + " ")) {
+                throw new IllegalArgumentException("found " + text + ", expected " + key);
+            }
+            return text.substring(key.length()).strip();
+        }
+
+        int pageSize() {
+            String text = field("pagesize");
+            if (!PAGE_SIZES.contains(text)) {
+                throw new IllegalArgumentException(
+                        "found " + text + ", expected a page size of arm64: " + String.join(", ", PAGE_SIZES));
+            }
+            return Integer.parseInt(text);
+        }
+
+        int number(String key, int max) {
+            String text = field(key);
+            if (!text.matches("\\d{1,9}") || Integer.parseInt(text) > max) {
+                throw new IllegalArgumentException("found " + text + ", expected 0 to " + max);
+            }
+            return Integer.parseInt(text);
+        }
+
+        /**
+         * Reads a setup and its calls.
+         *
+         * @param before the program that runs before this one, or null
+         */
+        Program program(@Nullable Program before) {
+            String first = peek();
+            int at = ++line;
+            Call setup = Program.parse(first).setup();
+            if (before != null && !Runner.bootSettings(setup).equals(Runner.bootSettings(before.setup()))) {
+                throw new IllegalArgumentException(
+                        "found " + setup + ", expected cpus, kmem and ram as in the first setup");
+            }
+            List<Call> calls = new ArrayList<>();
+            while (line < lines.size()
+                    && !peek().equals(RULE)
+                    && !peek().strip().startsWith(CallType.SETUP.text())) {
+                calls.add(Call.parse(lines.get(line++).replaceFirst("^\\s*\\d+", "")));
+            }
+            Program program = new Program(setup, calls);
+            requireDefined(program, at);
+            return program;
+        }
+
+        /** Refuses the first call that the specification does not define. */
+        private void requireDefined(Program program, int setupLine) {
+            int at = setupLine;
+            Memory memory = Memory.initial(program.setup());
+            for (Step step : program.steps()) {
+                memory = step.predict(memory);
+                if (memory == null) {
+                    line = at + 1;
+                    throw new IllegalArgumentException(
+                            "found " + step.first() + ", expected a call that is defined for the VMAs at this point");
+                }
+                at += step.calls().size();
+            }
+        }
+
+        Failure failure(Program program) {
+            Failure.Source source = constant(Failure.Source.values(), field("oracle"));
+            Failure titled = Failure.titled(source, field("failure"));
+            int call = number("call", program.calls().size());
+            String message = field("message");
+            int amount = source == Failure.Source.LEAK ? number("amount", 999_999_999) : 0;
+            Violation.Mismatch mismatch = call > 0 && peek().startsWith("value") ? mismatch(field("value")) : null;
+            List<String> quoted = new ArrayList<>();
+            while (line < lines.size()) {
+                quoted.add(peek().replaceFirst("^\\| ?", ""));
+                field("|");
+            }
+            int heading = quoted.indexOf(Failure.RACE_SECTION);
+            String detail = String.join("\n", heading < 0 ? quoted : quoted.subList(0, heading));
+            List<String> raceStacks = heading < 0 ? List.of() : List.copyOf(quoted.subList(heading + 1, quoted.size()));
+            return new Failure(titled.kind(), titled.subject(), call, message, detail, mismatch, amount, raceStacks);
+        }
+
+        private static Violation.Mismatch mismatch(String text) {
+            if (!MISMATCH.matcher(text).matches()) {
+                throw new IllegalArgumentException(
+                        "found " + text + ", expected KIND page=N granule=N found=N allowed=N");
+            }
+            String[] parts = text.split(" \\w+=");
+            return new Violation.Mismatch(
+                    constant(Violation.Kind.values(), parts[0]),
+                    Arg.VA.parse(parts[1]),
+                    Arg.GRANULE.parse(parts[2]),
+                    Long.parseLong(parts[3]),
+                    Stream.of(parts[4].split(",")).map(Long::valueOf).toList());
+        }
+
+        private static <E extends Enum<E>> E constant(E[] values, String text) {
+            List<String> names = Stream.of(values).map(Output::lower).toList();
+            if (!names.contains(text)) {
+                throw new IllegalArgumentException("found " + text + ", expected " + String.join(", ", names));
+            }
+            return values[names.indexOf(text)];
+        }
+    }
+}

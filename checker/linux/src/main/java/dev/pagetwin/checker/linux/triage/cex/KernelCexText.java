@@ -1,0 +1,169 @@
+package dev.pagetwin.checker.linux.triage.cex;
+
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.common.text.Wrap;
+import dev.pagetwin.checker.linux.guest.calls.CallTable;
+import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.triage.Finding;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Content;
+import dev.pagetwin.spec.syscall.Errno;
+import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.spec.syscall.Step;
+import dev.pagetwin.spec.syscall.Violation;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.IntFunction;
+import java.util.stream.Stream;
+
+/** A kernel counterexample as plain text that fits in a mail. */
+public final class KernelCexText {
+    /** The advice for a failure that is {@link Failure#sensitive()}. */
+    public static final String SENSITIVE =
+            "If a released kernel fails like this, it may be a security bug. Do not publish the"
+                    + " program; see Documentation/process/security-bugs.rst.";
+
+    static final int WIDTH = 78;
+    private static final int COLUMN = (WIDTH - " | ".length()) / 2;
+
+    private KernelCexText() {}
+
+    /**
+     * Formats a counterexample in 78 columns. Only the replay command may be longer, since it has to survive copying.
+     */
+    public static List<String> lines(KernelCex cex) {
+        Program program = cex.finding().program();
+        Failure failure = cex.finding().failure();
+        List<String> lines = new ArrayList<>(wrap("", title(cex)));
+        lines.add("");
+        for (Program earlier : cex.finding().earlier()) {
+            lines.add("After this program:");
+            earlier.toString().lines().forEach(line -> lines.addAll(wrap("      ", line)));
+            lines.add("");
+        }
+        lines.addAll(wrap("      ", program.setup().toString()));
+        int number = 1;
+        for (Step step : program.steps()) {
+            lines.addAll(
+                    step.race()
+                            ? race(step, number, failure, List.of("", ""))
+                            : call(step.first(), number, failure, WIDTH));
+            number += step.calls().size();
+        }
+        lines.add("");
+        lines.addAll(wrap(failure.kind() == Failure.Kind.CHANGE ? "" : "FAIL: ", failure.text()));
+        failure.rationale().forEach(line -> lines.addAll(wrap("      ", line)));
+        failure.fullDetail().lines().forEach(line -> lines.addAll(wrap("      ", line)));
+        lines.addAll(List.of("", "Legend:"));
+        legend(program).forEach((term, meaning) -> lines.addAll(wrap(pad("  " + term + " ", 16), meaning)));
+        if (failure.sensitive()) {
+            lines.add("");
+            lines.addAll(wrap("", SENSITIVE));
+        }
+        lines.addAll(List.of("", "Replay:", "  " + Output.oneLine(cex.replay())));
+        return lines;
+    }
+
+    /** The calls and arguments that a program uses, with their meanings. */
+    public static Map<String, String> legend(Program program) {
+        List<Call> calls = new ArrayList<>(program.calls());
+        calls.add(program.setup());
+        Set<String> used = new HashSet<>();
+        for (Call call : calls) {
+            used.add(call.type().text());
+            call.shownArgs().forEach(arg -> used.add(arg.text() + "="));
+        }
+        Map<String, String> legend = new LinkedHashMap<>();
+        CallTable.rows().forEach(row -> legend.put(row.type().text(), row.meaning()));
+        Stream.of(Arg.values()).forEach(arg -> legend.put(arg.text() + "=", arg.meaning()));
+        legend.keySet().retainAll(used);
+        legend.put("granule", "16 bytes with one MTE tag; a page has 256 under test");
+        return legend;
+    }
+
+    public static String title(KernelCex cex) {
+        return kernel(cex) + ": " + cex.finding().failure().title();
+    }
+
+    /** Names the kernel, such as {@code Linux 6.12.1, 4K pages}. */
+    public static String kernel(KernelCex cex) {
+        return "Linux " + cex.kernel() + ", " + cex.pageSize() / 1024 + "K pages";
+    }
+
+    /** A found or allowed value of a mismatch, such as {@code tag 3} or {@code fault SIGBUS}. */
+    public static String value(Violation.Mismatch mismatch, long value) {
+        ReproducerCheck.Seen field = ReproducerCheck.field(mismatch);
+        return field == ReproducerCheck.Seen.DATA && value == Content.TORN
+                ? "mixed bytes"
+                : Output.lower(field) + " "
+                        + (field == ReproducerCheck.Seen.RESULT
+                                ? Errno.text(value)
+                                : ReproducerCheck.name(field, value, ""));
+    }
+
+    /**
+     * The races of a failing program in two columns.
+     *
+     * @param places for the index of a preempted call, where it was last and where it goes on; either may be empty
+     */
+    public static List<String> races(Finding finding, IntFunction<List<String>> places) {
+        List<String> lines = new ArrayList<>();
+        int index = 0;
+        for (Step step : finding.program().steps()) {
+            if (step.race() && step.first().type() != CallType.SLEEP) {
+                lines.addAll(race(step, index + 1, finding.failure(), places.apply(index)));
+            }
+            index += step.calls().size();
+        }
+        return lines;
+    }
+
+    private static List<String> place(String verb, String place) {
+        return place.isEmpty()
+                ? List.of()
+                : Wrap.words("      ", verb + place, COLUMN).stream()
+                        .map(line -> columns(line, ""))
+                        .toList();
+    }
+
+    private static List<String> race(Step step, int number, Failure failure, List<String> places) {
+        String rule = "-".repeat(COLUMN) + "-+-" + "-".repeat(COLUMN);
+        List<String> lines = new ArrayList<>(List.of(rule, columns("      thread 1", "      thread 2"), rule));
+        call(step.first(), number, failure, COLUMN).forEach(line -> lines.add(columns(line, "")));
+        lines.addAll(place("preempted after ", places.get(0)));
+        lines.add(columns("      ...", "      (" + step.first().get(Arg.DELAY) + " ns later)"));
+        for (int i = 1; i < step.calls().size(); i++) {
+            call(step.calls().get(i), number + i, failure, COLUMN)
+                    .forEach(line -> lines.add(columns("      ...", line)));
+        }
+        lines.addAll(place("goes on to ", places.get(1)));
+        lines.add(rule);
+        return lines;
+    }
+
+    private static List<String> call(Call call, int number, Failure failure, int width) {
+        return Wrap.words(
+                String.format(Locale.ROOT, "%s%3d  ", number == failure.call() ? "!" : " ", number),
+                call.toString(),
+                width);
+    }
+
+    private static String columns(String left, String right) {
+        return (pad(left, COLUMN) + " | " + right).stripTrailing();
+    }
+
+    private static String pad(String text, int width) {
+        return text + " ".repeat(Math.max(0, width - text.length()));
+    }
+
+    private static List<String> wrap(String prefix, String text) {
+        return Wrap.words(prefix, Output.oneLine(text.replace('\t', ' ')), WIDTH);
+    }
+}

@@ -1,0 +1,84 @@
+package dev.pagetwin.checker.linux.triage.cex;
+
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.model.cex.CexException;
+import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.checker.model.cex.MimeDecoder;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Finds a kernel counterexample in a file or a mail: encoded, quoted, rewrapped or with inline replies. */
+public final class KernelMail {
+    /** The first line of a counterexample. The group is the prefix with which the mail quotes it. */
+    private static final Pattern QUOTED_MAGIC = Pattern.compile("([^\\p{L}\\p{N}]{0,40})cex syscalls \\d+\\s*");
+    /** A line of the format. Any other quoted text is the rest of a line that a mailer has wrapped. */
+    private static final Pattern START_OF_LINE = Pattern.compile(
+            "---|\\|.*|(kernel|pagesize|replay|oracle|failure|call|message|amount|value)  .*| *setup\\b.*| *\\d+  .*");
+
+    private KernelMail() {}
+
+    /**
+     * The first kernel counterexample, or null if there is none or the input is too long for one.
+     *
+     * @throws BadInput if it is malformed
+     */
+    public static @Nullable KernelCex find(String name, byte[] bytes) {
+        if (bytes.length > Counterexamples.MAX_BYTES) {
+            return null;
+        }
+        String plain = new String(bytes, StandardCharsets.UTF_8);
+        if (KernelCex.recognizes(plain)) {
+            return KernelCex.parse(name, plain);
+        }
+        for (String text : decode(name, bytes)) {
+            List<String> mailLines =
+                    text.replace('\u00a0', ' ').replace("\ufeff", "").lines().toList();
+            for (int i = 0; i < mailLines.size(); i++) {
+                Matcher first = QUOTED_MAGIC.matcher(mailLines.get(i));
+                if (first.matches()) {
+                    return unquote(name, mailLines, i, String.valueOf(first.group(1)));
+                }
+            }
+        }
+        return null;
+    }
+
+    private static List<String> decode(String name, byte[] bytes) {
+        try {
+            return MimeDecoder.decode(name, bytes);
+        } catch (CexException e) {
+            throw new BadInput(String.valueOf(e.getMessage()));
+        }
+    }
+
+    /**
+     * Parses the lines with this quote prefix from {@code first} on, up to a blank line, signature or code fence after
+     * the failure's message.
+     */
+    private static KernelCex unquote(String name, List<String> mailLines, int first, String quote) {
+        List<String> lines = new ArrayList<>();
+        List<Integer> numbers = new ArrayList<>();
+        boolean complete = false;
+        for (int i = first; i < mailLines.size(); i++) {
+            String line = mailLines.get(i).startsWith(quote)
+                    ? mailLines.get(i).substring(quote.length()).stripTrailing()
+                    : "";
+            if (complete && line.matches("-*|`+")) {
+                break;
+            }
+            if (lines.isEmpty() || START_OF_LINE.matcher(line).matches()) {
+                lines.add(line);
+                numbers.add(i + 1);
+                complete |= line.startsWith("message");
+            } else if (!line.isEmpty()) {
+                lines.add(lines.remove(lines.size() - 1) + " " + line.strip());
+            }
+        }
+        numbers.add(mailLines.size() + 1);
+        return KernelCex.parse(name, lines, line -> numbers.get(Math.min(line, numbers.size()) - 1));
+    }
+}

@@ -1,0 +1,75 @@
+package dev.pagetwin.checker.linux.triage.cex;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+
+/**
+ * Builds the command that replays a counterexample. People paste it into a shell, and a counterexample may come from
+ * anyone. So only the options that select a kernel are kept, and a value that is not plain becomes a placeholder.
+ */
+final class ReplayLine {
+    private static final String COMMAND = "pagetwin replay";
+    private static final Map<String, String> PLACEHOLDERS = Map.of(
+            "--kernel", "IMAGE",
+            "--modules", "DIR",
+            "--append", "WORDS",
+            "--set", "PATH=VALUE",
+            "--linux", "TREE",
+            "--patch", "SERIES",
+            "--config", "FILE");
+    private static final Pattern WORD = Pattern.compile("(?:'[^']*+'|\\\\.|\\S)++");
+    private static final Pattern BARE = Pattern.compile("[\\w./=+-]+");
+    /** A safe value: no option or argument file, and nothing that could end the quotes or start another command. */
+    private static final Pattern PLAIN = Pattern.compile("-|(?![-@])[\\p{L}\\p{N}_./=+,:@~^! -]+");
+
+    private ReplayLine() {}
+
+    /** Returns a recorded replay command in a form that is safe to paste. */
+    static String rebuild(String recorded) {
+        Deque<String> words = new ArrayDeque<>();
+        if (recorded.startsWith(COMMAND + " ")) {
+            WORD.matcher(recorded).results().skip(2).map(MatchResult::group).forEach(words::add);
+        }
+        String file = words.isEmpty() ? "" : words.removeLast();
+        List<String> command = new ArrayList<>(List.of(COMMAND));
+        while (!words.isEmpty()) {
+            String option = words.removeFirst();
+            String placeholder = PLACEHOLDERS.get(option);
+            if (placeholder != null) {
+                command.addAll(List.of(option, quoted(words.isEmpty() ? "" : words.removeFirst(), placeholder)));
+            } else if (option.equals("--debug") || option.equals("--lockdep")) {
+                command.add(option);
+            }
+        }
+        if (!command.contains("--kernel") && !command.contains("--linux")) {
+            command.add("--kernel IMAGE");
+        }
+        command.add(quoted(file.matches(".*\\.cex'?") ? file : "", "FILE.cex"));
+        return String.join(" ", command);
+    }
+
+    /** The arguments of an option in a command that {@link #rebuild} made. */
+    static List<String> values(String command, String option) {
+        List<String> words =
+                WORD.matcher(command).results().map(MatchResult::group).toList();
+        return IntStream.range(1, words.size())
+                .filter(i -> words.get(i - 1).equals(option))
+                .mapToObj(i -> words.get(i).replace("'", ""))
+                .toList();
+    }
+
+    /** Returns a word quoted for the shell, or the placeholder if the word is not safe. */
+    private static String quoted(String word, String placeholder) {
+        String value = word.matches("'.*'") ? word.substring(1, word.length() - 1) : word;
+        if (!PLAIN.matcher(value).matches()) {
+            return placeholder;
+        }
+        return BARE.matcher(value).matches() ? value : "'" + value + "'";
+    }
+}

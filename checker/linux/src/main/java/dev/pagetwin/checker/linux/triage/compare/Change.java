@@ -1,0 +1,125 @@
+package dev.pagetwin.checker.linux.triage.compare;
+
+import dev.pagetwin.checker.linux.guest.calls.Capabilities;
+import dev.pagetwin.checker.linux.guest.observe.Behaviour.Difference;
+import dev.pagetwin.checker.linux.guest.vm.Vm;
+import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.search.JobResult;
+import dev.pagetwin.checker.linux.search.Subject;
+import dev.pagetwin.checker.linux.search.Transition;
+import dev.pagetwin.checker.linux.search.Visit;
+import dev.pagetwin.checker.linux.search.state.Race;
+import dev.pagetwin.checker.linux.search.state.State;
+import dev.pagetwin.checker.linux.triage.Finding;
+import dev.pagetwin.checker.linux.triage.ProgramSlice;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * A behaviour change: the transitions in which one observable differs from the base.
+ *
+ * @param state the state after the example, which is the shortest confirmed transition; of a race, the state before it
+ * @param program the calls of that example, without those that observe it
+ * @param others the names of the further observables that differ in the example
+ */
+public record Change(
+        Difference difference,
+        State state,
+        Program program,
+        Finding counterexample,
+        List<Transition> transitions,
+        SortedSet<String> others) {
+
+    /** Whether only a race shows it. Its example then ends with the second call of that race. */
+    public boolean inRace() {
+        return program.uses(Arg.RACE);
+    }
+
+    static Change of(JobResult.ChangedRace changed) {
+        Race race = changed.race();
+        List<Difference> differences = changed.differences();
+        Difference shown = Collections.min(
+                differences,
+                Comparator.comparing(difference -> difference.observable().category()));
+        return new Change(
+                shown,
+                changed.from(),
+                ProgramSlice.through(race.observed(), race.first()),
+                counterexample(race.observed(), race.first(), shown),
+                List.of(),
+                otherObservables(differences, shown));
+    }
+
+    private static Finding counterexample(Program whole, int call, Difference shown) {
+        String message = "is " + shown.now() + ", was " + shown.was();
+        return new Finding(
+                whole, new Failure(Failure.Kind.CHANGE, shown.observable().toString(), call, message, "", null, 0));
+    }
+
+    private static SortedSet<String> otherObservables(List<Difference> differences, Difference shown) {
+        SortedSet<String> others = new TreeSet<>();
+        differences.forEach(difference -> others.add(difference.observable().name()));
+        others.remove(shown.observable().name());
+        return others;
+    }
+
+    /** The observable of a {@link #counterexample} on any kernel. Null if the program fails there. */
+    public static @Nullable String valueOn(Vm.Image kernel, Finding counterexample) {
+        Program whole = counterexample.program();
+        Program path = ProgramSlice.through(whole, counterexample.failure().call() - 1);
+        if (path.equals(whole)) {
+            return null;
+        }
+        try (Runner runner = new Runner(kernel)) {
+            Subject.Observed seen = new Subject(runner, unused -> {}).observe(null, path, whole);
+            return seen.outcome().failure() == null
+                    ? seen.behaviour().value(counterexample.failure().subject())
+                    : null;
+        }
+    }
+
+    SortedSet<String> names() {
+        SortedSet<String> names = new TreeSet<>(others);
+        names.add(difference.observable().name());
+        return names;
+    }
+
+    /** Identifies the change across runs. */
+    public String signature() {
+        return "behaviour change" + (inRace() ? " in a race: " : ": ") + String.join(", ", names());
+    }
+
+    /** The change of one observable, with an example that has these differences. */
+    static Change of(
+            Capabilities kernel,
+            String observable,
+            Transition example,
+            List<Difference> differences,
+            List<Transition> members) {
+        Difference shown = find(differences, observable).orElseThrow();
+        Finding counterexample = counterexample(
+                Visit.compared(example.space(kernel)), example.program().calls().size(), shown);
+        return new Change(
+                shown,
+                example.after(),
+                example.program(),
+                counterexample,
+                members,
+                otherObservables(differences, shown));
+    }
+
+    /** The first difference in an observable of this name. */
+    static Optional<Difference> find(List<Difference> differences, String observable) {
+        return differences.stream()
+                .filter(difference -> difference.observable().name().equals(observable))
+                .findFirst();
+    }
+}

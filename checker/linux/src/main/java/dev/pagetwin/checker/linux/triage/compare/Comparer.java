@@ -1,0 +1,81 @@
+package dev.pagetwin.checker.linux.triage.compare;
+
+import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.linux.guest.calls.Capabilities;
+import dev.pagetwin.checker.linux.guest.observe.Behaviour.Difference;
+import dev.pagetwin.checker.linux.guest.observe.Costs;
+import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.search.Corpus;
+import dev.pagetwin.checker.linux.search.JobResult;
+import dev.pagetwin.checker.linux.search.SearchBudget;
+import dev.pagetwin.checker.linux.search.Transition;
+import dev.pagetwin.checker.linux.search.Visit;
+import dev.pagetwin.checker.linux.search.Worker;
+import dev.pagetwin.checker.linux.search.state.Dimension;
+import dev.pagetwin.checker.linux.search.state.Move;
+import dev.pagetwin.checker.linux.search.state.StartState;
+import dev.pagetwin.checker.linux.search.state.State;
+import java.util.List;
+
+/**
+ * Makes transitions on both kernels after a search, to confirm and simplify their differences.
+ *
+ * @param failures receives the failures that the patched kernel shows meanwhile
+ */
+record Comparer(Corpus corpus, Runner patched, Runner base, Worker worker, Stop stop, List<JobResult.Failed> failures) {
+    Capabilities features() {
+        return corpus.kernels().features();
+    }
+
+    /** Makes one call on both kernels, and compares all that can be observed. */
+    JobResult compare(State state, Move move) {
+        // The worker takes over their guests.
+        patched.close();
+        base.close();
+        Visit.Plan plan = new Visit.Plan(state, List.of(move), Visit.Checks.COMPARE);
+        JobResult result = worker.run(new Visit.Batch(List.of(plan), SearchBudget.JOB));
+        failures.addAll(result.failures());
+        return result;
+    }
+
+    /** The same calls from a start state with as many default values as leave an observable different. */
+    Transition simplify(Transition example, String observable) {
+        Transition simplest = example;
+        for (Dimension.Value value : StartState.DEFAULT.values()) {
+            State from = simplest.from();
+            StartState start = corpus.valid().vary(from.start(), List.of(value));
+            if (start == null
+                    || start.unusual().size() >= from.start().unusual().size()) {
+                continue;
+            }
+            for (JobResult.Made tested :
+                    compare(new State(start, from.moves()), simplest.move()).transitions()) {
+                if (Change.find(tested.transition().differences(), observable).isPresent()) {
+                    simplest = tested.transition();
+                }
+            }
+        }
+        return simplest;
+    }
+
+    /** The differences of a transition that are no noise. */
+    List<Difference> confirm(Transition transition) {
+        Reruns reruns = new Reruns(this, transition, Visit.compared(transition.space(features())));
+        return transition.differences().stream().filter(reruns::confirms).toList();
+    }
+
+    /** Whether the difference in one cost of a transition is no noise. */
+    boolean confirmCost(Transition transition, Costs.Metric metric) {
+        Reruns reruns = new Reruns(this, transition, transition.program());
+        Costs costs = transition.cost();
+        return switch (metric) {
+            case INSTRUCTIONS -> costs != null && reruns.confirmsInstructions(costs.difference(metric));
+            // A flush that has gone is worth a review even if only one timing needs it.
+            case INVALIDATIONS -> true;
+            default ->
+                metric.isExemption()
+                        ? reruns.confirmsExemption(metric)
+                        : !confirm(transition).isEmpty();
+        };
+    }
+}

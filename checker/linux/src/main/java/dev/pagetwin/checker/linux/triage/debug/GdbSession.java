@@ -1,0 +1,99 @@
+package dev.pagetwin.checker.linux.triage.debug;
+
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.linux.guest.vm.GuestException;
+import dev.pagetwin.checker.linux.guest.vm.Hooks;
+import dev.pagetwin.checker.linux.guest.vm.Trace;
+import dev.pagetwin.checker.linux.guest.vm.Vm;
+import dev.pagetwin.checker.linux.guest.vm.VmConfig;
+import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.spec.syscall.Program;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+
+/**
+ * Runs programs in a VM that stops for gdb.
+ *
+ * @param recorder a recorder of the same kernel, for its symbols
+ * @param commands what gdb does before it connects
+ */
+public record GdbSession(VmConfig config, Recorder recorder, List<String> commands, Stop stop) {
+    /** Every system call and page fault starts here. In user mode, QEMU would not let gdb read the kernel's memory. */
+    private static final String ENTRY = "el0t_64_sync_handler";
+
+    private static final long POLL_NANOS = 100_000_000;
+
+    /**
+     * Returns when the last program has ended, gdb has killed the guest, or {@code stop} is requested.
+     *
+     * @param call the call of the last program to stop at, counted from 1
+     * @param ready gets the script for {@code gdb -x} when the guest has stopped before that call
+     * @throws GuestException if the guest has not reached that call, or the script cannot be written
+     */
+    public void run(List<Program> programs, int call, Consumer<Path> ready) {
+        try {
+            // Only its owner can enter the directory. Whoever reaches the socket can also use QEMU's monitor.
+            Path directory = Files.createTempDirectory("pagetwin-gdb-");
+            try {
+                // QEMU can write beside its socket, and must not reach the script.
+                Path socket = Files.createDirectory(directory.resolve("qemu")).resolve("socket");
+                Path script = Files.write(directory.resolve("gdbinit"), script(socket));
+                run(config.withGdb(socket), programs, call, () -> ready.accept(script));
+            } finally {
+                Directories.delete(directory);
+            }
+        } catch (IOException e) {
+            throw new GuestException("cannot write the script for gdb: " + Output.reason(e));
+        }
+    }
+
+    private void run(VmConfig listening, List<Program> programs, int call, Runnable ready) {
+        AtomicBoolean stopped = new AtomicBoolean();
+        Hooks hooks = new Hooks(recorder.points(Map.of(ENTRY, Hooks.Kind.STOP)), call, () -> {
+            stopped.set(true);
+            ready.run();
+        });
+        String whyNoStop = hooks.points().isEmpty() ? "found no " + ENTRY + " in kallsyms" : "the program ends earlier";
+        CompletableFuture<String> end = CompletableFuture.completedFuture(whyNoStop);
+        try (Runner runner = new Runner(listening)) {
+            if (Recorder.runEarlier(runner, programs)) {
+                end = start(runner.vm(), programs.get(programs.size() - 1), hooks)
+                        .thenApply(trace -> whyNoStop)
+                        .exceptionally(GdbSession::causeOf);
+            }
+            while (!end.isDone() && !stop.requested()) {
+                LockSupport.parkNanos(POLL_NANOS);
+            }
+        }
+        if (!stopped.get()) {
+            throw new GuestException("no stop for gdb before call " + call + ": " + end.join());
+        }
+    }
+
+    private List<String> script(Path socket) {
+        List<String> lines = new ArrayList<>(commands);
+        lines.addAll(List.of("set architecture aarch64", "set remotetimeout 60", "target remote " + socket));
+        return lines;
+    }
+
+    /** Runs a program in a new thread. On JDK 25 the common pool may have only one, which Process.onExit() needs. */
+    private static CompletableFuture<Trace> start(Vm vm, Program program, Hooks hooks) {
+        return CompletableFuture.supplyAsync(() -> vm.run(program, hooks), work -> new Thread(work).start());
+    }
+
+    private static String causeOf(Throwable wrapper) {
+        return String.valueOf(
+                Objects.requireNonNullElse(wrapper.getCause(), wrapper).getMessage());
+    }
+}

@@ -1,0 +1,179 @@
+package dev.pagetwin.checker.linux.triage.debug;
+
+import dev.pagetwin.checker.linux.guest.vm.Code;
+import dev.pagetwin.checker.linux.guest.vm.GuestException;
+import dev.pagetwin.checker.linux.guest.vm.Hooks;
+import dev.pagetwin.checker.linux.guest.vm.Trace;
+import dev.pagetwin.checker.linux.oracle.KernelFunction;
+import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Runs programs from the initial state with {@link Hooks}, and judges nothing. Of a list of programs, only the last is
+ * recorded. The constructor and each method that takes programs may throw {@link GuestException} and {@link Runner.Crash}.
+ */
+public final class Recorder {
+    /** printk calls these functions in another file, so they are never inlined. */
+    private static final Map<String, Hooks.Kind> PRINTK = Map.of(
+            "prb_reserve",
+            Hooks.Kind.RESERVE,
+            "prb_reserve_in_last",
+            Hooks.Kind.RESERVE,
+            "prb_commit",
+            Hooks.Kind.COMMIT,
+            "prb_final_commit",
+            Hooks.Kind.COMMIT);
+
+    private static final Map<String, Hooks.Kind> INTERRUPT_HANDLERS =
+            Map.of("el1h_64_irq_handler", Hooks.Kind.INTERRUPT, "el0t_64_irq_handler", Hooks.Kind.INTERRUPT);
+
+    /** Context switches, page faults on the executor's code, and the printing of a WARNING or a stack. */
+    private static final Set<String> ALWAYS_HIDDEN = Set.of("__switch_to", "el0_ia", "__warn", "dump_backtrace");
+
+    private static final String USER_DATA_ABORT = "el0_da";
+
+    private final Runner runner;
+
+    /** The kernel's functions, by their first instructions. */
+    private final NavigableMap<Integer, String> names = new TreeMap<>();
+
+    private final Set<String> changedFunctions = new HashSet<>();
+
+    public Recorder(Runner runner) {
+        this.runner = runner;
+        Code changed = Code.of(runner.image().changedCode());
+        for (KernelFunction function : runner.functions()) {
+            names.put(function.start(), function.name());
+            if (function.has(changed)) {
+                changedFunctions.add(function.name());
+            }
+        }
+    }
+
+    /** Whether kallsyms has the functions that the log is read at. If not, recordings have no log. */
+    public boolean readsLog() {
+        return names.values().containsAll(PRINTK.keySet());
+    }
+
+    /** Resolves the names of hooked functions to their first instructions. */
+    Map<Integer, Hooks.Kind> points(Map<String, Hooks.Kind> byName) {
+        Map<Integer, Hooks.Kind> points = new HashMap<>();
+        names.forEach((start, name) -> {
+            Hooks.Kind kind = byName.get(name);
+            if (kind != null) {
+                points.put(start, kind);
+            }
+        });
+        return points;
+    }
+
+    /** The first instructions of the functions that the last program runs after its setup. */
+    public Set<Integer> functions(List<Program> programs) {
+        Program last = last(programs);
+        BitSet executed = new BitSet();
+        if (runEarlier(runner, programs)
+                && runner.vm().runTo(last, 0, /* profile= */ false).end() == Trace.End.PAUSED) {
+            runner.vm().run(last, /* profile= */ false).addCoverageTo(executed);
+        }
+        return names.keySet().stream().filter(executed::get).collect(Collectors.toSet());
+    }
+
+    /** Runs all programs but the last, and returns whether the kernel can go on. */
+    static boolean runEarlier(Runner runner, List<Program> programs) {
+        runner.reset(programs.get(0).setup());
+        for (Program earlier : programs.subList(0, programs.size() - 1)) {
+            if (runner.next(earlier, /* profile= */ false).crashed()) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /**
+     * Finds where the threads of a race switch.
+     *
+     * @param call the race's first call in the last program, counted from 1
+     * @return null if that call was not seen in the kernel when the next one began
+     */
+    public @Nullable Preemption preemption(List<Program> programs, int call) {
+        Map<Integer, Hooks.Kind> handlers = points(INTERRUPT_HANDLERS);
+        if (handlers.isEmpty() || !runEarlier(runner, programs)) {
+            return null;
+        }
+        List<Hooks.Entry> entries = runner.vm()
+                .run(last(programs), new Hooks(handlers, call, () -> {}))
+                .entries();
+        return entries.isEmpty() ? null : Preemption.of(entries.get(0), names);
+    }
+
+    /** Records the kernel log, and the entries of the {@code traced} functions, which are among {@link #functions}. */
+    public Recording record(List<Program> programs, Set<Integer> traced) {
+        return record(programs, traced, Set.of());
+    }
+
+    /** Records as {@link #record(List, Set)} does, but leaves out the {@code hidden} functions and all that they call. */
+    public Recording record(List<Program> programs, Set<Integer> traced, Set<Integer> hidden) {
+        Program last = last(programs);
+        if (!runEarlier(runner, programs)) {
+            return new Recording(last, List.of(), Map.of(), changedFunctions);
+        }
+        Map<Integer, Hooks.Kind> points = points(readsLog() ? PRINTK : Map.of());
+        traced.forEach(start -> points.putIfAbsent(start, Hooks.Kind.ENTRY));
+        Trace trace = runner.vm().run(last, new Hooks(points));
+
+        Map<Integer, List<List<String>>> stacks = new HashMap<>();
+        for (Hooks.Entry entry : trace.entries()) {
+            CallType type = last.calls().get(entry.call() - 1).type();
+            stacks.computeIfAbsent(entry.call(), call -> new ArrayList<>()).add(stack(entry, traced, hidden, type));
+        }
+        return new Recording(last, trace.log(), stacks, changedFunctions);
+    }
+
+    /** The traced functions on an entry's stack, outermost first. Empty if the entry says nothing about the call. */
+    private List<String> stack(Hooks.Entry entry, Set<Integer> traced, Set<Integer> hidden, CallType call) {
+        List<String> stack = new ArrayList<>();
+        boolean inInterrupt = false;
+        for (int i = 0; i < entry.stack().length && !inInterrupt; i++) {
+            // After a call that never returns, the return address may lie in the next function.
+            int instruction = i == 0 ? entry.stack()[i] : entry.stack()[i] - 1;
+            Map.Entry<Integer, String> function = names.floorEntry(instruction);
+            if (function == null) {
+                continue;
+            }
+            String name = function.getValue();
+            if (hidden.contains(function.getKey()) || isExecutorNoise(name, call)) {
+                return List.of();
+            }
+            inInterrupt = INTERRUPT_HANDLERS.containsKey(name);
+            if (traced.contains(function.getKey())) {
+                stack.add(0, name);
+            }
+        }
+        if (inInterrupt || !entry.own()) {
+            stack.add(0, CallTree.ELSEWHERE);
+        }
+        return stack;
+    }
+
+    private static boolean isExecutorNoise(String function, CallType call) {
+        // A system call's faults from user mode are on the executor's own pages.
+        boolean faultsOnPurpose = call.access() || call == CallType.MEMORY_HOG;
+        return ALWAYS_HIDDEN.contains(function) || function.equals(USER_DATA_ABORT) && !faultsOnPurpose;
+    }
+
+    private static Program last(List<Program> programs) {
+        return programs.get(programs.size() - 1);
+    }
+}

@@ -1,0 +1,126 @@
+package dev.pagetwin.checker.linux.triage.replay;
+
+import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.linux.guest.calls.Capabilities;
+import dev.pagetwin.checker.linux.guest.calls.Feature;
+import dev.pagetwin.checker.linux.guest.observe.LeakCounter;
+import dev.pagetwin.checker.linux.guest.vm.Code;
+import dev.pagetwin.checker.linux.guest.vm.GuestException;
+import dev.pagetwin.checker.linux.oracle.Outcome;
+import dev.pagetwin.checker.linux.oracle.Regression;
+import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.search.translate.StepReplay;
+import dev.pagetwin.checker.linux.search.translate.Translator;
+import dev.pagetwin.checker.linux.search.translate.Untranslatable;
+import dev.pagetwin.checker.linux.triage.Finding;
+import dev.pagetwin.checker.linux.triage.Regressions;
+import dev.pagetwin.checker.linux.triage.Timing;
+import dev.pagetwin.checker.linux.triage.cex.KernelCex;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.ArrayList;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Replays counterexamples of either format on a kernel. Its base, if it has one, says what is a regression. */
+public record Replayer(Runner runner, @Nullable Runner base, Capabilities kernel) {
+    /** Why leaked objects cannot be seen. */
+    public static final String NO_SLABS = "needs CONFIG_SLUB_DEBUG, and no KASAN";
+
+    /**
+     * The result of a replay.
+     *
+     * @param message what was tested, or the reason for a SKIP
+     * @param failures every failure that showed, whichever the file records; none unless the verdict is FAIL
+     */
+    public record Result(Verdict verdict, String message, List<Finding> failures) {
+        Result(Verdict verdict, String message) {
+            this(verdict, message, List.of());
+        }
+    }
+
+    /**
+     * Replays an input. Other timings are tried only if its program runs some of the {@code wanted} code, or that is empty.
+     *
+     * @throws GuestException if QEMU fails
+     * @throws Runner.Crash if a kernel does not boot
+     */
+    public Result replay(KernelInput input, Code wanted) {
+        if (input instanceof KernelInput.Steps steps) {
+            StepReplay.Result result = StepReplay.replay(runner, kernel, steps.cex());
+            Finding finding = result.finding();
+            return new Result(result.verdict(), result.message(), finding == null ? List.of() : List.of(finding));
+        }
+        KernelCex cex = ((KernelInput.Calls) input).cex();
+        String need = unmetNeed(cex);
+        return need == null ? replayCalls(cex, wanted) : new Result(Verdict.SKIP, "needs " + need);
+    }
+
+    /** A feature that a counterexample needs and this kernel lacks, or null. */
+    private @Nullable String unmetNeed(KernelCex cex) {
+        for (Program program : cex.finding().programs()) {
+            Feature missing = kernel.lacks(program);
+            if (missing != null) {
+                return missing.text() + ": " + kernel.missing().get(missing);
+            }
+        }
+        return cex.pageSize() == kernel.pageSize() ? null : "pages of " + cex.pageSize() / 1024 + " KB";
+    }
+
+    private Result replayCalls(KernelCex cex, Code wanted) {
+        Finding recorded = cex.finding();
+        Timing.Replay replay = Timing.replay(runner, recorded, wanted);
+        List<Finding> failures = new ArrayList<>(replay.failures());
+        Finding regression = regression(recorded, replay.exact());
+        if (regression != null) {
+            failures.add(0, regression);
+        }
+        String varied = replay.variants() == 0
+                ? ""
+                : "; tried " + Phrases.count(replay.variants(), "other value") + " of delay or fail-nth";
+        return failures.isEmpty() ? passed(cex, replay.exact(), varied) : new Result(Verdict.FAIL, "", failures);
+    }
+
+    /**
+     * The programs that an input stands for.
+     *
+     * @throws IllegalArgumentException if its replay is a SKIP, since it has no translation
+     */
+    public List<Program> programs(KernelInput input) {
+        if (input instanceof KernelInput.Calls calls) {
+            return calls.cex().finding().programs();
+        }
+        try {
+            return List.of(Translator.translate(((KernelInput.Steps) input).cex(), kernel));
+        } catch (Untranslatable e) {
+            throw new IllegalArgumentException(input.name() + " is a SKIP", e);
+        }
+    }
+
+    /** A call that works only on the base, or null. Without a base, only the recorded regression can be recognised. */
+    private @Nullable Finding regression(Finding recorded, Outcome outcome) {
+        Runner unpatched = base;
+        if (unpatched == null) {
+            return Regression.shownBy(outcome, recorded.failure()) ? recorded : null;
+        }
+        return new Regressions(runner, unpatched, kernel, Stop.NEVER).in(recorded.earlier(), recorded.program());
+    }
+
+    private Result passed(KernelCex cex, Outcome outcome, String varied) {
+        String abandoned = outcome.abandoned();
+        if (!kernel.countsSlabs()
+                && LeakCounter.named(cex.finding().failure().subject(), cex.pageSize())
+                        .filter(LeakCounter::slab)
+                        .isPresent()) {
+            return new Result(Verdict.SKIP, NO_SLABS);
+        }
+        String tested = outcome.program().uses(Arg.UNCHECKED)
+                ? "no failure in this unchecked program"
+                : "every call agrees with the specification";
+        return abandoned == null
+                ? new Result(Verdict.PASS, tested + varied)
+                : new Result(Verdict.INCONCLUSIVE, abandoned);
+    }
+}

@@ -1,0 +1,119 @@
+package dev.pagetwin.checker.linux.triage.repro;
+
+import dev.pagetwin.checker.common.host.Resource;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** The C fragments of short reproducers, from calls.txt and helpers.txt. Each file begins with its format. */
+final class CTemplates {
+    private static final Pattern PLACEHOLDER = Pattern.compile("\\{[a-z-]+(:[^{}]*)?}");
+
+    private static final List<Row> ROWS = Resource.text(CTemplates.class, "calls.txt")
+            .lines()
+            .filter(line -> !line.isEmpty() && !line.startsWith("#"))
+            .map(Row::parse)
+            .toList();
+
+    private static final List<Helper> HELPERS = Stream.of(
+                    Resource.text(CTemplates.class, "helpers.txt").split("\n== "))
+            .skip(1)
+            .map(Helper::parse)
+            .toList();
+
+    /**
+     * A line of calls.txt.
+     *
+     * @param calls the names of the calls that it is for, or {@code *}
+     * @param condition an argument that must be given, or ARGUMENT=VALUE, or empty
+     */
+    private record Row(List<String> calls, String condition, String code) {
+        static Row parse(String line) {
+            String[] sides = line.split(" +=> ?", 2);
+            String[] key = sides[0].split(" ");
+            return new Row(List.of(key[0].split(",")), key.length > 1 ? key[1] : "", sides[1]);
+        }
+
+        boolean fits(Call call) {
+            if (!calls.contains("*") && !calls.contains(call.type().text())) {
+                return false;
+            }
+            return condition.isEmpty() || call.type().args().stream().anyMatch(arg -> meetsCondition(call, arg));
+        }
+
+        private boolean meetsCondition(Call call, Arg arg) {
+            return condition.equals(arg.text()) && call.has(arg)
+                    || condition.equals(arg.text() + "=" + arg.text(call.get(arg)));
+        }
+    }
+
+    /**
+     * A block of helpers.txt.
+     *
+     * @param names a pattern for the identifiers that make a program need this code
+     */
+    private record Helper(String names, String code) {
+        static Helper parse(String block) {
+            String[] parts = block.split("\n", 2);
+            return new Helper(parts[0].replace(' ', '|'), parts[1]);
+        }
+    }
+
+    private CTemplates() {}
+
+    /**
+     * Returns the code of the rows that fit a call, in order and with placeholders.
+     *
+     * @throws NoShortForm if an ordinary program cannot make the call
+     */
+    static List<String> of(Call call) throws NoShortForm {
+        List<String> rows =
+                ROWS.stream().filter(row -> row.fits(call)).map(Row::code).toList();
+        if (!rows.isEmpty() && rows.get(0).startsWith("!")) {
+            throw new NoShortForm("it needs"
+                    + fill(rows.get(0).substring(1), Map.of("call", call.type().text())));
+        }
+        return rows;
+    }
+
+    /** The definitions that some code needs, in their order. */
+    static List<String> helpers(String code, Map<String, Object> values) {
+        List<String> needed = new ArrayList<>();
+        for (int i = HELPERS.size() - 1; i >= 0; i--) {
+            if (uses(code + needed, HELPERS.get(i).names())) {
+                needed.add(0, fill(HELPERS.get(i).code(), values) + "\n");
+            }
+        }
+        return needed;
+    }
+
+    /** Whether code has an identifier that matches a pattern, outside its strings and comments. */
+    static boolean uses(String code, String names) {
+        return Pattern.compile("\\b(" + names + ")\\b")
+                .matcher(code.replaceAll("(?m)\".*?\"|/\\*.*?\\*/|^-- .*", ""))
+                .find();
+    }
+
+    /** Replaces the placeholders, the innermost first. */
+    static String fill(String template, Map<String, Object> values) {
+        String text = PLACEHOLDER
+                .matcher(template)
+                .replaceAll(match -> Matcher.quoteReplacement(expand(match.group(), values)));
+        return text.equals(template) ? text : fill(text, values);
+    }
+
+    /** Returns a placeholder's value. If alternatives follow its name, the value selects one, or at most the last. */
+    private static String expand(String placeholder, Map<String, Object> values) {
+        String[] parts = placeholder.substring(1, placeholder.length() - 1).split("[:;]", -1);
+        String value = String.valueOf(values.get(parts[0]));
+        if (parts.length == 1) {
+            return value;
+        }
+        return parts[Math.min(1 + Integer.parseInt(value), parts.length - 1)];
+    }
+}

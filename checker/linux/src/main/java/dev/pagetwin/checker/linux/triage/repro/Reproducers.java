@@ -1,0 +1,156 @@
+package dev.pagetwin.checker.linux.triage.repro;
+
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.host.SetupException;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.linux.guest.vm.GuestException;
+import dev.pagetwin.checker.linux.guest.vm.Trace;
+import dev.pagetwin.checker.linux.guest.vm.Vm;
+import dev.pagetwin.checker.linux.guest.vm.VmConfig;
+import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.series.kbuild.ProgramBuilder;
+import dev.pagetwin.checker.linux.series.kbuild.UserProgram;
+import dev.pagetwin.checker.linux.triage.cex.CReproducer;
+import dev.pagetwin.checker.linux.triage.cex.KernelCex;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Program;
+import java.io.ByteArrayOutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+
+/** Chooses the C reproducer of a failure that a series causes. Nothing that goes wrong here changes a verdict. */
+public record Reproducers(ProgramBuilder builder, VmConfig patched, VmConfig base, Stop stop) {
+    /** The most time slices that a reproducer gets, of about four million instructions each. */
+    private static final int MAX_SLICES = 100;
+
+    /**
+     * A C program for the report.
+     *
+     * @param note how a short program was confirmed, or why this is the long one
+     */
+    public record Reproducer(String source, String note) {}
+
+    /**
+     * The short program if it fails on the patched kernel and passes on the base, or else the long one.
+     *
+     * @param runner has the patched kernel
+     */
+    public Reproducer of(KernelCex cex, Runner runner) {
+        try {
+            ShortReproducer program = ShortReproducer.of(cex, runner);
+            Call setup = cex.finding().program().setup();
+            runner.run(selectSwap(setup));
+            String device = runner.vm().read("/proc/swaps").text().replaceFirst("(?s)[^/]*(\\S*).*", "$1");
+            List<String> arguments = program.argumentsWith(device);
+            byte[] archive = compile("reproducer.c", program.source(), arguments);
+            String output = run(patched, archive, setup);
+            boolean stopped = stoppedBy(cex.finding().failure(), output);
+            if (!stopped) {
+                require(Verdict.FAIL, output, "with the patch");
+            }
+            require(Verdict.PASS, run(base, archive, setup), "on the base");
+            return new Reproducer(
+                    program.source(),
+                    "It has " + program.source().lines().count()
+                            + " lines, " + (stopped ? "does not end" : "fails")
+                            + " with the patch and passes on the base."
+                            + (arguments.isEmpty()
+                                    ? ""
+                                    : "\nIts arguments in the guest: " + String.join(" ", arguments)));
+        } catch (NoShortForm e) {
+            return longReproducer(cex, "There is no short one: ", e);
+        } catch (BadInput | Unsupported | SetupException | GuestException | Runner.Crash e) {
+            return longReproducer(cex, "A short one could not be tried: ", e);
+        }
+    }
+
+    /** Whether a program has no result, which is how a panic or a stall fails it. */
+    static boolean stoppedBy(Failure failure, String output) {
+        return failure.source() == Failure.Source.CRASH
+                && failure.kind() != Failure.Kind.WARNING
+                && !output.contains("ok 1 ");
+    }
+
+    private static Reproducer longReproducer(KernelCex cex, String why, Exception e) {
+        return new Reproducer(CReproducer.of(cex), "It runs as init of a VM. " + why + e.getMessage() + ".");
+    }
+
+    /**
+     * Checks the KTAP result that a reproducer has printed in the guest.
+     *
+     * @throws NoShortForm unless the result is the wanted one
+     */
+    static void require(Verdict wanted, String output, String where) throws NoShortForm {
+        String result = output.lines()
+                .filter(line -> line.matches("(not )?ok 1 .*"))
+                .findFirst()
+                .orElse("");
+        if (result.isEmpty()) {
+            throw unconfirmed("gives no result", where);
+        }
+        Verdict found = result.startsWith("not") ? Verdict.FAIL : Verdict.PASS;
+        if (found == Verdict.PASS && result.contains("# SKIP")) {
+            throw unconfirmed(result.replaceFirst(".*# SKIP (.*)", "is skipped ($1)"), where);
+        }
+        if (found != wanted) {
+            throw unconfirmed(found == Verdict.FAIL ? "fails" : "passes", where);
+        }
+    }
+
+    private static NoShortForm unconfirmed(String outcome, String where) {
+        return new NoShortForm("an ordinary program " + outcome + " " + where);
+    }
+
+    /** Returns a program that only selects the swap device. The reproducer has to make every other setting itself. */
+    private static Program selectSwap(Call setup) {
+        return new Program(Call.of(CallType.SETUP).with(Arg.SWAP, setup.get(Arg.SWAP)), List.of());
+    }
+
+    byte[] compile(String name, String source, List<String> arguments) {
+        ByteArrayOutputStream archive = new ByteArrayOutputStream();
+        Directories.withTemporary(
+                Directories.parent(patched.initramfs()),
+                work -> archive.write(builder.build(
+                        new UserProgram(Files.writeString(work.resolve(name), source), arguments, null))));
+        return archive.toByteArray();
+    }
+
+    /**
+     * Runs a compiled reproducer and returns its output. No monitor watches, since one could end the run before the
+     * program has seen the failure.
+     */
+    String run(VmConfig kernel, byte[] archive, Call setup) {
+        builder.progress().at("confirming the C reproducer", 0, 0);
+        StringBuilder output = new StringBuilder();
+        Directories.withTemporary(Directories.parent(kernel.initramfs()), work -> {
+            Path initramfs = ProgramBuilder.initramfs(kernel, archive, work);
+            try (Runner runner = new Runner(kernel.enlarged(initramfs, 0))) {
+                runner.run(selectSwap(setup));
+                output.append(execute(runner.vm()));
+            }
+        });
+        return output.toString();
+    }
+
+    /** Runs the guest's program until it ends or has used up its slices, and returns its output. */
+    private String execute(Vm vm) {
+        Trace slice = vm.execute(0);
+        StringBuilder output = new StringBuilder(slice.text());
+        for (int i = 0; i < MAX_SLICES && isRunning(slice) && !stop.requested(); i++) {
+            slice = vm.proceed();
+            output.append(slice.text());
+        }
+        return output.toString();
+    }
+
+    private static boolean isRunning(Trace slice) {
+        return slice.completion(0) == null && slice.end() == Trace.End.DONE;
+    }
+}

@@ -1,0 +1,134 @@
+package dev.pagetwin.checker.linux.triage.repro;
+
+import dev.pagetwin.checker.common.text.Wrap;
+import dev.pagetwin.checker.linux.guest.vm.Trace;
+import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.triage.cex.KernelCex;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.Observation;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * A counterexample as an ordinary C program. It prints KTAP, and exits as a selftest does: 0, 1, or 4 for SKIP.
+ *
+ * @param arguments the command line that lets it configure the system; {@link #DEVICE} stands for the swap device
+ */
+record ShortReproducer(String source, List<String> arguments) {
+    private static final String DEVICE = "SWAP_DEVICE";
+
+    /** Leaves room for three tabs in 100 columns. */
+    private static final int WIDTH = 78;
+
+    /**
+     * Translates a counterexample.
+     *
+     * @param runner has the kernel that fails, and shows which calls succeed there
+     * @throws NoShortForm if an ordinary program cannot cause or see the failure
+     */
+    static ShortReproducer of(KernelCex found, Runner runner) throws NoShortForm {
+        if (!found.finding().earlier().isEmpty()) {
+            throw new NoShortForm("it needs earlier programs");
+        }
+        KernelCex cex = Damage.visible(found, runner);
+        Call setup = cex.finding().program().setup();
+        MainFunction main = new MainFunction(cex);
+        List<String> statements =
+                main.statements(observations(runner, cex.finding().program()));
+        List<String> parent = ParentCheck.statements(cex);
+        String code = "main\n" + String.join("\n", parent) + "\n" + String.join("\n", statements);
+        String helpers = String.join("\n", CTemplates.helpers(code, main.values(setup)));
+        List<String> arguments = new ArrayList<>();
+        if (CTemplates.uses(helpers, "configure")) {
+            arguments.add("--configure");
+        }
+        if (CTemplates.uses(helpers, "device")) {
+            arguments.add(DEVICE);
+        }
+        String source = heading(cex, helpers, arguments)
+                + includes(helpers)
+                + helpers.replaceAll("(?m)^(#include|->|=>|--) .*\n", "")
+                + mainFunction(helpers, parent, statements, !arguments.isEmpty());
+        return new ShortReproducer(withoutExtraBlankLines(source), arguments);
+    }
+
+    /** Returns the first comment: the failure, how to run the program, and the remarks of its helpers. */
+    private static String heading(KernelCex cex, String helpers, List<String> arguments) {
+        String summary = "Fails on Linux " + cex.kernel() + " (arm64) with the patch, and passes without it: "
+                + cex.finding().failure().title() + ".";
+        if (CTemplates.uses(helpers, "sysinfo")) {
+            summary += " Swap device: "
+                    + Arg.SWAP.text(cex.finding().program().setup().get(Arg.SWAP)) + ".";
+        }
+        if (cex.finding().failure().kind() == Failure.Kind.STALL) {
+            summary += " It fails by never ending.";
+        }
+        String usage = "cc -o repro FILE.c && ./repro " + String.join(" ", arguments);
+        return comment(Stream.concat(Stream.of(summary, usage), linesMarked(helpers, "-- ")));
+    }
+
+    private static String includes(String helpers) {
+        return linesMarked(helpers, "#include ")
+                .distinct()
+                .sorted()
+                .map(file -> "#include " + file + "\n")
+                .collect(Collectors.joining("", "#define _GNU_SOURCE\n", "\n"));
+    }
+
+    /** Returns {@code main()}, which starts with the statements that the helpers ask for. */
+    private static String mainFunction(
+            String helpers, List<String> parent, List<String> statements, boolean takesArguments) {
+        String body = Stream.of(
+                        linesMarked(helpers, "-> "), parent.stream(), linesMarked(helpers, "=> "), statements.stream())
+                .flatMap(lines -> lines)
+                .map(line -> wrap("\t" + line).stripTrailing() + "\n")
+                .collect(Collectors.joining());
+        return "\nint main(" + (takesArguments ? "int argc, char **argv" : "void") + ")\n{\n" + body + "}\n";
+    }
+
+    private static String withoutExtraBlankLines(String source) {
+        return source.replaceAll("\n{3,}", "\n\n").replaceAll("(#define .*\n)\n(?=#define)", "$1");
+    }
+
+    List<String> argumentsWith(String device) {
+        return arguments.stream()
+                .map(word -> word.equals(DEVICE) ? device : word)
+                .toList();
+    }
+
+    private static List<Observation> observations(Runner runner, Program program) {
+        Trace trace = runner.run(program).trace();
+        List<Observation> observations = new ArrayList<>();
+        for (int call = 1; call <= program.calls().size(); call++) {
+            Trace.Completion completion = trace.completion(call);
+            if (completion != null) {
+                observations.add(completion.seen());
+            }
+        }
+        return observations;
+    }
+
+    /** Returns the rest of each line that starts with a mark. */
+    private static Stream<String> linesMarked(String text, String mark) {
+        return text.lines().filter(line -> line.startsWith(mark)).map(line -> line.substring(mark.length()));
+    }
+
+    private static String comment(Stream<String> paragraphs) {
+        return paragraphs
+                .map(text -> String.join("\n * ", Wrap.words("", text.replace('*', '.'), WIDTH - " * ".length())))
+                .collect(Collectors.joining("\n *\n * ", "/*\n * ", "\n */\n"));
+    }
+
+    /** Breaks a long statement between arguments. One with a string stays whole. */
+    private static String wrap(String line) {
+        int end = line.lastIndexOf(", ", WIDTH) + 1;
+        return line.length() <= WIDTH || end == 0 || line.contains("\"")
+                ? line
+                : line.substring(0, end) + "\n" + wrap(line.replaceFirst("[^\t].*", "     ") + line.substring(end));
+    }
+}

@@ -1,0 +1,47 @@
+package dev.pagetwin.checker.linux.triage.timeline;
+
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Memory;
+import java.util.List;
+import java.util.StringJoiner;
+
+/** A virtual page of a process, numbered as in a program's calls. */
+record PageAddress(int mm, int va) implements Comparable<PageAddress> {
+    /** Stands for the swap slots that have a count or saved tags although no PTE refers to them. Sorts last. */
+    static final PageAddress NO_PTE = new PageAddress(Memory.PROCESSES, 0);
+
+    Call call(CallType type) {
+        return Call.of(type).with(Arg.MM, mm).with(Arg.VA, va);
+    }
+
+    /** Names ascending pages of one process, such as {@code mm=A va=0-3,8}. */
+    static String text(List<PageAddress> pages) {
+        PageAddress first = pages.get(0);
+        if (first.equals(NO_PTE)) {
+            return "slots without a PTE";
+        }
+        return "mm=" + Arg.MM.text(first.mm) + " va="
+                + ranges(pages.stream().map(PageAddress::va).toList());
+    }
+
+    /** Formats ascending numbers, such as {@code 0-3,8}. */
+    static String ranges(List<Integer> numbers) {
+        StringJoiner text = new StringJoiner(",");
+        int start = 0;
+        for (int end = 1; end <= numbers.size(); end++) {
+            int last = numbers.get(end - 1);
+            if (end == numbers.size() || numbers.get(end) != last + 1) {
+                text.add(numbers.get(start) + (end - start > 1 ? "-" + last : ""));
+                start = end;
+            }
+        }
+        return text.toString();
+    }
+
+    @Override
+    public int compareTo(PageAddress other) {
+        return mm == other.mm ? Integer.compare(va, other.va) : Integer.compare(mm, other.mm);
+    }
+}

@@ -1,0 +1,159 @@
+package dev.pagetwin.checker.linux.triage.timeline;
+
+import dev.pagetwin.checker.linux.triage.Finding;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.Memory;
+import dev.pagetwin.spec.syscall.Range;
+import dev.pagetwin.spec.syscall.Step;
+import dev.pagetwin.spec.syscall.Violation;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Which pages of a failing program are read, and when. The limits keep a long program or a THP from delaying the report.
+ *
+ * @param pages ascending; they are read in every process
+ * @param partial whether a mapped page or an early call is left out
+ * @param notes what is left out
+ */
+record ReadingPlan(
+        Finding finding,
+        List<Pause> pauses,
+        List<Integer> pages,
+        boolean partial,
+        boolean readsContent,
+        List<String> notes) {
+    private static final int MAX_PAUSES = 24;
+
+    /** Two contpte blocks of 4K pages. */
+    private static final int MAX_PAGES = 32;
+
+    /** The end of a step, which has the calls {@code first} to {@code last}, counted from 1, and leaves these VMAs. */
+    record Pause(int first, int last, Memory memory) {
+        boolean has(int call) {
+            return first <= call && call <= last;
+        }
+    }
+
+    static ReadingPlan of(Finding finding) {
+        List<Pause> pauses = pausesUntilFailure(finding);
+        List<String> notes = new ArrayList<>();
+        List<Integer> pages = mappedPages(pauses);
+        boolean partial = pages.size() > MAX_PAGES || pauses.size() > MAX_PAUSES;
+        if (pages.size() > MAX_PAGES) {
+            int mapped = pages.size();
+            pages = namedPages(finding).stream()
+                    .filter(pages::contains)
+                    .limit(MAX_PAGES)
+                    .sorted()
+                    .toList();
+            notes.add("Of " + mapped + " pages, only those at the failure and around the ends of ranges were read: va="
+                    + PageAddress.ranges(pages) + ".");
+        }
+        if (pauses.size() > MAX_PAUSES) {
+            pauses = pauses.subList(pauses.size() - MAX_PAUSES, pauses.size());
+            notes.add("The program is long, so no page was read before call "
+                    + pauses.get(0).first() + ".");
+        }
+        boolean readsContent = !finding.program().setup().has(Arg.UNCHECKED);
+        if (!readsContent) {
+            notes.add("Content was not read: with unchecked=yes, nothing tells whether it is the program's own.");
+        }
+        return new ReadingPlan(finding, pauses, pages, partial, readsContent, notes);
+    }
+
+    /** The pages to read in the processes that exist at a pause. */
+    List<PageAddress> addresses(Pause pause) {
+        List<PageAddress> addresses = new ArrayList<>();
+        for (int mm = 0; mm < Memory.PROCESSES; mm++) {
+            if (pause.memory().alive(mm)) {
+                for (int va : pages) {
+                    addresses.add(new PageAddress(mm, va));
+                }
+            }
+        }
+        return addresses;
+    }
+
+    private static List<Pause> pausesUntilFailure(Finding finding) {
+        List<Pause> pauses = new ArrayList<>();
+        Memory memory = Memory.initial(finding.program().setup());
+        int calls = 0;
+        for (Step step : finding.program().steps()) {
+            Memory after = step.predict(memory);
+            if (after == null) {
+                break;
+            }
+            Pause pause = new Pause(calls + 1, calls + step.calls().size(), after);
+            pauses.add(pause);
+            if (pause.has(finding.failure().call())) {
+                break;
+            }
+            calls = pause.last();
+            memory = after;
+        }
+        return pauses;
+    }
+
+    /** The pages that are in a VMA of any process at any time. */
+    private static List<Integer> mappedPages(List<Pause> pauses) {
+        BitSet mapped = new BitSet();
+        for (Pause pause : pauses) {
+            Memory memory = pause.memory();
+            for (int mm = 0; mm < Memory.PROCESSES; mm++) {
+                for (int va = 0; memory.alive(mm) && va < memory.pages(); va++) {
+                    if (memory.vma(mm, va).mapped()) {
+                        mapped.set(va);
+                    }
+                }
+            }
+        }
+        return mapped.stream().boxed().toList();
+    }
+
+    /** The page with the wrong value, and then those on both sides of each range's ends, from the last call backwards. */
+    private static Set<Integer> namedPages(Finding finding) {
+        List<Call> calls = finding.program().calls();
+        Set<Integer> pages = new LinkedHashSet<>();
+        Violation.Mismatch wrong = finding.failure().mismatch();
+        if (wrong != null && finding.failure().call() > 0) {
+            int failing = finding.failure().call() - 1;
+            pages.addAll(addressesOverTime(calls.get(failing).va() + wrong.page(), calls.subList(0, failing)));
+        }
+        for (int i = calls.size() - 1; i >= 0; i--) {
+            Call call = calls.get(i);
+            pages.addAll(aroundEnds(call.range()));
+            if (moves(call)) {
+                pages.addAll(aroundEnds(call.destination()));
+            }
+        }
+        return pages;
+    }
+
+    /** The address of a page, and those from which the earlier calls may have moved it. It can have been damaged at any. */
+    private static Set<Integer> addressesOverTime(int va, List<Call> earlier) {
+        Set<Integer> addresses = new LinkedHashSet<>(List.of(va));
+        for (int i = earlier.size() - 1; i >= 0; i--) {
+            Call call = earlier.get(i);
+            for (int address : List.copyOf(addresses)) {
+                int offset = address - call.destination().va();
+                if (moves(call) && offset >= 0 && offset < call.len()) {
+                    addresses.add(call.va() + offset);
+                }
+            }
+        }
+        return addresses;
+    }
+
+    private static boolean moves(Call call) {
+        return call.type().takes(Arg.TO);
+    }
+
+    private static List<Integer> aroundEnds(Range range) {
+        return List.of(range.va(), range.end() - 1, range.va() - 1, range.end());
+    }
+}

@@ -1,0 +1,26 @@
+package dev.pagetwin.checker.linux.triage.timeline;
+
+import dev.pagetwin.checker.linux.guest.vm.Layout;
+import dev.pagetwin.checker.linux.guest.vm.VmConfig;
+import dev.pagetwin.checker.linux.oracle.Runner;
+import java.util.List;
+
+/**
+ * A kernel whose pages a {@link StateTable} shows.
+ *
+ * @param limit why the plugin cannot read all of its state; empty if it can
+ */
+public record ShownKernel(Runner runner, String limit) {
+    /** The kernel of a runner whose guests have this configuration. */
+    public static ShownKernel of(Runner runner, VmConfig vm) {
+        if (!vm.monitored()) {
+            return new ShownKernel(runner, "the kernel runs with " + VmConfig.NO_MONITORS);
+        }
+        List<String> missing = vm.layout().missing(Layout.Part.SAVED_TAGS);
+        return new ShownKernel(runner, missing.isEmpty() ? "" : "found no " + missing.get(0) + " in this kernel");
+    }
+
+    boolean isFullyReadable() {
+        return limit.isEmpty();
+    }
+}

@@ -1,0 +1,19 @@
+package dev.pagetwin.checker.linux.triage.timeline;
+
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The pages of one kernel after each step of a program.
+ *
+ * @param steps by the number of a step's last call. A step that was not read is missing.
+ * @param notes why something was not read
+ * @param sensitive whether the kernel stopped, or a page held a value that may be another owner's
+ */
+record Timeline(Map<Integer, Map<PageAddress, PageReading>> steps, List<String> notes, boolean sensitive) {
+    static final Timeline NONE = new Timeline(Map.of(), List.of(), false);
+
+    Map<PageAddress, PageReading> after(int call) {
+        return steps.getOrDefault(call, Map.of());
+    }
+}

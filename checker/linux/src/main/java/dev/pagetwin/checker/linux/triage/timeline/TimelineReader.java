@@ -1,0 +1,200 @@
+package dev.pagetwin.checker.linux.triage.timeline;
+
+import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.linux.guest.vm.GuestException;
+import dev.pagetwin.checker.linux.guest.vm.GuestState;
+import dev.pagetwin.checker.linux.guest.vm.Trace;
+import dev.pagetwin.checker.linux.guest.vm.Vm;
+import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.oracle.Outcome;
+import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.triage.timeline.ReadingPlan.Pause;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Content;
+import dev.pagetwin.spec.syscall.Observation;
+import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.spec.syscall.Vma;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * Reads a {@link Timeline}. Looking at pages takes guest time and makes PTEs young, which could move a race or hide the
+ * bug. So each step has a run of its own, which is exactly the failing run up to that step, and is dropped after the reading.
+ *
+ * <p>The runs bypass the runner's oracles, and count towards neither a budget nor the coverage.
+ */
+final class TimelineReader {
+    private final ReadingPlan plan;
+    private final Program program;
+    private final int savedAfter;
+    private final ShownKernel kernel;
+    private final Map<Integer, Map<PageAddress, PageReading>> steps = new HashMap<>();
+    private final List<String> notes = new ArrayList<>();
+
+    /** The last calls of the steps after which the plugin has read nothing. */
+    private final SortedSet<Integer> withoutState = new TreeSet<>();
+
+    private boolean sensitive;
+
+    TimelineReader(ReadingPlan plan, int savedAfter, ShownKernel kernel) {
+        this.savedAfter = savedAfter;
+        this.plan = plan;
+        this.program = plan.finding().program();
+        this.kernel = kernel;
+    }
+
+    /** Reads as many steps as it can. {@code stallingCall} is known not to return, which is slow to find out again; or it is 0. */
+    Timeline read(int stallingCall, Stop stop) {
+        Runner runner = kernel.runner();
+        try {
+            runner.reset(program.setup());
+            readSteps(runner.vm(), stallingCall, stop);
+            runner.reset(program.setup());
+        } catch (GuestException | Runner.Crash e) {
+            notes.add("The reading ended early: " + e.getMessage() + ".");
+            // Whoever uses the runner next gets a guest that works.
+            runner.close();
+        }
+        explainUnreadFields();
+        return new Timeline(steps, notes, sensitive);
+    }
+
+    private void readSteps(Vm vm, int stallingCall, Stop stop) {
+        if (vm.slowBecause() != null) {
+            notes.add("No page was read, since each call would cost a boot: " + vm.slowBecause() + ".");
+            return;
+        }
+        List<Program> earlier = plan.finding().earlier();
+        if (!earlier.isEmpty()) {
+            earlier.forEach(before -> vm.run(before, false));
+            vm.save();
+        }
+        boolean needsSnapshot = savedAfter > 0;
+        for (Pause pause : plan.pauses()) {
+            if (stop.requested()) {
+                notes.add("The reading was interrupted.");
+                return;
+            }
+            if (needsSnapshot && pause.first() > savedAfter) {
+                saveAsTheFailingRunDid(vm);
+                needsSnapshot = false;
+            }
+            Trace.End end = pause.has(stallingCall) ? Trace.End.STALLED : readStep(vm, pause);
+            if (end != Trace.End.PAUSED) {
+                sensitive |= end == Trace.End.PANICKED || end == Trace.End.STALLED;
+                notes.add("No page was read from call " + pause.first() + " on: " + reason(end) + ".");
+                return;
+            }
+        }
+    }
+
+    /** With the same delay, a race can end differently in a run that starts from a snapshot. */
+    private void saveAsTheFailingRunDid(Vm vm) {
+        vm.restore();
+        if (vm.runTo(program, savedAfter, /* profile= */ false).end() == Trace.End.PAUSED) {
+            vm.save();
+        }
+    }
+
+    private static String reason(Trace.End end) {
+        return switch (end) {
+            case PANICKED -> "the kernel panicked";
+            case STALLED -> "the kernel stalled";
+            case DIED -> "a process died";
+            case DONE, PAUSED -> "the program did not get there";
+        };
+    }
+
+    /** Observes all pages, and only then loads from those that are mapped. Returns {@code PAUSED} if the step was read. */
+    private Trace.End readStep(Vm vm, Pause pause) {
+        List<PageAddress> addresses = plan.addresses(pause);
+        List<Call> probes = new ArrayList<>();
+        addresses.forEach(address -> probes.add(address.call(CallType.OBSERVE).with(Arg.VIEW, "each")));
+        Program observing = inserted(probes, pause);
+        vm.restore();
+        Trace trace = vm.runTo(observing, pause.last() + probes.size(), false);
+        if (trace.end() != Trace.End.PAUSED) {
+            return trace.end();
+        }
+        Map<PageAddress, PageWords> observed = new TreeMap<>();
+        for (PageAddress address : addresses) {
+            int call = pause.last() + observed.size() + 1;
+            observed.put(address, new PageWords(observing, trace, call, vm.pageSize()));
+            if (!trace.states().containsKey(call)) {
+                withoutState.add(pause.last());
+            }
+        }
+        Map<PageAddress, Content> contents = readContents(vm, pause, probes, observed);
+        Map<PageAddress, PageReading> pages = new HashMap<>();
+        observed.forEach((address, words) -> {
+            Vma vma = pause.memory().vma(address.mm(), address.va());
+            pages.put(address, words.reading(vma, contents.get(address), kernel.isFullyReadable()));
+        });
+        // Only the step's own state has the slots that its range had before.
+        GuestState state = trace.states().get(pause.first());
+        if (state != null) {
+            pages.put(PageAddress.NO_PTE, PageWords.leakedSlots(state, kernel.isFullyReadable()));
+        }
+        steps.put(pause.last(), pages);
+        return Trace.End.PAUSED;
+    }
+
+    private Map<PageAddress, Content> readContents(
+            Vm vm, Pause pause, List<Call> observations, Map<PageAddress, PageWords> observed) {
+        List<Call> probes = new ArrayList<>(observations);
+        Map<PageAddress, Integer> callNumbers = new HashMap<>();
+        observed.forEach((address, words) -> {
+            Call read = address.call(CallType.READ);
+            if (words.isReadable() && pause.memory().defines(read)) {
+                probes.add(read);
+                callNumbers.put(address, pause.last() + probes.size());
+            }
+        });
+        if (callNumbers.isEmpty() || !plan.readsContent()) {
+            return Map.of();
+        }
+        Program reading = inserted(probes, pause);
+        Trace trace = vm.runTo(reading, pause.last() + probes.size(), false);
+        Failure wrong = new Outcome(reading, trace, 0, List.of(), null).observed(vm.pageSize());
+        sensitive |= wrong != null && wrong.sensitive();
+        Map<PageAddress, Content> contents = new HashMap<>();
+        callNumbers.forEach((address, call) -> {
+            Trace.Completion completion = trace.completion(call);
+            if (completion != null) {
+                completion.seen().pages().stream()
+                        .filter(access -> access.fault() == Observation.Fault.NONE)
+                        .forEach(access -> contents.put(address, access.content()));
+            }
+        });
+        return contents;
+    }
+
+    /** The later calls never run. They stay because the executor starts a program differently if it has a race. */
+    private Program inserted(List<Call> probes, Pause pause) {
+        List<Call> calls = new ArrayList<>(program.calls());
+        calls.addAll(pause.last(), probes);
+        return new Program(program.setup(), calls);
+    }
+
+    private void explainUnreadFields() {
+        if (steps.isEmpty()) {
+            return;
+        }
+        String unread = "Swap counts, saved tags and exclusive bits were not read";
+        if (program.setup().has(Arg.CPUS)) {
+            notes.add(unread + ": the second CPU could be changing them.");
+        } else if (!kernel.isFullyReadable()) {
+            notes.add((withoutState.isEmpty() ? "Saved tags were not read" : unread) + ": " + kernel.limit() + ".");
+        } else if (!withoutState.isEmpty()) {
+            notes.add(unread + " after call " + PageAddress.ranges(List.copyOf(withoutState))
+                    + ": the kernel was still at work on user memory.");
+        }
+    }
+}

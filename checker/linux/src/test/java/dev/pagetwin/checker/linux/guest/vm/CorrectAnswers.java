@@ -1,0 +1,85 @@
+package dev.pagetwin.checker.linux.guest.vm;
+
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.Content;
+import dev.pagetwin.spec.syscall.Content.Field;
+import dev.pagetwin.spec.syscall.Memory;
+import dev.pagetwin.spec.syscall.Observation;
+import dev.pagetwin.spec.syscall.Observation.Access;
+import dev.pagetwin.spec.syscall.Observation.Fault;
+import dev.pagetwin.spec.syscall.Oracle;
+import dev.pagetwin.spec.syscall.Step;
+import dev.pagetwin.spec.syscall.Violation;
+import dev.pagetwin.spec.syscall.Vma;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+
+/** Runs the specification as a kernel: it guesses an observation, and repairs it until the oracle accepts it. */
+final class CorrectAnswers {
+    /** A page is not discarded if it need not be. The rest only makes the choice the same in every run. */
+    private static final Comparator<Content> PREFERENCE =
+            Comparator.<Content, Boolean>comparing(Content.ZERO::equals).thenComparing(Content::hashCode);
+
+    private Oracle oracle;
+
+    CorrectAnswers(Call setup) {
+        oracle = Oracle.initial(setup);
+    }
+
+    /** Makes a call. Those of a race run in sequence, which is one of the orders that are allowed. */
+    Observation next(Call call) {
+        Memory memory = oracle.memory();
+        boolean judged = !memory.unchecked() && memory.defines(call);
+        List<Access> pages = new ArrayList<>();
+        for (int i = 0; call.type().access() && i < call.len(); i++) {
+            pages.add(new Access(Fault.NONE, judged ? content(memory, call, i) : Content.ZERO));
+        }
+        // The calls of userfaultfd return the pages that they have filled.
+        Observation seen =
+                new Observation(call.type().mayReturnError() && !call.type().invisible() ? call.len() : 0, pages);
+        // A page may need another fault and another value.
+        for (int repairs = 2 * call.len() + 1; judged; repairs--) {
+            try {
+                oracle = oracle.after(new Step(call), List.of(seen));
+                break;
+            } catch (Violation violation) {
+                if (repairs == 0) {
+                    throw new AssertionError("the specification allows no answer to " + call, violation);
+                }
+                seen = repaired(seen, violation.mismatch());
+            }
+        }
+        return seen;
+    }
+
+    /** Guesses a page's content. A wrong guess at the file's content is repaired later. */
+    private static Content content(Memory memory, Call call, int page) {
+        if (!call.type().takes(Arg.VA)) {
+            return Content.ZERO;
+        }
+        Content content = Collections.min(memory.contents(call.mm(), call.va() + page), PREFERENCE);
+        return memory.vma(call.mm(), call.va() + page).has(Vma.Flag.MTE)
+                        || call.type().byGuest()
+                ? content
+                : content.with(Field.TAG, 0, Content.GRANULES, unused -> 0);
+    }
+
+    private static Observation repaired(Observation seen, Violation.Mismatch wrong) {
+        int right = wrong.allowed().get(0).intValue();
+        if (wrong.kind() == Violation.Kind.WRONG_RESULT || wrong.kind() == Violation.Kind.WRONG_VMLCK) {
+            return new Observation(right, seen.pages());
+        }
+        List<Access> pages = new ArrayList<>(seen.pages());
+        Access old = pages.get(wrong.page());
+        Field field = wrong.kind().name().endsWith("TAGS") ? Field.TAG : Field.DATA;
+        pages.set(
+                wrong.page(),
+                wrong.kind() == Violation.Kind.WRONG_FAULT
+                        ? new Access(Fault.values()[right], old.content())
+                        : new Access(old.fault(), old.content().with(field, wrong.granule(), 1, unused -> right)));
+        return new Observation(seen.result(), pages);
+    }
+}

@@ -1,0 +1,211 @@
+package dev.pagetwin.checker.linux.oracle.conform;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.report.Colours;
+import dev.pagetwin.checker.common.result.Progress;
+import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.linux.guest.observe.PageState;
+import dev.pagetwin.checker.linux.guest.vm.GuestState;
+import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.checker.model.diagram.Arrow;
+import dev.pagetwin.checker.model.diagram.DiagramState;
+import dev.pagetwin.checker.model.diagram.Sighting;
+import dev.pagetwin.spec.page.AbstractPage;
+import dev.pagetwin.spec.page.AbstractPage.Backing;
+import dev.pagetwin.spec.page.AbstractPage.Entry;
+import dev.pagetwin.spec.page.AbstractPage.Flag;
+import dev.pagetwin.spec.plan.UsualChoices;
+import dev.pagetwin.spec.preset.LinuxRelease;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** The comparison, on a kernel that shows the given states of page A0, one after each call. */
+class ConformanceTest {
+    private static final AbstractPage WRITABLE = AbstractPage.of(Entry.WRITABLE, Backing.ANON)
+            .with(Flag.EXCLUSIVE, true)
+            .with(Flag.TAGGED_PTE, true)
+            .with(Flag.MTE_TAGGED, true)
+            .with(Flag.DIRTY_PTE, true)
+            .withMapcount(1);
+    private static final AbstractPage CLEAN = WRITABLE.with(Flag.DIRTY_PTE, false);
+    private static final AbstractPage SWAPPED = AbstractPage.absent(Entry.SWAP_ENTRY, false)
+            .with(Flag.EXCLUSIVE, true)
+            .withSlot(1, true);
+    private static final String NO_SAVED_TAGS = "madvise.pageout on writable anon: -saved-tags";
+
+    private static Conformance afterStore(LinuxRelease release, String calls, AbstractPage... shown) {
+        List<AbstractPage> states = new ArrayList<>(List.of(AbstractPage.EMPTY, WRITABLE));
+        states.addAll(List.of(shown));
+        PageSource linux = (space, callsSoFar) ->
+                List.of(states.get(callsSoFar.size() - 1), AbstractPage.EMPTY, AbstractPage.EMPTY, AbstractPage.EMPTY);
+        Conformance conformance = new Conformance(linux, UsualChoices.of(release), Progress.NONE);
+        conformance.search(new CallSpace(
+                "test",
+                Program.parse("setup pages=2; mmap mte=yes; store data=1; " + calls),
+                List.of(),
+                0,
+                /* everyPolicy= */ true,
+                /* recorded= */ true));
+        return conformance;
+    }
+
+    private static Conformance afterStore(String calls, AbstractPage... shown) {
+        return afterStore(LinuxRelease.LINUX_6_12, calls, shown);
+    }
+
+    @Test
+    void reclaimMayTakeAPageOrLeaveIt() {
+        assertThat(afterStore("madvise.pageout", SWAPPED).mismatches).isEmpty();
+        assertThat(afterStore("madvise.pageout", WRITABLE).mismatches).isEmpty();
+    }
+
+    @Test
+    void aReachableStateMustComeFromTheRightCall() {
+        assertThat(afterStore("load", SWAPPED).mismatches).hasSize(1);
+        assertThat(afterStore("madvise.pageout; swapoff", SWAPPED, CLEAN).mismatches)
+                .containsOnlyKeys("swapoff on swap-entry no-folio: +writable -read-only");
+    }
+
+    @Test
+    void aCallThatMustChangeThePageMayNotLeaveIt() {
+        assertThat(afterStore("mprotect prot=ro", WRITABLE).mismatches)
+                .containsOnlyKeys("mprotect on writable anon: +writable -read-only");
+    }
+
+    @Test
+    void theModelHasOnlyTheOperationsOfTheRelease() {
+        String calls = "madvise.pageout; load";
+        assertThat(afterStore(calls, SWAPPED, CLEAN).mismatches).isEmpty();
+        assertThat(afterStore(LinuxRelease.LINUX_6_1, calls, SWAPPED, CLEAN).mismatches)
+                .containsOnlyKeys("load on swap-entry no-folio: +writable -read-only");
+    }
+
+    @Test
+    void aDifferenceFailsUnlessALimitListsIt() {
+        Conformance search = afterStore("madvise.pageout", SWAPPED.with(Flag.SAVED_TAGS, false));
+        ConformanceReport report = new ConformanceReport(search, List.of());
+        assertThat(report.verdict()).isEqualTo(Verdict.FAIL);
+        assertThat(report.lines(Colours.PLAIN))
+                .contains("difference: " + NO_SAVED_TAGS + " (1 call)", "  model      " + SWAPPED);
+        assertThat(report.states())
+                .contains(
+                        "Linux  swap-entry no-folio exclusive swap-count=1", "model  " + SWAPPED, "both   " + WRITABLE);
+        assertThat(new ConformanceReport(search, List.of(new ModelLimit("known", List.of(NO_SAVED_TAGS)))).verdict())
+                .isEqualTo(Verdict.PASS);
+    }
+
+    @Test
+    void theSearchGoesOnAfterADifferenceInADirtyBit() {
+        assertThat(afterStore("load; mprotect prot=ro", CLEAN, CLEAN).mismatches)
+                .containsOnlyKeys(
+                        "load on writable anon: -dirty-pte", "mprotect on writable anon: +writable -read-only");
+    }
+
+    @Test
+    void aBlockMustBeFoldedAsInTheReference() {
+        CallSpace space = LitmusSpaces.of("test", "for n in 1,2\nsetup order=4\nmmap len=16 mte=yes\nstore data=$n")
+                .get(0);
+        PageSource neverFolds = (unused, calls) -> {
+            AbstractPage page = calls.size() == 1 ? AbstractPage.EMPTY : WRITABLE.with(Flag.LARGE, true);
+            return List.of(page, page, AbstractPage.EMPTY, AbstractPage.EMPTY);
+        };
+        Conformance conformance = new Conformance(neverFolds, UsualChoices.of(LinuxRelease.LINUX_6_12), Progress.NONE);
+        conformance.search(space);
+        assertThat(conformance.mismatches).containsOnlyKeys("store on no-pte no-folio: -PTE_CONT");
+    }
+
+    @Test
+    void aFailureOfLinuxIsReportedByItsTitleAlone() {
+        PageSource failing = (space, calls) -> {
+            throw new PageSource.KernelFailure("lost tags");
+        };
+        Conformance conformance = new Conformance(failing, UsualChoices.of(LinuxRelease.LINUX_6_12), Progress.NONE);
+        conformance.search(CallSpace.standard().get(0));
+        assertThat(new ConformanceReport(conformance, List.of()).lines(Colours.PLAIN))
+                .contains("difference: Linux fails: lost tags (1 call)", "cut short: zram at mmap")
+                .noneMatch(line -> line.contains("mte=yes"));
+    }
+
+    @Test
+    void anyFollowsALitmusTest() {
+        CallSpace space = LitmusSpaces.of("test", "mmap\nstore data=1 fail-nth=*\nobserve")
+                .get(0);
+        assertThat(space.start().calls()).hasToString("[mmap mm=A va=0, store mm=A va=0 data=1]");
+        assertThat(space.calls()).extracting(call -> call.type().text()).contains("fork", "mremap", "swapoff");
+    }
+
+    @Test
+    void aLimitThatIsNotSeenFails() {
+        ConformanceReport report = new ConformanceReport(
+                afterStore("madvise.pageout", SWAPPED), List.of(new ModelLimit("known", List.of(NO_SAVED_TAGS))));
+        assertThat(report.verdict()).isEqualTo(Verdict.FAIL);
+        assertThat(report.lines(Colours.PLAIN)).contains("  " + NO_SAVED_TAGS + " (stale: not seen)");
+    }
+
+    @Test
+    void eachLimitHasAReasonAndNamesKnownReleases() {
+        for (Section limit : Section.read("limits.txt")) {
+            assertThat(limit.values("why")).isNotEmpty();
+            assertThat(limit.body())
+                    .hasSizeGreaterThan(limit.values("why").size())
+                    .allMatch(line -> line.matches("(why|all|linux-6.12|linux-7.3) .+"));
+        }
+    }
+
+    @Test
+    void aKernelThatCannotBeReadIsNoDifference() {
+        assertThatThrownBy(() -> Btf.parse(new byte[0]))
+                .isInstanceOf(Unsupported.class)
+                .hasMessageContaining("CONFIG_DEBUG_INFO_BTF");
+        GuestState nothing = new GuestState(List.of(), List.of(), List.of());
+        assertThatThrownBy(() -> GuestPages.of(nothing, new PageState(0, 0, 1, 0, 0, 1, 1, 0), 3))
+                .isInstanceOf(Unsupported.class);
+    }
+
+    @Test
+    void anArrowIsSeenOnlyIfLinuxsResultNeedsIt() {
+        Sighting unmapped = new Sighting(new Arrow(DiagramState.PTE_PRESENT, DiagramState.PTE_SWAP), "reclaim.unmap");
+        assertThat(sightings("madvise.pageout", SWAPPED).get(unmapped)).endsWith("; madvise.pageout mm=A va=0");
+        assertThat(sightings("madvise.pageout", WRITABLE)).doesNotContainKey(unmapped);
+        assertThat(sightings("madvise.pageout", SWAPPED.with(Flag.SAVED_TAGS, false)))
+                .doesNotContainKey(unmapped);
+    }
+
+    /** A swap-in ends in the same state whether it frees the slot before or after it sets the PTE. */
+    @Test
+    void ofTwoExplanationsOnlyTheCommonArrowsAreSeen() {
+        assertThat(sightings("madvise.pageout; load", SWAPPED, CLEAN).keySet())
+                .extracting(Sighting::arrow)
+                .contains(new Arrow(DiagramState.PTE_SWAP, DiagramState.PTE_PRESENT))
+                .doesNotContain(
+                        new Arrow(DiagramState.SLOT_BOTH, DiagramState.SLOT_FREE),
+                        new Arrow(DiagramState.SLOT_PAGE, DiagramState.SLOT_FREE));
+    }
+
+    @Test
+    void aCallThatChangesNoPageShowsNoArrow() {
+        assertThat(sightings("soft-offline", WRITABLE).values())
+                .isNotEmpty()
+                .noneMatch(calls -> calls.contains("soft-offline"));
+    }
+
+    private static Map<Sighting, String> sightings(String calls, AbstractPage... shown) {
+        return afterStore(calls, shown).arrows("6.12").programs();
+    }
+
+    @Test
+    void onlyAKnownBreachOfAHardwareRuleIsExcused() {
+        assertThat(Directories.text(Counterexamples.directory().resolve("known/7.3.txt"))
+                        .lines())
+                .anyMatch(ConformanceReport::isKnownBreach);
+        assertThat(List.of("", "wrong data", "BreakBeforeMake in some_function"))
+                .noneMatch(ConformanceReport::isKnownBreach);
+    }
+}

@@ -1,0 +1,443 @@
+package dev.pagetwin.checker.linux.search.litmus;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.checker.common.result.Progress;
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.linux.guest.calls.Capabilities;
+import dev.pagetwin.checker.linux.guest.vm.FakeKernel;
+import dev.pagetwin.checker.linux.guest.vm.FakeVm;
+import dev.pagetwin.checker.linux.guest.vm.Traces;
+import dev.pagetwin.checker.linux.guest.vm.Vm;
+import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.search.Engine;
+import dev.pagetwin.checker.linux.search.JobResult;
+import dev.pagetwin.checker.linux.search.Kernels;
+import dev.pagetwin.checker.linux.search.Patch;
+import dev.pagetwin.checker.linux.triage.Finding;
+import dev.pagetwin.checker.linux.triage.cex.KernelCex;
+import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.litmus.JointTable;
+import dev.pagetwin.checker.model.litmus.Litmus;
+import dev.pagetwin.checker.model.litmus.OutcomeTable;
+import dev.pagetwin.checker.model.litmus.design.DesignColumn;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.Program;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+@Tag("slow")
+class SweepTest {
+    private static final String RACE = "mmap; store data=1; madvise.pageout race=1 delay=*; load; observe";
+
+    private final List<String> failures = new ArrayList<>();
+    private final List<String> progress = new ArrayList<>();
+    private boolean failFast;
+
+    private Sweep sweep(Litmus test, String bugs, int threads, boolean exhaustive) {
+        FakeKernel kernel = FakeKernel.parse(bugs);
+        Capabilities features = new Capabilities("0.0", FakeVm.PAGE_SIZE, Map.of(), /* countsSlabs= */ true);
+        Sweep.Listener listener = new Sweep.Listener() {
+            @Override
+            public void take(JobResult result) {
+                result.failures()
+                        .forEach(failed -> failures.add(failed.ours().get(0).title()));
+            }
+
+            @Override
+            public void at(String activity, long done, long total) {
+                progress.add(activity);
+            }
+
+            @Override
+            public boolean requested() {
+                return failFast && !failures.isEmpty();
+            }
+        };
+        // With one thread, an engine needs no closing and stays usable for lookFor.
+        Engine engine = new Engine.Threads(new Kernels(features, Patch.NONE, kernel, null), threads, listener);
+        Sweep sweep = new Sweep(new Runner(kernel), features, engine, listener, /* checksLeaks= */ true);
+        sweep.run(test.cases(), exhaustive);
+        if (threads > 1) {
+            engine.close();
+        }
+        return sweep;
+    }
+
+    private OutcomeTable<Sweep> table(String text, String patched, String base) {
+        Litmus test = parse(text);
+        return new OutcomeTable<>(
+                test,
+                sweep(test, patched, 1, /* exhaustive= */ false),
+                base == null ? null : sweep(test, base, 1, /* exhaustive= */ false));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "mlock race=1, load, munlock",
+                "load race=1, mlock, munlock",
+                "load, munlock race=1, mlock",
+                "setup cpus=2, munlock race=1"
+            })
+    void eachCallIsPreemptedOnOneCpuAndOnTwo(String trigger) {
+        table("mmap; mlock race=2 delay=*; load; munlock", "warning bug on " + trigger, null);
+        assertThat(failures).containsOnly("WARNING in bug");
+    }
+
+    @Test
+    void eachInjectedFailureIsCheckedForLeaks() {
+        OutcomeTable<Sweep> table =
+                table("mmap; munmap fail-nth=*", "leak 4 committed memory on munmap fail-nth=4", null);
+        assertThat(failures).containsExactly("leaked committed memory");
+        assertThat(table.tested().extent()).contains("4 injected failures", "5 runs checked for leaks");
+    }
+
+    @Test
+    void onlyAnExhaustiveSweepClaimsEveryInstruction() {
+        Litmus test = parse("fork child=B; munmap kill=yes delay=*");
+        String bug = "warning bug on munmap delay=12345";
+        assertThat(sweep(test, bug, 1, /* exhaustive= */ false).extent())
+                .anyMatch(line -> line.contains("only some shared accesses") && line.contains("--exhaustive"));
+        assertThat(failures).isEmpty();
+        assertThat(sweep(test, bug, 1, /* exhaustive= */ true).extent()).contains("swept every instruction");
+        assertThat(failures).containsExactly("WARNING in bug");
+    }
+
+    @Test
+    void anOpenRaceSaysSoAndIsJudgedInSequence() {
+        OutcomeTable<Sweep> table = table(
+                "mmap len=2; store len=2 data=1 race=1 delay=*; madvise.pageout; read", "lost-data on read", null);
+        assertThat(table.tested().extent()).anyMatch(line -> line.startsWith("unchecked:"));
+        assertThat(failures).containsExactly("lost data");
+    }
+
+    @Test
+    void otherTimingIsNoChange() {
+        assertThat(table(RACE, "small-folios on load race=1; shift 1", "small-folios on load race=1")
+                        .change())
+                .isEmpty();
+        OutcomeTable<Sweep> fixed = table(
+                "mmap; load race=1 delay=5000; sleep; observe",
+                "small-folios on load race=1; shift 1",
+                "small-folios on load race=1");
+        assertThat(fixed.change()).isEmpty();
+        assertThat(fixed.uncompared()).isOne();
+    }
+
+    @Test
+    void anOutcomeThatOnlyOneSampleHasHitIsNoChange() {
+        OutcomeTable<Sweep> table = table(RACE, "small-folios on load delay=5000", "small-folios on load delay=5003");
+        assertThat(table.change()).isEqualTo("1 outcome only with the patch");
+        table.base().lookFor(table.tested());
+        assertThat(table.change()).isEmpty();
+    }
+
+    @Test
+    void aFactThatDependsOnTheStartTimeIsNoChangeAndHidesNoOther() {
+        OutcomeTable<Sweep> table = table(
+                "for n in 2,3; mmap len=$n; observe",
+                "small-folios on mmap len=2; large-folios on mmap len=3",
+                "small-folios on sleep, mmap");
+        table.tested().confirmAgainst(table.base());
+        assertThat(table.lines())
+                .filteredOn(line -> line.contains("(only"))
+                .hasSize(2)
+                .allMatch(line -> line.contains("n=3"));
+    }
+
+    @Test
+    void outcomesAreComparedCaseByCase() {
+        OutcomeTable<Sweep> table = table(
+                "for n in 2..4; mmap len=$n; observe; show 2:valid",
+                "small-folios on mmap len=2",
+                "small-folios on mmap len=3");
+        assertThat(table.lines())
+                .containsExactly(
+                        "  2: observe",
+                        "    base   patch  outcome",
+                        "       1       0  2:!valid for n=2 (only on the base)",
+                        "       0       1  2:valid for n=2 (only with the patch)",
+                        "       1       0  2:valid for n=3 (only on the base)",
+                        "       0       1  2:!valid for n=3 (only with the patch)",
+                        "       1       1  2:!valid for n=4");
+    }
+
+    @Test
+    void theTableDoesNotDependOnTheThreads() {
+        Litmus test = parse(RACE);
+        Sweep oneWorker = sweep(test, "", 1, /* exhaustive= */ false);
+        Sweep threeWorkers = sweep(test, "", 3, /* exhaustive= */ false);
+        assertThat(new OutcomeTable<>(test, threeWorkers, null).lines())
+                .isEqualTo(new OutcomeTable<>(test, oneWorker, null).lines());
+        assertThat(threeWorkers.extent()).isEqualTo(oneWorker.extent());
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            require r:data=1..3       |
+            require r:data=1,2        | n=2
+            require n=1 r:data=1,2    |
+            require r:!data=1         | n=1
+            forbid r:data=3           | n=2
+            forbid r:data=2 r:data=3  |
+            forbid r:data=2 1:result=0 | n=1,2
+            forbid r:data=2 1:result=EINVAL |
+            require r:data<3          | n=2
+            require r:data<=2         | n=2
+            require r:data>1          | n=1
+            require r:data>=2         | n=1
+            require r:data=$n..$n+1   |
+            require r:data<=2*$n-1    | n=1
+            require r:faults>-cont    |
+            require r:faults=2:faults |
+            require r:faults<2:faults | n=1,2
+            require r:vmstat.pgfault=1 1:vmstat.pgfault=0 |
+            exists r:data=2           |
+            exists r:data=3           | n=1
+            """)
+    void aClaimHoldsPageByPageAndCaseByCase(String claim, String broken) {
+        assertThat(table(
+                                "for n in 1,2; mmap len=2; store len=2 data=$n vary=by-page; r: read len=2; " + claim,
+                                "",
+                                null)
+                        .brokenClaims())
+                .extracting(TestResult::text)
+                .isEqualTo(broken == null ? List.of() : List.of("FAIL: " + claim + " does not hold for " + broken));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"forbid", "require", "exists"})
+    void aFailedRunDecidesNoClaimAndNoChange(String kind) {
+        OutcomeTable<Sweep> table = table("mmap; load; " + kind + " 2:data=0", "warning bug on load", "");
+        assertThat(table.brokenClaims()).extracting(TestResult::verdict).containsExactly(Verdict.INCONCLUSIVE);
+        assertThat(table.change()).isEmpty();
+    }
+
+    @Test
+    void aClaimIsAboutEachPageThatIsObserved() {
+        assertThat(table("for n in 0..7; mmap len=8; store va=$n data=1; o: observe len=8; forbid o:present", "", null)
+                        .brokenClaims())
+                .extracting(TestResult::text)
+                .containsExactly("FAIL: forbid o:present does not hold for n=0..7");
+    }
+
+    @Test
+    void aCaseThatMissesItsAssumedStateIsInconclusiveAndHidesNoOther() {
+        OutcomeTable<Sweep> table =
+                table("for n in 1,2; mmap; store data=$n; r: load; assume r:data=1; require r:data=3", "", null);
+        assertThat(table.brokenClaims())
+                .extracting(TestResult::text)
+                .containsExactly(
+                        "INCONCLUSIVE: assume r:data=1 does not hold for n=2",
+                        "FAIL: require r:data=3 does not hold for n=1");
+    }
+
+    @Test
+    void aCaseThatBreaksAClaimOnTheBaseHidesNoOther() {
+        String test = "for n in 1,2; mmap len=2; munmap len=$n; mmap; o: observe; forbid o:valid";
+        assertThat(table(test, "small-folios on munmap", "small-folios on munmap len=2")
+                        .brokenClaims())
+                .extracting(TestResult::text)
+                .containsExactly("FAIL: forbid o:valid does not hold for n=1; it does on the base");
+    }
+
+    @Test
+    void aStallShowsBeforeAnyRaceIsProfiled() {
+        failFast = true;
+        Sweep sweep = table(RACE, "stall bug on madvise.pageout", null).tested();
+        assertThat(failures).containsExactly("stall in bug");
+        assertThat(progress).containsExactly("0 runs");
+        assertThat(sweep.extent()).contains("1 run failed").noneMatch(line -> line.contains("preemption points"));
+    }
+
+    @Test
+    void aJobEndsAtItsFirstStall() {
+        failFast = true;
+        table(RACE, "stall bug on madvise.pageout race=1", null);
+        assertThat(failures).containsExactly("stall in bug");
+    }
+
+    @Test
+    void falseFactsAreShownAndShowChoosesAmongThem() {
+        String test = "mmap; store; observe len=2";
+        assertThat(String.join(" ", table(test, "large-folios on store", null).lines()))
+                .contains("order=4,-", "!cont", "!swapped");
+        assertThat(table(test + "; show 3:cont 1:result", "", null).lines())
+                .startsWith("  1: mmap -> always result=0", "  3: observe len=2 -> always !cont");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"forbid", "require", "exists", "assume"})
+    void aCounterThatTheKernelLacksIsNotZero(String kind) {
+        OutcomeTable<Sweep> table = table("mmap; " + kind + " 1:vmstat.new=0", "", null);
+        assertThat(table.lines()).contains("  1: mmap -> always vmstat.new=unknown");
+        assertThat(table.brokenClaims())
+                .extracting(TestResult::text)
+                .containsExactly(
+                        "INCONCLUSIVE: " + kind + " 1:vmstat.new=0 cannot be judged: the kernel reports no vmstat.new");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            setup; mmap           | require o:swap-count=1 o:saved-tags |
+            setup; mmap           | forbid o:saved-tags                 | FAIL
+            setup; mmap mte=yes   | require o:saved-tags                | FAIL
+            setup cpus=2; mmap    | forbid o:saved-tags                 | INCONCLUSIVE
+            setup; mmap           | forbid o:dirty                      |
+            setup swap=loop limit=99; mmap | forbid o:dirty             |
+            """)
+    void aSwappedPageHasTheFactsOfItsSlot(String start, String claim, Verdict verdict) {
+        String test = start + "; store data=1; madvise.pageout; o: observe; " + claim;
+        assertThat(table(test, "frames 256 on mmap; unsaved-tags on mmap mte=yes", null)
+                        .brokenClaims())
+                .extracting(TestResult::verdict)
+                .isEqualTo(verdict == null ? List.of() : List.of(verdict));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            setup hugetlb=4; mmap map=shared | dirty
+            setup hugetlb=4; mmap; store     | exclusive
+            mmap map=shared; reclaim         | saved-tags
+            """)
+    void aFactThatWasNotReadIsNotFalse(String calls, String fact) {
+        assertThat(table(calls + "; o: observe; forbid o:" + fact, "", null).brokenClaims())
+                .extracting(TestResult::verdict)
+                .containsExactly(Verdict.INCONCLUSIVE);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            mmap                                | none             |
+            setup swap=zram; mmap               | none             | swap=zram had no effect: the swap device saw no I/O
+            mmap; madvise.pageout               | swpout_zero      | store data first
+            mmap; madvise.pageout               | pswpout          |
+            setup zswap=yes; mmap               | pswpout          | zswap stored no page
+            setup zswap=yes; mmap               | zswpout          |
+            setup limit=99; mmap                | none             | limit=99 had no effect
+            setup order=4; mmap                 | none             | order=4 had no effect
+            setup order=4; mmap                 | anon_fault_alloc |
+            setup order=4; fallocate            | anon_fault_alloc | the file got no such folio
+            for n in 1,2; setup cpus=$n; mmap   | none             | for n=2, cpus=2 had no effect
+            setup file=disk; mmap               | none             | no call uses the file
+            setup file=disk; mmap map=shared    | none             |
+            """)
+    void aSettingWithoutEffectIsNamed(String text, String event, String expected) {
+        Litmus test = parse(text);
+        List<String> statements = IdleSettings.of(
+                test, sweep(test, "", 1, /* exhaustive= */ false), new Runner(setup -> counting(event, setup)));
+        assertThat(statements).hasSize(expected == null ? 0 : 1).allMatch(line -> line.contains(expected));
+        assertThat(statements).allMatch(line -> line.contains("had no effect") == text.contains("setup"));
+    }
+
+    /** A correct VM in whose counter files one event has happened. */
+    private static Vm counting(String event, Call setup) {
+        Vm vm = FakeKernel.CORRECT.boot(setup);
+        InvocationHandler handler = (proxy, method, arguments) -> {
+            if (!method.getName().equals("read")) {
+                return method.invoke(vm, arguments);
+            }
+            String path = (String) arguments[0];
+            return Traces.read(path.endsWith(event) ? "1\n" : "0\n" + event + " 1\npswpout 0\n");
+        };
+        return (Vm) Proxy.newProxyInstance(Vm.class.getClassLoader(), new Class<?>[] {Vm.class}, handler);
+    }
+
+    @Test
+    void readingACounterDoesNotChangeTheLaterCalls() {
+        assertThat(table(
+                                "mmap; observe; show 1:vmstat.pgfault; forbid 2:valid",
+                                "small-folios on observe view=system",
+                                null)
+                        .brokenClaims())
+                .isEmpty();
+    }
+
+    @Test
+    void anotherCostIsNoBehaviourChangeButCanBreakAClaim() {
+        OutcomeTable<Sweep> table =
+                table("mmap; munmap; require 2:instructions<=1:instructions", "slow 5 on munmap", "");
+        assertThat(table.change()).isEmpty();
+        assertThat(table.lines())
+                .filteredOn(line -> line.contains("2:instructions="))
+                .hasSize(2);
+        assertThat(table.brokenClaims()).extracting(TestResult::verdict).containsExactly(Verdict.FAIL);
+    }
+
+    @Test
+    void twoKernelsShareATable() {
+        String test = "for n in 1..3; mmap len=$n; observe; show 2:valid";
+        JointTable joint = new JointTable();
+        joint.add("old", table(test, "warning bug on mmap len=3", null));
+        joint.add("the/new/Image", table(test, "small-folios on mmap len=2", null));
+        assertThat(joint.summary()).isEqualTo("the outcomes differ in 1 of 2 cases; 1 case not compared");
+        assertThat(joint.lines())
+                .endsWith(
+                        "     old  the/new/Image  outcome",
+                        "       1              1  2:!valid for n=1",
+                        "       1              0  2:!valid for n=2",
+                        "       0              1  2:valid for n=2",
+                        "       0              1  2:!valid for n=3",
+                        "       1              0  FAILED for n=3");
+    }
+
+    @Test
+    void aClaimIsNotSaidToHoldOnABaseThatMissesTheAssumedState() {
+        OutcomeTable<Sweep> table =
+                table("mmap; o: observe; assume o:valid; require o:cont", "small-folios on mmap", "");
+
+        assertThat(table.brokenClaims())
+                .extracting(TestResult::text)
+                .containsExactly("FAIL: require o:cont does not hold");
+    }
+
+    @Test
+    void theListingOfAReportIsATest() {
+        Program program =
+                Program.parse("setup pages=4; mmap mte=yes; stg tag=1 race=1 delay=70; madvise.pageout; read");
+        String listing =
+                String.join("\n", KernelCex.listing(new Finding(program, Failure.of(Failure.Kind.LOST_TAGS, 4, ""))));
+        assertThat(parse(listing).cases()).extracting(Litmus.Case::program).containsExactly(program);
+    }
+
+    private static Litmus parse(String text) {
+        return Litmus.parse("t", text.replace("; ", "\n"));
+    }
+
+    @Test
+    void anOutcomeThatTheReferenceForbidsIsOurGap() {
+        String text = "for n in 1,2; mmap len=$n; o: observe; show o:valid; exists n=2 o:valid";
+        DesignColumn reference =
+                DesignColumn.run(parse(text), Designs.reference(), Compare.STATE, Progress.NONE, Stop.NEVER);
+        JointTable joint = new JointTable();
+        joint.add("linux", table(text, "small-folios on mmap len=2", null));
+        assertThat(reference.brokenClaims(joint::hasGap))
+                .extracting(TestResult::verdict)
+                .containsExactly(Verdict.FAIL);
+
+        joint.markGaps(DesignColumn.PAGE_SIZE, reference::allowed);
+        joint.add("mte", reference.table());
+        assertThat(joint.lines())
+                .endsWith(
+                        "     mte   linux  outcome",
+                        "       1       1  o:!valid for n=1",
+                        "       1       0  o:!valid for n=2",
+                        "       0       1  o:valid for n=2 (a gap in pagetwin's model)");
+        assertThat(reference.brokenClaims(joint::hasGap))
+                .extracting(TestResult::verdict)
+                .containsExactly(Verdict.INCONCLUSIVE);
+    }
+}

@@ -1,0 +1,114 @@
+package dev.pagetwin.checker.linux.search.translate;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.pagetwin.checker.linux.guest.calls.Capabilities;
+import dev.pagetwin.checker.linux.guest.calls.Feature;
+import dev.pagetwin.checker.linux.search.FakeSearch;
+import dev.pagetwin.checker.linux.triage.replay.KernelInput;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.spec.op.OpKind;
+import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.syscall.Program;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class TranslatorTest {
+    private static final Path FILES = Path.of(System.getProperty("pagetwin.root", ".."), "counterexamples");
+
+    private static Capabilities kernel(int pageSize) {
+        Capabilities complete = new Capabilities("test", pageSize, Map.of(), /* countsSlabs= */ true);
+        return pageSize == 4096 ? complete : FakeSearch.without(complete, Feature.THP, "too large");
+    }
+
+    private static Counterexample load(String name) throws Exception {
+        return Counterexamples.load(FILES.resolve(name + Counterexamples.ENDING));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"4096, 135", "16384, 114", "65536, 114"})
+    void committedCounterexamplesStayTranslatable(int pageSize, int expected) throws Exception {
+        int translated = 0;
+        for (String directory : List.of("adi", "contpte", "mte", "tagstorage")) {
+            try (Stream<Path> files = Files.list(FILES.resolve(directory))) {
+                for (Path file : files.toList()) {
+                    try {
+                        Program program = Translator.translate(Counterexamples.load(file), kernel(pageSize));
+                        assertThat(Program.parse(program.toString()).defined()).isEqualTo(program);
+                        translated++;
+                    } catch (Untranslatable e) {
+                        assertThat(e.getMessage())
+                                .as(file.toString())
+                                .containsAnyOf("cannot be caused", Feature.THP.text());
+                    }
+                }
+            }
+        }
+        assertThat(translated).isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"4096, 4, 16", "16384, 7, 128", "65536, 5, 32"})
+    void contpteBlockHasItsRealSize(int pageSize, int order, int block) throws Exception {
+        Script script = Translator.script(load("contpte/set-keeps-cont"), kernel(pageSize));
+        assertThat(script.program().toString())
+                .contains("thp mm=A order=" + order, "mremap mm=A va=0 len=" + block / 2 + " to=" + block)
+                .endsWith("read mm=A va=" + block / 2 + " len=" + block);
+        assertThat(script.evidence).containsExactly(new Evidence("step 2 (large.fault)", Evidence.Kind.CONTPTE, 3, 0));
+    }
+
+    @Test
+    void protNoneIsLiftedForTheFinalReads() throws Exception {
+        assertThat(Translator.translate(load("mte/unuse-restore-skips-prot-none"), kernel(4096))
+                        .toString())
+                .containsSubsequence("stg", "pageout", "prot=none", "swapoff", "prot=ro", "read");
+    }
+
+    @Test
+    void racesAndMissingFeaturesAreNamed() {
+        assertThatThrownBy(() -> Translator.translate(load("mte/cow-map-forgets-pte-same"), kernel(4096)))
+                .hasMessageContaining("it races with step");
+        assertThatThrownBy(() -> Translator.translate(
+                        load("contpte/set-keeps-cont"), FakeSearch.without(kernel(4096), Feature.MTHP, "too old")))
+                .hasMessage("it needs mTHP: too old");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "RECLAIMED, 0x1000, 0x1002",
+        "MIGRATED, 0x2003, 0x1403",
+        "CONTPTE, 0x10000000001003, 0x1003",
+        "PMD, 0x200001, 0x200003"
+    })
+    void pageTablesShowWhetherAStepHappened(Evidence.Kind kind, long happened, long missed) {
+        Evidence evidence = new Evidence("step", kind, 2, 0);
+        long[] before = {0x1003};
+        assertThat(evidence.shownBy(before, new long[] {happened})).isTrue();
+        assertThat(evidence.shownBy(before, new long[] {missed})).isFalse();
+    }
+
+    @Test
+    void everyOperationIsEitherInAnActionOrImpossible() {
+        for (OpKind kind : Ops.KINDS) {
+            assertThat(ActionSteps.isInAnAction(kind))
+                    .as("ActionSteps lists %s in an action, unless it is impossible", kind)
+                    .isEqualTo(ActionSteps.whyImpossible(kind) == null);
+        }
+    }
+
+    @Test
+    void aCounterexampleIsAboutTheFunctionOfItsLastStep() throws Exception {
+        KernelInput input = new KernelInput.Steps("swapoff", load("mte/unuse-forgets-restore"));
+        assertThat(input.endsIn(Set.of("unuse_pte"))).isTrue();
+        assertThat(input.endsIn(Set.of("mmap_region", "swap_writepage"))).isFalse();
+    }
+}

@@ -1,0 +1,100 @@
+package dev.pagetwin.checker.linux.series.coverage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.checker.common.result.Verdict;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Which code that did not run keeps a series from passing, in code from a real compiler. */
+@Tag("tools")
+class UncountedCodeTest {
+    private static final CoverageGate GATE = new CoverageGate(75);
+    private static final String SOURCE = """
+            #define __ATTR_RO(name) { name##_show }
+            #define PASTE(name) name##ged
+            #define IS_ENABLED(option) 0
+            struct attribute { void *show; };
+            struct ctl_table { char *procname; void *proc_handler; };
+            volatile long a;
+            __attribute__((noinline)) void changed(void)
+            {
+                a = 1; // +
+            }
+            %s
+            void entry(void)
+            { // hot
+                a = 2; // + hot
+            %s
+            }
+            """;
+
+    @TempDir
+    Path tree;
+
+    private CoverageReport measure(String source) throws IOException {
+        ToyKernel kernel = ToyKernel.compile(tree, Map.of("mm/a.c", source.replace('~', '\n')), "mm/a.c")
+                .withImage();
+        return kernel.coverage(kernel.additions()).measure(kernel.ran("hot"));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            nothing in this kernel calls changed() | '' | #ifdef CONFIG_MEMORY_HOTPLUG~changed();~#endif
+            nothing in this kernel calls offline() | void offline(void) { changed(); } | ''
+            the guest never uses the system call acct | void sys_acct(void) { changed(); }~void *sys_call_table[] = { [89] = sys_acct }; | ''
+            the guest never uses sysfs file rare | static void rare_show(void) { changed(); }~struct attribute b = __ATTR_RO(rare); | ''
+            the guest never uses sysctl rare | struct ctl_table t[] = { { .procname = "rare", .proc_handler = changed } }; | ''
+            '' | '' | if (a) changed();
+            '' | '' | if (a) PASTE(chan)();
+            '' | '' | a = (long)changed;
+            '' | '' | a = (long)PASTE(chan);
+            '' | void *operations[] = { changed }; | a = (long)operations;
+            '' | void sys_mmap(void) { changed(); }~void *sys_call_table[] = { [222] = sys_mmap }; | ''
+            '' | static void defrag_show(void) { changed(); }~struct attribute b = __ATTR_RO(defrag); | ''
+            """)
+    void aFunctionGatesUnlessItIsUnreachable(String reason, String outside, String inside) throws IOException {
+        CoverageReport report = measure(SOURCE.formatted(outside, inside));
+
+        assertThat(report.lines().get(0).reason().text()).isEqualTo(reason);
+        assertThat(GATE.judge(report).verdict()).isEqualTo(reason.isEmpty() ? Verdict.INCONCLUSIVE : Verdict.PASS);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"'', INCONCLUSIVE", "#ifdef CONFIG_MEMORY_HOTPLUG~added(); // +~#endif, PASS"})
+    void aNewFunctionMustHaveACallerInSomeConfig(String caller, Verdict verdict) throws IOException {
+        assertThat(GATE.judge(measure(SOURCE.formatted("void added(void) { a = 3; } // +", caller)))
+                        .verdict())
+                .isEqualTo(verdict);
+    }
+
+    @Test
+    void aSeriesOfWhichNothingCanRunIsNoPass() throws IOException {
+        assertThat(GATE.judge(measure(SOURCE.formatted("", "").replace("+ hot", "hot")))
+                        .text())
+                .isEqualTo("INCONCLUSIVE: none of the changed code can run in this kernel");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            IMPOSSIBLE_OPTION | PASS | #ifdef CONFIG_HAVE_PUD~%s~#endif
+            IMPOSSIBLE_OPTION | PASS | if (IS_ENABLED(CONFIG_HAVE_PUD))~%s
+            UNUSED_OPTION | PASS | #ifdef CONFIG_MEMORY_HOTPLUG~%s~#endif
+            ELSE | PASS | #ifndef CONFIG_A~%s~#endif
+            OPTION | INCONCLUSIVE | #ifndef CONFIG_OFF~#else~%s~#endif
+            IFDEF | INCONCLUSIVE | #if 0~%s~#endif
+            """)
+    void anOptionIsAdvisedOnlyIfItCanHelp(Reason.Kind kind, Verdict verdict, String code) throws IOException {
+        CoverageReport report = measure(SOURCE.formatted("", code.formatted("changed(); // +")));
+
+        assertThat(report.lines().get(2).reason().kind()).isEqualTo(kind);
+        assertThat(GATE.judge(report).verdict()).isEqualTo(verdict);
+        assertThat(GATE.judge(report).detail().contains("--config")).isEqualTo(kind == Reason.Kind.OPTION);
+    }
+}

@@ -1,0 +1,35 @@
+package dev.pagetwin.checker.linux.triage.cex;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class ReplayLineTest {
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "pagetwin replay --kernel 6.12 --modules lib --append 'a=1 b=2,3' a.cex",
+                "pagetwin replay --linux '/my tree' --patch 'HEAD~3..HEAD' --config c --debug a.cex",
+                "pagetwin replay --linux . --patch - --set /sys/a=1 --set '/sys/b=x y' 'a b.cex'"
+            })
+    void keepsOptionsThatSelectAKernel(String line) {
+        assertThat(ReplayLine.rebuild(line)).isEqualTo(line);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiterString = "=>", quoteCharacter = '"', textBlock = """
+            echo MARKER                                                  => --kernel IMAGE FILE.cex
+            pagetwin replay --kernel 6.12 a.cex; echo MARKER             => --kernel 6.12 FILE.cex
+            pagetwin replay --kernel $(MARKER) `MARKER`.cex              => --kernel IMAGE FILE.cex
+            pagetwin replay --kernel 6.12 --append 'a'\\'';MARKER' a.cex => --kernel 6.12 --append WORDS a.cex
+            pagetwin replay --kernel 6.12 --set 'a' && MARKER ' a.cex    => --kernel 6.12 --set a a.cex
+            pagetwin replay --linux . --no-sandbox --out MARKER a.cex    => --linux . a.cex
+            pagetwin replay --linux --no-sandbox --patch @MARKER -x.cex  => --linux TREE --patch SERIES FILE.cex
+            pagetwin replay --kernel a.cex                               => --kernel IMAGE a.cex
+            """)
+    void dropsAllOtherOptions(String line, String options) {
+        assertThat(ReplayLine.rebuild(line)).isEqualTo("pagetwin replay " + options);
+    }
+}

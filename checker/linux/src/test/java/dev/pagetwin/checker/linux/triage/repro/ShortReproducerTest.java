@@ -1,0 +1,151 @@
+package dev.pagetwin.checker.linux.triage.repro;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.linux.guest.vm.FakeKernel;
+import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.triage.Finding;
+import dev.pagetwin.checker.linux.triage.cex.KernelCex;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.spec.syscall.Violation.Kind;
+import dev.pagetwin.spec.syscall.Violation.Mismatch;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class ShortReproducerTest {
+    private static final Mismatch LOST_TAG = new Mismatch(Kind.LOST_TAGS, 0, 0, 0, List.of(1L));
+
+    /** The last call has the wrong value. */
+    static KernelCex cex(String text, Mismatch wrong) {
+        Program program = Program.parse(text);
+        Failure.Kind kind = Failure.Kind.valueOf(wrong.kind().name());
+        return new KernelCex(
+                "6.12",
+                4096,
+                "none",
+                new Finding(program, new Failure(kind, "", program.calls().size(), "", "", wrong, 0)));
+    }
+
+    /** The program leaks, or the kernel reports something. */
+    static KernelCex cex(String text, String title) {
+        Failure failure =
+                Failure.titled(title.startsWith("leaked") ? Failure.Source.LEAK : Failure.Source.CRASH, title);
+        return new KernelCex("6.12", 4096, "none", new Finding(Program.parse(text), failure));
+    }
+
+    private static ShortReproducer of(KernelCex cex) throws NoShortForm {
+        try (Runner runner = new Runner(FakeKernel.CORRECT)) {
+            return ShortReproducer.of(cex, runner);
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "SETUP")
+    void everyCallHasATemplateOrAReason(CallType type) {
+        try {
+            assertThat(CTemplates.of(Call.of(type))).isNotEmpty();
+        } catch (NoShortForm e) {
+            assertThat(e).hasMessageStartingWith("it needs ");
+            return;
+        }
+        assertThat(ReproducerKernelTest.ROWS)
+                .withFailMessage(
+                        "%s has a template, so add a program that calls it to ReproducerKernelTest.ROWS", type.text())
+                .containsPattern("; " + type.text() + "[ ;]");
+    }
+
+    @Test
+    void aBrokenRuleGetsAShortProgramOnlyIfAReadShowsTheDamage() throws NoShortForm {
+        Failure breach = Failure.titled(Failure.Source.MONITOR, "NoStaleTranslation in f");
+        KernelCex cex =
+                new KernelCex("6.12", 4096, "none", new Finding(Program.parse("setup; mmap; store data=3"), breach));
+        assertThatThrownBy(() -> of(cex)).hasMessageContaining("no wrong value");
+        try (Runner runner = new Runner(FakeKernel.parse("no-flush on store; lost-data on read"))) {
+            assertThat(ShortReproducer.of(cex, runner).source()).contains("lost data", "report(value == 3)");
+        }
+    }
+
+    @Test
+    void theReadmeExampleIsShortAndTurnsOffOnlyTheNamedDevice() throws NoShortForm {
+        ShortReproducer program = of(cex("setup; mmap mte=yes; stg tag=1; madvise.pageout; swapoff; read", LOST_TAG));
+        assertThat(program.source().lines()).hasSizeLessThanOrEqualTo(100);
+        assertThat(program.source())
+                .containsSubsequence(
+                        "KTAP version 1",
+                        "HWCAP2_MTE",
+                        "info.freeswap",
+                        "device = argv",
+                        "swapoff(device)",
+                        "report(value == 1)")
+                .doesNotContain("SPDX", "/dev/", "/sys/", "/proc/");
+        assertThat(program.argumentsWith("/dev/a")).containsExactly("/dev/a");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            setup; mmap mte=yes; stg tag=1 race=1; madvise.pageout; ldg | a race
+            setup; mmap mte=yes; madvise.pageout fail-nth=1; ldg | an injected failure
+            setup limit=64 zswap=yes; mmap mte=yes; ldg | a memory cgroup
+            setup; mmap mte=yes; numa.scan; ldg | numa.scan, which acts on the whole machine
+            """)
+    void saysWhatAnOrdinaryProgramCannotDo(String program, String reason) {
+        assertThatThrownBy(() -> of(cex(program, LOST_TAG))).hasMessage("it needs " + reason);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            FAIL | ok 1 a | passes
+            FAIL | 1..1 | gives no result
+            PASS | not ok 1 a | fails
+            PASS | ok 1 a # SKIP needs swap | is skipped (needs swap)
+            """)
+    void onlyTheWantedResultConfirms(Verdict wanted, String output, String found) {
+        assertThatThrownBy(() -> Reproducers.require(wanted, output, "here"))
+                .hasMessage("an ordinary program " + found + " here");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"store data=2", "madvise.pageout", "reclaim"})
+    void furtherCallsBringOutTheDamageOfABrokenRule(String call) throws NoShortForm {
+        Failure breach = Failure.titled(Failure.Source.MONITOR, "DirtyStateIsKept in f");
+        KernelCex cex =
+                new KernelCex("6.12", 4096, "none", new Finding(Program.parse("setup; mmap; store data=1"), breach));
+        try (Runner runner = new Runner(FakeKernel.parse("lost-data on " + call + ", read"))) {
+            assertThat(ShortReproducer.of(cex, runner).source()).contains("lost data");
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            leaked committed memory | now += counter("/proc/meminfo", "Committed_AS:");
+            leaked uncharges of committed memory | now -= counter("/proc/meminfo", "Committed_AS:");
+            WARNING: possible recursive locking detected at &a | logged("WARNING: possible recursive locking detected")
+            leaked kmalloc-128 objects | now += counter("/sys/kernel/slab/kmalloc-128/
+            stack dump in f | logged("f")
+            stall in munmap | never ending
+            """)
+    void aParentLooksForWhatNoCallReturns(String title, String code) throws NoShortForm {
+        assertThat(of(cex("setup; mmap", title)).source()).contains(code, "in_child(");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "stall in f, 1..1, true",
+        "stall in f, ok 1 a, false",
+        "WARNING in f, 1..1, false",
+        "leaked pages, 1..1, false"
+    })
+    void onlyACrashIsConfirmedByAProgramThatDoesNotEnd(String title, String output, boolean confirmed) {
+        assertThat(Reproducers.stoppedBy(cex("setup", title).finding().failure(), output))
+                .isEqualTo(confirmed);
+    }
+}
