@@ -8,6 +8,8 @@ import dev.pagetwin.checker.linux.guest.vm.Setting;
 import dev.pagetwin.checker.linux.guest.vm.VmConfig;
 import dev.pagetwin.checker.linux.oracle.FeatureProbe;
 import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.report.KernelSummary;
+import dev.pagetwin.checker.linux.report.Topic;
 import dev.pagetwin.checker.linux.series.coverage.DeletedLines;
 import dev.pagetwin.checker.linux.series.coverage.PatchCoverage;
 import dev.pagetwin.checker.linux.series.coverage.Stacks;

@@ -10,6 +10,7 @@ import dev.pagetwin.checker.linux.oracle.FeatureProbe;
 import dev.pagetwin.checker.linux.oracle.Regression;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.series.kbuild.KernelBuilder;
+import dev.pagetwin.checker.linux.series.patch.Culprit;
 import dev.pagetwin.checker.linux.series.patch.Series;
 import dev.pagetwin.checker.linux.triage.Finding;
 import dev.pagetwin.checker.linux.triage.Timing;
@@ -19,7 +20,7 @@ import java.util.function.Predicate;
 /** Finds the first patch of a series that causes something, by building and booting the kernel after each patch. */
 record Bisection(Session session) {
     /** The first patch with which a program has its failure. */
-    PatchVerdict.Culprit ofFailure(Finding finding) {
+    Culprit ofFailure(Finding finding) {
         return first(Verdict.SKIP, runner -> {
             // The program may also meet an unrelated bug of the base.
             Timing.Replay replay = Timing.replay(runner, finding);
@@ -30,13 +31,13 @@ record Bisection(Session session) {
     }
 
     /** The first patch with which an observable no longer has the value of the base. */
-    PatchVerdict.Culprit ofChange(Change change) {
+    Culprit ofChange(Change change) {
         String onBase = change.difference().was();
         return first(Verdict.SKIP, runner -> !onBase.equals(Change.valueOn(runner.image(), change.counterexample())));
     }
 
     /** The first patch with which the kernel crashes before any test. */
-    PatchVerdict.Culprit ofBootCrash() {
+    Culprit ofBootCrash() {
         return first(Verdict.FAIL, runner -> {
             FeatureProbe.features(runner);
             return false;
@@ -44,13 +45,13 @@ record Bisection(Session session) {
     }
 
     /** The first patch with which a feature differs from the base's. */
-    PatchVerdict.Culprit ofFeature(TestResult difference, Capabilities base) {
+    Culprit ofFeature(TestResult difference, Capabilities base) {
         return first(
                 Verdict.SKIP,
                 runner -> PatchVerdict.atBoot(difference, base, FeatureProbe.features(runner)) == Verdict.FAIL);
     }
 
-    private PatchVerdict.Culprit first(Verdict ifBootCrashes, Predicate<Runner> fails) {
+    private Culprit first(Verdict ifBootCrashes, Predicate<Runner> fails) {
         Series series = session.series();
         KernelBuilder builder = session.kernels().builder();
         return PatchVerdict.firstFailing(series.patches(), patch -> {

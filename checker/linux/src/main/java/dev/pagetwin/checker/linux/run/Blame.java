@@ -6,6 +6,8 @@ import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.guest.vm.GuestException;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.report.PatchReport;
+import dev.pagetwin.checker.linux.report.Topic;
 import dev.pagetwin.checker.linux.series.coverage.CoverageReport;
 import dev.pagetwin.checker.linux.series.kbuild.ProgramBuilder;
 import dev.pagetwin.checker.linux.series.patch.Overlay;

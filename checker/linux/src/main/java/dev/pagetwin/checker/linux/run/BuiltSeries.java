@@ -10,6 +10,8 @@ import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.linux.guest.setup.KernelImage;
 import dev.pagetwin.checker.linux.guest.vm.MemoryOptions;
 import dev.pagetwin.checker.linux.guest.vm.VmConfig;
+import dev.pagetwin.checker.linux.report.KernelSummary;
+import dev.pagetwin.checker.linux.report.Topic;
 import dev.pagetwin.checker.linux.series.coverage.PatchCoverage;
 import dev.pagetwin.checker.linux.series.coverage.Stacks;
 import dev.pagetwin.checker.linux.series.kbuild.Build;

@@ -5,6 +5,7 @@ import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.linux.guest.vm.GuestException;
 import dev.pagetwin.checker.linux.guest.vm.VmConfig;
 import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.report.Topic;
 import dev.pagetwin.checker.linux.search.state.State;
 import dev.pagetwin.checker.linux.series.coverage.CoverageReport;
 import dev.pagetwin.checker.linux.series.coverage.DeletedLines;

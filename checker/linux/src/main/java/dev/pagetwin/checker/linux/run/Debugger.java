@@ -3,6 +3,7 @@ package dev.pagetwin.checker.linux.run;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.report.Topic;
 import dev.pagetwin.checker.linux.series.coverage.Stacks;
 import dev.pagetwin.checker.linux.series.kbuild.Build;
 import dev.pagetwin.checker.linux.triage.Bug;

@@ -2,6 +2,8 @@ package dev.pagetwin.checker.linux.run;
 
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
+import dev.pagetwin.checker.linux.report.KernelSummary;
+import dev.pagetwin.checker.linux.report.Topic;
 import dev.pagetwin.checker.model.litmus.JointTable;
 import dev.pagetwin.checker.model.litmus.Litmus;
 import java.util.LinkedHashMap;

@@ -8,6 +8,7 @@ import dev.pagetwin.checker.linux.guest.vm.VmConfig;
 import dev.pagetwin.checker.linux.guest.vm.VmPool;
 import dev.pagetwin.checker.linux.oracle.KernelFunction;
 import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.report.Topic;
 import dev.pagetwin.checker.linux.search.Corpus;
 import dev.pagetwin.checker.linux.search.Engine;
 import dev.pagetwin.checker.linux.search.Index;

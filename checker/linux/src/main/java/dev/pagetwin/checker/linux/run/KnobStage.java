@@ -6,6 +6,7 @@ import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.linux.guest.calls.CallTable;
 import dev.pagetwin.checker.linux.guest.calls.Feature;
+import dev.pagetwin.checker.linux.report.Topic;
 import dev.pagetwin.checker.linux.series.coverage.Knob;
 import dev.pagetwin.checker.linux.series.coverage.PatchCoverage;
 import java.util.ArrayList;

@@ -5,6 +5,7 @@ import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
+import dev.pagetwin.checker.linux.report.KernelSummary;
 import dev.pagetwin.checker.linux.search.Counter;
 import dev.pagetwin.checker.linux.search.PreemptionPoints;
 import dev.pagetwin.checker.linux.search.litmus.IdleSettings;

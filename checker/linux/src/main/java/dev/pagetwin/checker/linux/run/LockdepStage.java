@@ -7,6 +7,7 @@ import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.linux.report.Topic;
 import dev.pagetwin.checker.linux.series.coverage.ChangedLine.Status;
 import dev.pagetwin.checker.linux.series.coverage.CoverageReport;
 import dev.pagetwin.checker.linux.series.kbuild.Build;

@@ -5,6 +5,8 @@ import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.linux.report.KernelSummary;
+import dev.pagetwin.checker.linux.report.Topic;
 import dev.pagetwin.checker.linux.series.patch.Series;
 import java.nio.file.Path;
 import java.util.List;

@@ -5,6 +5,8 @@ import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.linux.report.KernelSummary;
+import dev.pagetwin.checker.linux.report.Topic;
 import dev.pagetwin.checker.linux.series.kbuild.KernelBuilder;
 import dev.pagetwin.checker.linux.series.kbuild.ProgramBuilder;
 import dev.pagetwin.checker.linux.series.kbuild.UserProgram;

@@ -4,6 +4,7 @@ import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.guest.calls.Feature;
+import dev.pagetwin.checker.linux.series.patch.Culprit;
 import dev.pagetwin.checker.linux.series.patch.Series;
 import dev.pagetwin.checker.linux.triage.Finding;
 import dev.pagetwin.spec.syscall.Arg;
@@ -13,9 +14,6 @@ import java.util.function.Function;
 
 /** The rules that decide what a patch series is blamed for. */
 final class PatchVerdict {
-    /** The first failing patch; {@code index} counts from 0. */
-    record Culprit(int index, String text) {}
-
     private PatchVerdict() {}
 
     /** Returns a result for each feature that only one of the kernels has. A PASS among them names a new feature. */

@@ -5,6 +5,8 @@ import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.linux.oracle.Execution;
 import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.report.Redaction;
+import dev.pagetwin.checker.linux.report.Topic;
 import dev.pagetwin.checker.linux.triage.ProgramJudge;
 import dev.pagetwin.checker.linux.triage.ProgramJudge.Blame;
 import dev.pagetwin.checker.linux.triage.ProgramJudge.Problem;

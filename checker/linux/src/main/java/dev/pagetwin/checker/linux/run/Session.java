@@ -5,6 +5,7 @@ import dev.pagetwin.checker.common.result.Budget;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.linux.guest.vm.VmConfig;
 import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.report.KernelSummary;
 import dev.pagetwin.checker.linux.series.kbuild.Build;
 import dev.pagetwin.checker.linux.series.patch.Series;
 import dev.pagetwin.checker.model.cex.Counterexamples;

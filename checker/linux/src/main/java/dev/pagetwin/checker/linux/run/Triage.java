@@ -3,6 +3,8 @@ package dev.pagetwin.checker.linux.run;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.report.Redaction;
+import dev.pagetwin.checker.linux.report.Topic;
 import dev.pagetwin.checker.linux.search.Corpus;
 import dev.pagetwin.checker.linux.search.Engine;
 import dev.pagetwin.checker.linux.search.JobResult;

@@ -17,6 +17,11 @@ import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.guest.calls.Promise;
 import dev.pagetwin.checker.linux.guest.vm.Code;
 import dev.pagetwin.checker.linux.report.KernelCexPage;
+import dev.pagetwin.checker.linux.report.KernelReport;
+import dev.pagetwin.checker.linux.report.KernelSummary;
+import dev.pagetwin.checker.linux.report.PatchReport;
+import dev.pagetwin.checker.linux.report.Redaction;
+import dev.pagetwin.checker.linux.report.Topic;
 import dev.pagetwin.checker.linux.search.CounterGroup;
 import dev.pagetwin.checker.linux.search.FakeSearch;
 import dev.pagetwin.checker.linux.search.JobResult;
@@ -28,6 +33,7 @@ import dev.pagetwin.checker.linux.series.coverage.CoverageReport;
 import dev.pagetwin.checker.linux.series.coverage.Gap;
 import dev.pagetwin.checker.linux.series.coverage.HunkCoverage;
 import dev.pagetwin.checker.linux.series.coverage.Reason;
+import dev.pagetwin.checker.linux.series.patch.Culprit;
 import dev.pagetwin.checker.linux.series.patch.Overlay;
 import dev.pagetwin.checker.linux.series.patch.Series;
 import dev.pagetwin.checker.linux.triage.Bug;
@@ -127,7 +133,7 @@ class KernelSummaryTest {
     void aFailureAtBootIsWrittenAsAReport() {
         TestResult crash = TestResult.of("boot", Verdict.FAIL, "BUG in made_up").withDetail(" made_up+0x4 mm/a.c:3");
         TestResult told = new PatchReport(new Series("x.patch", Overlay.NONE, List.of(), List.of()), context())
-                .explainBoot(crash, new PatchVerdict.Culprit(0, "1/2 first"));
+                .explainBoot(crash, new Culprit(0, "1/2 first"));
         assertThat(out.resolve("boot.txt"))
                 .content()
                 .containsSubsequence("x.patch", "First failing patch: 1/2 first", "BUG in made_up", "mm/a.c:3");

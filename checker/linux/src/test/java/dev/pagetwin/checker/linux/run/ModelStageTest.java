@@ -10,6 +10,7 @@ import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.linux.report.KernelSummary;
 import dev.pagetwin.checker.linux.series.patch.Overlay;
 import dev.pagetwin.checker.linux.series.patch.Series;
 import java.nio.file.Path;

@@ -21,6 +21,7 @@ import dev.pagetwin.checker.linux.guest.vm.VmHost;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.FeatureProbe;
 import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.report.Redaction;
 import dev.pagetwin.checker.linux.search.FakeSearch;
 import dev.pagetwin.checker.linux.series.patch.Overlay;
 import dev.pagetwin.checker.linux.series.patch.Series;

@@ -7,6 +7,7 @@ import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.linux.oracle.Execution;
 import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.report.KernelSummary;
 import dev.pagetwin.checker.linux.series.kbuild.UserProgram;
 import dev.pagetwin.checker.linux.series.patch.Overlay;
 import dev.pagetwin.checker.linux.series.patch.Series;

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.linux.run;
+package dev.pagetwin.checker.linux.report;
 
 import dev.pagetwin.checker.common.report.Colours;
 import dev.pagetwin.checker.common.report.Json;
@@ -9,7 +9,6 @@ import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.text.Phrases;
-import dev.pagetwin.checker.linux.report.PatchPage;
 import dev.pagetwin.checker.linux.series.coverage.CoverageReport;
 import dev.pagetwin.checker.linux.series.patch.TreeFiles;
 import dev.pagetwin.checker.linux.triage.Signature;
@@ -37,7 +36,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param search null if there was none
  * @param passed what a PASS says, such as {@code no new failure}
  */
-record KernelReport(
+public record KernelReport(
         String patch,
         List<TestResult> tests,
         @Nullable List<TestResult> compared,
@@ -59,13 +58,13 @@ record KernelReport(
             Set.of(Topic.UNTESTED, Topic.SKIPPED, Topic.UNCOUNTED, Topic.LAYOUT, Topic.LEFT_OUT);
 
     /** One statement about the run. Unless it is {@code brief}, only the complete report has it. */
-    record Note(Topic topic, String text, boolean brief) {}
+    public record Note(Topic topic, String text, boolean brief) {}
 
     /** A search: how much it has tested, and its parts of the JSON and the HTML report. */
-    record Searched(String extent, Record json, Supplier<Record> matrix) {}
+    public record Searched(String extent, Record json, Supplier<Record> matrix) {}
 
     /** Writes the complete report to {@code --out}. The terminal gets it too if {@code verbose}, or if that fails. */
-    RunResult written(RunContext context, boolean verbose) {
+    public RunResult written(RunContext context, boolean verbose) {
         Path file = context.out().resolve(TreeFiles.REPORT);
         boolean written = context.tryWrite(() -> Output.write(file, text()));
         List<String> lines = new ArrayList<>(verbose || !written ? complete() : forTerminal());
@@ -98,13 +97,13 @@ record KernelReport(
     }
 
     /** The result of {@code run}, which lists every test and keeps the rest short. */
-    RunResult brief() {
+    public RunResult brief() {
         List<Note> few = notes.stream().filter(Note::brief).toList();
         return new KernelReport(patch, tests, compared, caveats, coverage, null, few, counters, passed).listed();
     }
 
     /** The result of a command that lists every test, and writes no report file. */
-    RunResult listed() {
+    public RunResult listed() {
         List<String> lines = lines(false, List.of());
         return rendered(lines.subList(row(Topic.OUTPUT, false).size(), lines.size()));
     }

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.linux.run;
+package dev.pagetwin.checker.linux.report;
 
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.result.RunContext;
@@ -8,6 +8,7 @@ import dev.pagetwin.checker.linux.series.coverage.ChangedLine;
 import dev.pagetwin.checker.linux.series.coverage.ChangedLine.Status;
 import dev.pagetwin.checker.linux.series.coverage.CoverageReport;
 import dev.pagetwin.checker.linux.series.coverage.HunkCoverage;
+import dev.pagetwin.checker.linux.series.patch.Culprit;
 import dev.pagetwin.checker.linux.series.patch.Series;
 import dev.pagetwin.checker.linux.triage.cex.KernelCex;
 import dev.pagetwin.checker.linux.triage.cex.KernelCexText;
@@ -22,7 +23,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Ties a regression to the series: the changed code that ran, the first failing patch, and a report to reply with. */
-record PatchReport(Series series, RunContext context) {
+public record PatchReport(Series series, RunContext context) {
     private static final int WIDTH = 78;
 
     /**
@@ -30,12 +31,12 @@ record PatchReport(Series series, RunContext context) {
      *
      * @param ran the coverage of the failing program
      */
-    TestResult explain(
+    public TestResult explain(
             TestResult test,
             KernelCex cex,
             Supplier<Reproducers.Reproducer> program,
             CoverageReport ran,
-            PatchVerdict.Culprit culprit) {
+            Culprit culprit) {
         String functions = ran.functionsThatRan();
         List<String> lines = new ArrayList<>(wrap("First failing patch: " + culprit.text()));
         lines.addAll(
@@ -65,7 +66,7 @@ record PatchReport(Series series, RunContext context) {
     }
 
     /** Writes the report of a failure that needs no program: a crash at boot, or a lost feature. */
-    TestResult explainBoot(TestResult test, PatchVerdict.Culprit culprit) {
+    public TestResult explainBoot(TestResult test, Culprit culprit) {
         List<String> lines = new ArrayList<>(wrap("First failing patch: " + culprit.text()));
         List<String> body = new ArrayList<>(wrap(test.name() + ": " + test.text()));
         test.detail().lines().forEach(body::add);
@@ -92,7 +93,7 @@ record PatchReport(Series series, RunContext context) {
     }
 
     /** Points at a line that ran, if any did. A suspect hunk comes first, then the one with the most lines that ran. */
-    static TestResult atLine(TestResult test, String rule, CoverageReport ran, Predicate<HunkCoverage> suspect) {
+    public static TestResult atLine(TestResult test, String rule, CoverageReport ran, Predicate<HunkCoverage> suspect) {
         return ran.hunks().stream()
                 .max(Comparator.comparing((HunkCoverage hunk) -> hunk.count(Status.RAN) > 0)
                         .thenComparing(hunk -> hunk.count(Status.FOLDED) > 0)

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.linux.run;
+package dev.pagetwin.checker.linux.report;
 
 import dev.pagetwin.checker.common.report.Json;
 import dev.pagetwin.checker.common.result.Output;

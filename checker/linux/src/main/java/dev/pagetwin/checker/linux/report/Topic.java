@@ -1,9 +1,9 @@
-package dev.pagetwin.checker.linux.run;
+package dev.pagetwin.checker.linux.report;
 
 import dev.pagetwin.checker.common.result.Output;
 
 /** The rows of a report, in their order: what is wrong, what was not tested, and then what was. */
-enum Topic {
+public enum Topic {
     /** The user's own tests, as they are. */
     OUTPUT,
     BASE,
@@ -54,7 +54,7 @@ enum Topic {
     /** Written files. The row has no label and is not wrapped, since its texts have paths. */
     FILE;
 
-    String label() {
+    public String label() {
         return Output.lower(this).replace('_', ' ');
     }
 }

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.linux.run;
+package dev.pagetwin.checker.linux.report;
 
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.report.Colours;
@@ -17,7 +17,7 @@ import dev.pagetwin.checker.linux.guest.vm.Layout;
 import dev.pagetwin.checker.linux.guest.vm.VmConfig;
 import dev.pagetwin.checker.linux.oracle.PageTables;
 import dev.pagetwin.checker.linux.oracle.StateChecks;
-import dev.pagetwin.checker.linux.run.KernelReport.Note;
+import dev.pagetwin.checker.linux.report.KernelReport.Note;
 import dev.pagetwin.checker.linux.search.Counter;
 import dev.pagetwin.checker.linux.search.CounterGroup;
 import dev.pagetwin.checker.linux.search.JobResult;
@@ -54,7 +54,7 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Collects the results of a run on a kernel, and says what was tested and what was not. */
-final class KernelSummary {
+public final class KernelSummary {
     /** The only page size with which arm64 selects {@code ARCH_WANTS_THP_SWAP}. */
     private static final int THP_SWAP_PAGE_SIZE = 4096;
 
@@ -75,7 +75,7 @@ final class KernelSummary {
     private String patch = "";
 
     /** The summary of a further search, which repeats no behaviour change of this one. */
-    KernelSummary further() {
+    public KernelSummary further() {
         KernelSummary further = new KernelSummary();
         further.changed = changed;
         further.patch = patch;
@@ -87,7 +87,7 @@ final class KernelSummary {
      *
      * @param name what sets the search apart, such as {@code with lockdep}
      */
-    void addFurther(KernelSummary further, String name, List<TestResult> furtherChanges) {
+    public void addFurther(KernelSummary further, String name, List<TestResult> furtherChanges) {
         KernelReport.Searched search = further.searched;
         if (search != null) {
             detail(Topic.SEARCHED, name + ": " + search.extent());
@@ -101,13 +101,13 @@ final class KernelSummary {
     }
 
     /** Adds the lines and caveats of another summary. */
-    void addNotes(KernelSummary other) {
+    public void addNotes(KernelSummary other) {
         notes.addAll(other.notes);
         caveats.addAll(other.caveats);
     }
 
     /** Adds the results and notes of one of several kernels. */
-    void addKernel(String name, KernelSummary kernel) {
+    public void addKernel(String name, KernelSummary kernel) {
         kernel.tests.forEach(test -> show(test.withName(test.name() + " on " + name)));
         kernel.notes.stream().filter(note -> note.topic() != Topic.OUTPUT).forEach(notes::add);
         kernel.caveats.forEach(this::caveat);
@@ -115,12 +115,12 @@ final class KernelSummary {
     }
 
     /** Sends the tables of later litmus tests to a comparison of kernels, and not into their own results. */
-    void divertTables(Consumer<OutcomeTable<Sweep>> comparison) {
+    public void divertTables(Consumer<OutcomeTable<Sweep>> comparison) {
         tables = comparison;
     }
 
     /** The lines that show a test's question and table in its result. There are none if the table is diverted. */
-    List<String> present(OutcomeTable<Sweep> table) {
+    public List<String> present(OutcomeTable<Sweep> table) {
         if (tables != null) {
             tables.accept(table);
             return List.of();
@@ -130,24 +130,24 @@ final class KernelSummary {
     }
 
     /** Whether a behaviour change is yet to be reported. From now on it is not. */
-    boolean isNewChange(String name, String signature) {
+    public boolean isNewChange(String name, String signature) {
         return changed.add(name) && changed.add(signature);
     }
 
-    void namePatch(String title) {
+    public void namePatch(String title) {
         patch = title;
     }
 
     /** The title of the series under test; empty without one. */
-    String patch() {
+    public String patch() {
         return patch;
     }
 
-    List<TestResult> changes() {
+    public List<TestResult> changes() {
         return Objects.requireNonNullElse(changes, List.of());
     }
 
-    List<TestResult> tests() {
+    public List<TestResult> tests() {
         return tests;
     }
 
@@ -157,7 +157,7 @@ final class KernelSummary {
      * @param results the {@link #tests}, after the caller has explained them
      * @param passed what a pass says about the run; if empty, how much was tested
      */
-    KernelReport report(List<TestResult> results, RunContext context, String passed) {
+    public KernelReport report(List<TestResult> results, RunContext context, String passed) {
         describeReviews();
         describeMonitors();
         describePromises();
@@ -198,7 +198,7 @@ final class KernelSummary {
     }
 
     /** Adds rules that were broken outside a search, and only ask for review. */
-    void review(Collection<String> rules) {
+    public void review(Collection<String> rules) {
         rules.forEach(rule -> searches.add(CounterGroup.REVIEW, rule, 1));
     }
 
@@ -215,7 +215,7 @@ final class KernelSummary {
         }
     }
 
-    static String statusOf(Promise promise, Statistics counts) {
+    public static String statusOf(Promise promise, Statistics counts) {
         if (counts.get(CounterGroup.BROKEN_PROMISE, promise.name()) > 0) {
             return "failed";
         }
@@ -253,13 +253,13 @@ final class KernelSummary {
         }
     }
 
-    void searched(KernelReport.Searched search, Statistics counts) {
+    public void searched(KernelReport.Searched search, Statistics counts) {
         searched = search;
         searches.add(counts);
     }
 
     /** Adds the behaviour changes of a comparison with the base, which may be none. They fail if it is {@code strict}. */
-    void compared(List<TestResult> found, boolean strict) {
+    public void compared(List<TestResult> found, boolean strict) {
         tests.addAll(found);
         if (!strict || found.isEmpty()) {
             changes = Stream.concat(changes().stream(), found.stream()).toList();
@@ -267,36 +267,36 @@ final class KernelSummary {
     }
 
     /** Adds a remark to the verdict's line, whatever the verdict. */
-    void caveat(String text) {
+    public void caveat(String text) {
         if (!caveats.contains(text)) {
             caveats.add(text);
         }
     }
 
     /** Adds the checks of runs outside a search. */
-    void counted(Statistics counts) {
+    public void counted(Statistics counts) {
         searches.add(counts);
     }
 
     /** Adds a test of the user's, whose details every command shows. */
-    void show(TestResult test) {
+    public void show(TestResult test) {
         add(test);
         if (test.verdict() == Verdict.PASS || test.verdict() == Verdict.SKIP) {
             line(Topic.OUTPUT, String.join("\n", RunReport.lines(test, Colours.PLAIN)) + "\n\n");
         }
     }
 
-    void add(TestResult test) {
+    public void add(TestResult test) {
         tests.add(test);
     }
 
     /** Adds a line to the terminal's summary and to the complete report. */
-    void line(Topic topic, String text) {
+    public void line(Topic topic, String text) {
         notes.add(new Note(topic, text, true));
     }
 
     /** A line for the complete report alone. */
-    void detail(Topic topic, String text) {
+    public void detail(Topic topic, String text) {
         notes.add(new Note(topic, text, false));
     }
 
@@ -305,15 +305,15 @@ final class KernelSummary {
     }
 
     /** Adds an error about a file. The text starts with its path. */
-    void problem(String text) {
+    public void problem(String text) {
         line(Topic.FILE, text);
     }
 
-    void unshrunk(Path file) {
+    public void unshrunk(Path file) {
         line(Topic.FILE, "a failure was not shrunk; written to " + file);
     }
 
-    void written(Path file, boolean withheld) {
+    public void written(Path file, boolean withheld) {
         line(Topic.FILE, "written to " + file);
         if (withheld) {
             Redaction.ADVICE.lines().forEach(advice -> line(Topic.FILE, advice));
@@ -321,7 +321,7 @@ final class KernelSummary {
     }
 
     /** Says which monitors and invariants this guest does not allow. */
-    void unmonitored(VmConfig vm) {
+    public void unmonitored(VmConfig vm) {
         if (!vm.monitored()) {
             line(Topic.SKIPPED, "the TLB rules and the invariants, because of " + VmConfig.NO_MONITORS);
         } else if (vm.layout().equals(Layout.NONE)) {
@@ -342,7 +342,7 @@ final class KernelSummary {
     }
 
     /** Names the kernel. Without swap or MTE the run is INCONCLUSIVE. */
-    boolean testable(Capabilities kernel) {
+    public boolean testable(Capabilities kernel) {
         line(Topic.KERNEL, "Linux " + kernel.release() + " under QEMU, " + kernel.pageSize() / 1024 + " KB pages");
         if (kernel.pageSize() > THP_SWAP_PAGE_SIZE) {
             line(
@@ -364,7 +364,7 @@ final class KernelSummary {
     }
 
     /** Adds the counterexamples that passed or were skipped. The judge reports those that failed. */
-    void replayed(List<JobResult.Replayed> results) {
+    public void replayed(List<JobResult.Replayed> results) {
         Map<String, List<String>> skipped = new TreeMap<>();
         for (JobResult.Replayed result : results.stream()
                 .sorted(Comparator.comparing(JobResult.Replayed::name))
@@ -383,7 +383,7 @@ final class KernelSummary {
     }
 
     /** Names the failures that were excused, by their rules. */
-    void known(List<Bug> bugs) {
+    public void known(List<Bug> bugs) {
         Map<Judgement.Rule, Set<String>> titles = new EnumMap<>(Judgement.Rule.class);
         for (Bug bug : bugs) {
             if (bug.judgement() instanceof Judgement.Known known) {
@@ -398,14 +398,14 @@ final class KernelSummary {
     }
 
     /** Names the failures of the base on programs that the patched kernel passes. */
-    void fixed(List<Finding> findings) {
+    public void fixed(List<Finding> findings) {
         List<String> names = findings.stream().map(Redaction::name).distinct().toList();
         names.forEach(name -> add(TestResult.of("fixed: " + name, Verdict.PASS, "fails only without the patch")));
         names.forEach(name -> line(Topic.FIXED, name));
     }
 
     /** Describes the coverage of a series, and returns the results with the gate's. */
-    List<TestResult> covered(List<TestResult> results, CoverageReport measured, CoverageGate gate, Stop stop) {
+    public List<TestResult> covered(List<TestResult> results, CoverageReport measured, CoverageGate gate, Stop stop) {
         // An interrupted run has not got to all code, so it cannot say what never runs.
         boolean interrupted = stop.requested();
         CoverageReport report =
@@ -428,7 +428,7 @@ final class KernelSummary {
     }
 
     /** Says what cannot be tested on this kernel. */
-    void lacks(Capabilities kernel) {
+    public void lacks(Capabilities kernel) {
         List<TestResult> skips = new ArrayList<>();
         if (!kernel.countsSlabs()) {
             skips.add(TestResult.of("leaks of saved tags", Verdict.SKIP, Replayer.NO_SLABS));

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.linux.run;
+package dev.pagetwin.checker.linux.report;
 
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
@@ -10,14 +10,14 @@ import dev.pagetwin.checker.linux.triage.cex.KernelCex;
 import java.util.List;
 
 /** Decides what reports may show. Of a possible security bug of a released kernel, they have only the title. */
-final class Redaction {
-    static final String ADVICE = "This may be a security bug, so its calls are not shown. If a released kernel\n"
+public final class Redaction {
+    public static final String ADVICE = "This may be a security bug, so its calls are not shown. If a released kernel\n"
             + "has it, tell security@kernel.org before you publish anything.";
 
     private Redaction() {}
 
     /** How much a failure may reveal about a released kernel. */
-    enum Exposure {
+    public enum Exposure {
         /** The series under test is shown to cause it, or it is no bug. */
         NONE,
         /** A released kernel may fail in the same way. */
@@ -25,19 +25,19 @@ final class Redaction {
         /** The program may show a security bug of the base, however harmless the failure with the patch is. */
         BUG_OF_BASE;
 
-        boolean withholds(Finding finding) {
+        public boolean withholds(Finding finding) {
             return this == BUG_OF_BASE
                     || this == SAME_FAILURE && finding.failure().sensitive();
         }
     }
 
     /** Whether a failure of the base, or of a kernel without one, may be a security bug. */
-    static boolean withholds(Finding ofReleased) {
+    public static boolean withholds(Finding ofReleased) {
         return Exposure.SAME_FAILURE.withholds(ofReleased);
     }
 
     /** The result of a failure. {@code note} follows its message. */
-    static TestResult result(String name, Verdict verdict, Bug bug, String note, Exposure exposure) {
+    public static TestResult result(String name, Verdict verdict, Bug bug, String note, Exposure exposure) {
         Failure failure = bug.finding().failure();
         return exposure.withholds(bug.finding())
                 ? TestResult.of(name, verdict, failure.title() + note)
@@ -49,12 +49,12 @@ final class Redaction {
     }
 
     /** The name of a failure of the base. A signature lists the calls that it needs. */
-    static String name(Finding ofBase) {
+    public static String name(Finding ofBase) {
         return withholds(ofBase) ? ofBase.failure().title() : ofBase.signature().toString();
     }
 
     /** The transitions that a report may show. If the series fixes such a bug, any program that the base has not run may show it. */
-    static List<Transition> transitions(List<Transition> transitions, List<Finding> ofBase) {
+    public static List<Transition> transitions(List<Transition> transitions, List<Finding> ofBase) {
         boolean fixes = ofBase.stream().anyMatch(finding -> withholds(finding));
         return transitions.stream()
                 .filter(transition -> transition.result() != Transition.Result.FAILED_PRIVATELY)
