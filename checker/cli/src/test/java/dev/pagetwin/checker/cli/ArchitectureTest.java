@@ -114,6 +114,28 @@ class ArchitectureTest {
     }
 
     @Test
+    void eachGroupOfTheKernelCheckerUsesOnlyEarlierGroups() {
+        List<String> groups = Stream.of("guest", "series", "oracle", "search", "triage", "verdict", "report", "run")
+                .map(group -> "dev.pagetwin.checker.linux." + group + "..")
+                .toList();
+        classes()
+                .that()
+                .resideInAPackage("dev.pagetwin.checker.linux..")
+                .should()
+                .resideInAnyPackage(groups.toArray(String[]::new))
+                .check(CLASSES);
+        for (int later = 1; later < groups.size(); later++) {
+            noClasses()
+                    .that()
+                    .resideInAnyPackage(groups.subList(0, later).toArray(String[]::new))
+                    .should()
+                    .dependOnClassesThat()
+                    .resideInAPackage(groups.get(later))
+                    .check(CLASSES);
+        }
+    }
+
+    @Test
     void onlyTheAbstractionReadsTheStateOfTheImplementation() {
         noClasses()
                 .that(resideInAPackage("dev.pagetwin.checker..").and(DescribedPredicate.not(within(ABSTRACTION))))

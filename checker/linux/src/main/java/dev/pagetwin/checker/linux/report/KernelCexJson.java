@@ -3,7 +3,7 @@ package dev.pagetwin.checker.linux.report;
 import dev.pagetwin.checker.common.report.Json;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.linux.oracle.Failure;
-import dev.pagetwin.checker.linux.triage.cex.KernelCex;
+import dev.pagetwin.checker.linux.search.replay.KernelCex;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.Program;

@@ -4,7 +4,7 @@ import dev.pagetwin.checker.common.report.Templates;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.linux.oracle.BreachReport;
 import dev.pagetwin.checker.linux.oracle.Failure;
-import dev.pagetwin.checker.linux.triage.cex.KernelCex;
+import dev.pagetwin.checker.linux.search.replay.KernelCex;
 import dev.pagetwin.checker.linux.triage.cex.KernelCexText;
 import dev.pagetwin.checker.linux.triage.timeline.PageField;
 import dev.pagetwin.checker.linux.triage.timeline.StateTable;

@@ -3,10 +3,10 @@ package dev.pagetwin.checker.linux.report;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.search.Transition;
+import dev.pagetwin.checker.linux.search.replay.KernelCex;
 import dev.pagetwin.checker.linux.triage.Bug;
-import dev.pagetwin.checker.linux.triage.Finding;
-import dev.pagetwin.checker.linux.triage.cex.KernelCex;
 import java.util.List;
 
 /** Decides what reports may show. Of a possible security bug of a released kernel, they have only the title. */

@@ -9,11 +9,11 @@ import dev.pagetwin.checker.linux.guest.vm.GuestException;
 import dev.pagetwin.checker.linux.oracle.FeatureProbe;
 import dev.pagetwin.checker.linux.oracle.Regression;
 import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.oracle.finding.Finding;
+import dev.pagetwin.checker.linux.oracle.finding.Timing;
 import dev.pagetwin.checker.linux.series.kbuild.KernelBuilder;
 import dev.pagetwin.checker.linux.series.patch.Culprit;
 import dev.pagetwin.checker.linux.series.patch.Series;
-import dev.pagetwin.checker.linux.triage.Finding;
-import dev.pagetwin.checker.linux.triage.Timing;
 import dev.pagetwin.checker.linux.triage.compare.Change;
 import java.util.function.Predicate;
 

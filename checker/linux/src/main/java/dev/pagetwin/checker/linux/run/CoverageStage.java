@@ -10,8 +10,10 @@ import dev.pagetwin.checker.linux.search.state.State;
 import dev.pagetwin.checker.linux.series.coverage.CoverageReport;
 import dev.pagetwin.checker.linux.series.coverage.DeletedLines;
 import dev.pagetwin.checker.linux.triage.BaseFailures;
+import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -40,7 +42,11 @@ record CoverageStage(KernelPair pair) {
         base.runner().close();
         try (Runner runner = new Runner(base.runner().image())) {
             base.deletedLines()
-                    .run(runner, results.samples(), executed, pair.session().context());
+                    .run(
+                            new RunningBase(runner),
+                            byBootSettings(results.samples()),
+                            executed,
+                            pair.session().context());
         } catch (GuestException | Runner.Crash e) {
             pair.session().summary().line(Topic.BASE, "has stopped while it ran the deleted lines: " + e.getMessage());
         }
@@ -100,5 +106,27 @@ record CoverageStage(KernelPair pair) {
 
     private boolean passes(SeriesResults results) {
         return pair.session().request().gate().judge(measure(results)).verdict() == Verdict.PASS;
+    }
+
+    /** Each change of the boot settings may cost a boot. */
+    private static List<Program> byBootSettings(List<Program> programs) {
+        return programs.stream()
+                .distinct()
+                .sorted(Comparator.comparing(
+                        program -> Runner.bootSettings(program.setup()).toString()))
+                .toList();
+    }
+
+    private record RunningBase(Runner runner) implements DeletedLines.Base {
+        @Override
+        public void boot(BitSet executed) {
+            runner.vm().bootTrace().addCoverageTo(executed);
+        }
+
+        @Override
+        public void run(Program program, BitSet executed) {
+            runner.run(List.of(), program, /* profile= */ false);
+            executed.or(runner.coverage());
+        }
     }
 }

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.linux.run;
 
 import dev.pagetwin.checker.common.result.BadInput;
-import dev.pagetwin.checker.linux.triage.replay.KernelInput;
+import dev.pagetwin.checker.linux.search.replay.KernelInput;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Consumer;

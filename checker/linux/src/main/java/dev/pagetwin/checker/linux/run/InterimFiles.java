@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.linux.run;
 
+import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.triage.Bug;
 import dev.pagetwin.checker.linux.triage.Bugs;
-import dev.pagetwin.checker.linux.triage.Finding;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.linux.run;
 
 import dev.pagetwin.checker.common.result.BadInput;
-import dev.pagetwin.checker.linux.triage.cex.KernelCex;
+import dev.pagetwin.checker.linux.search.replay.KernelCex;
+import dev.pagetwin.checker.linux.search.replay.KernelInput;
 import dev.pagetwin.checker.linux.triage.cex.KernelMail;
-import dev.pagetwin.checker.linux.triage.replay.KernelInput;
 import dev.pagetwin.checker.model.input.CexFiles;
 import java.nio.file.Path;
 

@@ -5,7 +5,7 @@ import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.linux.guest.vm.VmConfig;
 import dev.pagetwin.checker.linux.report.KernelReport;
 import dev.pagetwin.checker.linux.report.KernelSummary;
-import dev.pagetwin.checker.linux.triage.replay.KernelInput;
+import dev.pagetwin.checker.linux.search.replay.KernelInput;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.linux.search;
 
 import dev.pagetwin.checker.linux.oracle.KernelFunction;
+import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.search.state.State;
-import dev.pagetwin.checker.linux.triage.Finding;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

@@ -6,7 +6,7 @@ import dev.pagetwin.checker.linux.guest.vm.Code;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Outcome;
 import dev.pagetwin.checker.linux.oracle.Runner;
-import dev.pagetwin.checker.linux.triage.Finding;
+import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.linux.triage;
 
+import dev.pagetwin.checker.linux.oracle.finding.Finding;
+import dev.pagetwin.checker.linux.oracle.finding.Signature;
 import java.util.List;
 import java.util.stream.Stream;
 

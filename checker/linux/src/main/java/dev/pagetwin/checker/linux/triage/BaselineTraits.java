@@ -2,6 +2,7 @@ package dev.pagetwin.checker.linux.triage;
 
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.text.Suggestion;
+import dev.pagetwin.checker.linux.oracle.finding.Signature;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;

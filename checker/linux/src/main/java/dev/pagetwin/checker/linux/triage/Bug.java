@@ -1,5 +1,8 @@
 package dev.pagetwin.checker.linux.triage;
 
+import dev.pagetwin.checker.linux.oracle.finding.Finding;
+import dev.pagetwin.checker.linux.oracle.finding.Signature;
+
 /**
  * The failures that one signature covers.
  *

@@ -2,6 +2,8 @@ package dev.pagetwin.checker.linux.triage;
 
 import dev.pagetwin.checker.linux.guest.calls.Promise;
 import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.oracle.finding.Finding;
+import dev.pagetwin.checker.linux.oracle.finding.Signature;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
 import java.util.HashSet;

@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.linux.triage;
 
 import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.linux.oracle.finding.Finding;
 
 /** Whether the kernel under test is to blame for a failure. */
 public sealed interface Judgement {

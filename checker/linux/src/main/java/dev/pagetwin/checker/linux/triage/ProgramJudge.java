@@ -4,6 +4,7 @@ import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.linux.oracle.Execution;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.ProgramMonitor;
+import dev.pagetwin.checker.linux.oracle.finding.Noise;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;

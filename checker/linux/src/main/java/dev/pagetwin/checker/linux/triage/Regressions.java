@@ -2,10 +2,12 @@ package dev.pagetwin.checker.linux.triage;
 
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
-import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Outcome;
 import dev.pagetwin.checker.linux.oracle.Regression;
 import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.oracle.finding.Disturbance;
+import dev.pagetwin.checker.linux.oracle.finding.Finding;
+import dev.pagetwin.checker.linux.oracle.finding.Noise;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,13 +21,9 @@ public record Regressions(Runner tested, Runner base, Capabilities kernel, Stop 
     /** Chance hardly ever gives a value so often to one kernel, and never to the other. */
     private static final int REPEATS = Disturbance.SWEEP.size() / 4;
 
-    /** The first regression in a program, or null. The later calls are left out, since they may show a bug of the base. */
+    /** The first regression in a program, or null. */
     public @Nullable Finding in(List<Program> earlier, Program program) {
-        Outcome ours = tested.run(earlier, program, /* profile= */ false);
-        Failure failure = Regression.possible(ours, 1)
-                ? Regression.between(base.run(earlier, program, /* profile= */ false), ours)
-                : null;
-        return failure == null ? null : new Finding(earlier, program, failure).cut();
+        return Finding.regression(tested, base, earlier, program);
     }
 
     Judgement judge(Finding raw, boolean shrink) {

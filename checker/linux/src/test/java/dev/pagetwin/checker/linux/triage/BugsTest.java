@@ -6,6 +6,7 @@ import static dev.pagetwin.checker.linux.triage.JudgeTest.runner;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
 import java.util.List;

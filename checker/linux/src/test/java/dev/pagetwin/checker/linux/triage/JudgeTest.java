@@ -10,6 +10,8 @@ import dev.pagetwin.checker.linux.guest.vm.Vm;
 import dev.pagetwin.checker.linux.guest.vm.VmPool;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.oracle.finding.Finding;
+import dev.pagetwin.checker.linux.oracle.finding.Signature;
 import dev.pagetwin.checker.linux.triage.Judgement.Known;
 import dev.pagetwin.checker.linux.triage.Judgement.New;
 import dev.pagetwin.checker.linux.triage.Judgement.Reason;

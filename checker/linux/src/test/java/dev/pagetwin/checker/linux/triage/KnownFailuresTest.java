@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.oracle.finding.Signature;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.spec.syscall.Violation;
 import java.io.IOException;

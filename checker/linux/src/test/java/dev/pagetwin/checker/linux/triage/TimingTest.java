@@ -4,6 +4,8 @@ import static dev.pagetwin.checker.linux.triage.JudgeTest.finding;
 import static dev.pagetwin.checker.linux.triage.JudgeTest.runner;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.linux.oracle.finding.Finding;
+import dev.pagetwin.checker.linux.oracle.finding.Timing;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.List;
 import java.util.stream.Collectors;

@@ -4,7 +4,7 @@ import dev.pagetwin.checker.common.host.Resource;
 import dev.pagetwin.checker.linux.guest.observe.LeakCounter.Direction;
 import dev.pagetwin.checker.linux.guest.observe.LeakCounter.Term;
 import dev.pagetwin.checker.linux.guest.observe.LeakCounter.Type;
-import dev.pagetwin.checker.linux.guest.vm.VmConfig;
+import dev.pagetwin.checker.linux.guest.vm.BootParameters;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -27,7 +27,7 @@ final class CounterCatalog {
     private static final Pattern PLAIN_NAME = Pattern.compile("[\\w().-]+");
 
     private static final Pattern UNCOUNTED_SLABS =
-            Pattern.compile(String.join("|", VmConfig.UNCOUNTED_SLABS).replace("*", ".*"));
+            Pattern.compile(String.join("|", BootParameters.UNCOUNTED_SLABS).replace("*", ".*"));
 
     private static final List<StatisticsFile> FILES = List.of(
             new StatisticsFile("vmstat", CounterFiles.VMSTAT, " "),

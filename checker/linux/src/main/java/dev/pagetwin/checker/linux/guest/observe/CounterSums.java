@@ -4,8 +4,8 @@ import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.guest.observe.LeakCounter.Direction;
 import dev.pagetwin.checker.linux.guest.observe.LeakCounter.Term;
 import dev.pagetwin.checker.linux.guest.observe.LeakCounter.Type;
+import dev.pagetwin.checker.linux.guest.vm.BootParameters;
 import dev.pagetwin.checker.linux.guest.vm.Protocol;
-import dev.pagetwin.checker.linux.guest.vm.VmConfig;
 import dev.pagetwin.spec.syscall.Arg;
 import java.util.ArrayList;
 import java.util.List;
@@ -49,7 +49,7 @@ final class CounterSums {
         counters.addAll(ofHugetlb(contpteKilobytes(pageSize), pmdKilobytes(pageSize)));
         counters.add(cached("removed cgroups", otherCgroups("cgroup.stat", "nr_dying_descendants ")));
         counters.add(cached(REMOVED_CHARGES, otherCgroups("memory.current", "")));
-        for (String cache : VmConfig.POISONED_SLABS) {
+        for (String cache : BootParameters.POISONED_SLABS) {
             counters.add(CounterCatalog.slab(cache));
         }
         counters.add(unaccounted(pageSize / 1024));

@@ -18,7 +18,6 @@ import dev.pagetwin.checker.linux.search.state.Alphabet;
 import dev.pagetwin.checker.linux.search.state.Dice;
 import dev.pagetwin.checker.linux.search.state.Move;
 import dev.pagetwin.checker.linux.search.state.State;
-import dev.pagetwin.checker.linux.triage.compare.RaceComparison;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;

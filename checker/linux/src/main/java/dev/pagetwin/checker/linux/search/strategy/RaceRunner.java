@@ -14,7 +14,6 @@ import dev.pagetwin.checker.linux.search.Worker;
 import dev.pagetwin.checker.linux.search.state.Dice;
 import dev.pagetwin.checker.linux.search.state.Race;
 import dev.pagetwin.checker.linux.search.state.State;
-import dev.pagetwin.checker.linux.triage.compare.RaceComparison;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;

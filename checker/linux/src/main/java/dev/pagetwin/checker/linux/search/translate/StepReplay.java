@@ -7,7 +7,7 @@ import dev.pagetwin.checker.linux.guest.vm.Trace;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Outcome;
 import dev.pagetwin.checker.linux.oracle.Runner;
-import dev.pagetwin.checker.linux.triage.Finding;
+import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;

@@ -1,13 +1,10 @@
 package dev.pagetwin.checker.linux.series.coverage;
 
 import dev.pagetwin.checker.common.result.RunContext;
-import dev.pagetwin.checker.linux.guest.vm.GuestException;
-import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.series.coverage.ChangedLine.Status;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
 import java.util.BitSet;
-import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -59,13 +56,15 @@ public final class DeletedLines {
                 .toList());
     }
 
-    /**
-     * Runs programs on the base until every deleted line has run, and adds their instructions to {@code executed}.
-     *
-     * @throws GuestException if QEMU fails
-     * @throws Runner.Crash if the base does not boot
-     */
-    public void run(Runner base, List<Program> programs, BitSet executed, RunContext context) {
+    /** The unpatched kernel. Each method adds the instructions that ran to {@code executed}. */
+    public interface Base {
+        void boot(BitSet executed);
+
+        void run(Program program, BitSet executed);
+    }
+
+    /** Runs programs on the base until every deleted line has run, and adds their instructions to {@code executed}. */
+    public void run(Base base, List<Program> programs, BitSet executed, RunContext context) {
         if (counted.isEmpty()) {
             return;
         }
@@ -73,21 +72,14 @@ public final class DeletedLines {
             interrupted = true;
             return;
         }
-        base.vm().bootTrace().addCoverageTo(executed);
+        base.boot(executed);
         // To find out which lines cannot run takes longer than the first programs, which mostly run them all.
         BitSet missed = missedIn(reversed.lines(executed));
-        // Each change of the boot settings may cost a boot.
-        List<Program> ordered = programs.stream()
-                .distinct()
-                .sorted(Comparator.comparing(
-                        program -> Runner.bootSettings(program.setup()).toString()))
-                .toList();
         for (int i = 0;
-                i < ordered.size() && !missed.isEmpty() && !context.stop().requested();
+                i < programs.size() && !missed.isEmpty() && !context.stop().requested();
                 i++) {
-            context.progress().at("running the deleted lines on the base", i, ordered.size());
-            base.run(List.of(), ordered.get(i), /* profile= */ false);
-            executed.or(base.coverage());
+            context.progress().at("running the deleted lines on the base", i, programs.size());
+            base.run(programs.get(i), executed);
             if (missed.intersects(executed)) {
                 missed = missed(executed);
             }

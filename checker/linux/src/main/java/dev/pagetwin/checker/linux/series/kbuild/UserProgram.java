@@ -3,7 +3,6 @@ package dev.pagetwin.checker.linux.series.kbuild;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.linux.guest.vm.Protocol;
-import dev.pagetwin.checker.linux.triage.cex.CReproducer;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -34,6 +33,9 @@ public record UserProgram(
         List<Path> moreSources,
         List<String> arguments,
         @Nullable Path tree) {
+    /** The sentence by which a reproducer that includes the executor is recognised, in its first comment. */
+    public static final String ONLY_AS_INIT = "It runs only as init of an arm64 virtual machine.";
+
     public static final String SELFTESTS = "tools/testing/selftests/";
 
     private static final Pattern INCLUDE = Pattern.compile("#\\s*include\\s*\"([\\w.][\\w./+-]*\\.h)\"");
@@ -93,7 +95,7 @@ public record UserProgram(
             throw new BadInput(file + ": found a script, expected a C file or an arm64 binary; the guest has no shell");
         } else if (!path.endsWith(".c")) {
             return Optional.empty();
-        } else if (header.contains(CReproducer.ONLY_AS_INIT)) {
+        } else if (header.contains(ONLY_AS_INIT)) {
             throw new BadInput(
                     file
                             + ": found a reproducer that runs only as init, expected a program; use pagetwin replay on its .cex file");

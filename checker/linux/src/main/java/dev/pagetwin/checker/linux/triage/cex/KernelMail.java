@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.linux.triage.cex;
 
 import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.linux.search.replay.KernelCex;
 import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.cex.MimeDecoder;

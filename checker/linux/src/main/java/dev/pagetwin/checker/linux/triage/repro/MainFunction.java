@@ -2,7 +2,7 @@ package dev.pagetwin.checker.linux.triage.repro;
 
 import dev.pagetwin.checker.linux.guest.vm.Setting;
 import dev.pagetwin.checker.linux.oracle.Failure;
-import dev.pagetwin.checker.linux.triage.cex.KernelCex;
+import dev.pagetwin.checker.linux.search.replay.KernelCex;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;

@@ -2,7 +2,7 @@ package dev.pagetwin.checker.linux.triage.repro;
 
 import dev.pagetwin.checker.linux.guest.observe.LeakCounter;
 import dev.pagetwin.checker.linux.oracle.Failure;
-import dev.pagetwin.checker.linux.triage.cex.KernelCex;
+import dev.pagetwin.checker.linux.search.replay.KernelCex;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -4,7 +4,7 @@ import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.linux.guest.vm.Trace;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Runner;
-import dev.pagetwin.checker.linux.triage.cex.KernelCex;
+import dev.pagetwin.checker.linux.search.replay.KernelCex;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.Observation;

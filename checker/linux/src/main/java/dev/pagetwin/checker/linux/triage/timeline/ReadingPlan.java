@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.linux.triage.timeline;
 
-import dev.pagetwin.checker.linux.triage.Finding;
+import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.Memory;

@@ -3,7 +3,7 @@ package dev.pagetwin.checker.linux.triage.timeline;
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.linux.oracle.Failure;
-import dev.pagetwin.checker.linux.triage.Finding;
+import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.triage.timeline.ReadingPlan.Pause;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

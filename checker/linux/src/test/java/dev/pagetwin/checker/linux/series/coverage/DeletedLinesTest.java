@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.pagetwin.checker.common.result.Baseline;
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.result.RunContext;
-import dev.pagetwin.checker.linux.guest.vm.FakeKernel;
-import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.series.patch.Overlay;
 import dev.pagetwin.checker.linux.series.patch.Series;
 import java.io.IOException;
@@ -52,7 +50,7 @@ class DeletedLinesTest {
 
         RunContext interrupted =
                 new RunContext(null, 0, 1, tree, false, Progress.NONE, () -> true, Baseline.NONE, error -> {});
-        deleted.run(new Runner(FakeKernel.parse("")), List.of(), new BitSet(), interrupted);
+        deleted.run(/* base= */ null, List.of(), new BitSet(), interrupted);
         assertThat(deleted.addTo(around, new BitSet()).linesRan()).isEqualTo("1 of 1 changed line ran");
     }
 }

@@ -10,6 +10,7 @@ import dev.pagetwin.checker.linux.search.Kernels;
 import dev.pagetwin.checker.linux.search.state.AddressSpace;
 import dev.pagetwin.checker.linux.search.state.Race;
 import dev.pagetwin.checker.linux.search.state.State;
+import dev.pagetwin.checker.linux.search.strategy.RaceComparison;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
 import java.util.List;

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.linux.triage;
+package dev.pagetwin.checker.linux.oracle.finding;
 
 import dev.pagetwin.checker.linux.guest.vm.Code;
 import dev.pagetwin.checker.linux.guest.vm.Trace;
@@ -26,7 +26,7 @@ public final class Timing {
     private static final int NEAR = 16;
 
     /** The work on one kind of variant, in calls. It covers the races of a shrunk program, and only the last few of a long one. */
-    static final int BUDGET = 30_000;
+    public static final int BUDGET = 30_000;
 
     /** How far all calls are moved together: in allocations, and in steps of instructions. */
     private static final int MAX_COMMON_ALLOCATIONS = 3;
@@ -91,14 +91,14 @@ public final class Timing {
     }
 
     /** Whether a finding has a race or an injected failure, which another build may miss. */
-    static boolean matters(Finding finding) {
+    public static boolean matters(Finding finding) {
         return finding.programs().stream()
                 .flatMap(program -> program.calls().stream())
                 .anyMatch(Timing::isTimed);
     }
 
     /** The programs of a finding without their races, signals and injected failures. */
-    static Finding removed(Finding finding) {
+    public static Finding removed(Finding finding) {
         List<Program> earlier = finding.earlier().stream().map(Timing::removed).toList();
         return new Finding(earlier, removed(finding.program()), finding.failure());
     }
@@ -120,7 +120,7 @@ public final class Timing {
      * The variants with another fail-nth or delay: in one call at a time from the last, and then in all together. The stream is lazy,
      * and ends when its consumer has spent the {@link #BUDGET} for each of the two on this runner.
      */
-    static Stream<Finding> variants(Runner runner, Finding finding) {
+    public static Stream<Finding> variants(Runner runner, Finding finding) {
         long limit = runner.cost() + BUDGET;
         List<Supplier<Stream<Finding>>> groups = new ArrayList<>();
         for (int program = finding.earlier().size(); program >= 0; program--) {
@@ -172,7 +172,7 @@ public final class Timing {
     }
 
     /** The variants in which another allocation fails. */
-    static Stream<Finding> allocations(Runner runner, Finding finding) {
+    public static Stream<Finding> allocations(Runner runner, Finding finding) {
         return IntStream.rangeClosed(0, finding.earlier().size())
                 .mapToObj(finding::through)
                 .flatMap(part -> IntStream.range(0, part.program().calls().size())

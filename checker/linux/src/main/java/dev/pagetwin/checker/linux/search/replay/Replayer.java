@@ -1,7 +1,6 @@
-package dev.pagetwin.checker.linux.triage.replay;
+package dev.pagetwin.checker.linux.search.replay;
 
 import dev.pagetwin.checker.common.result.Verdict;
-import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.guest.calls.Feature;
@@ -11,13 +10,11 @@ import dev.pagetwin.checker.linux.guest.vm.GuestException;
 import dev.pagetwin.checker.linux.oracle.Outcome;
 import dev.pagetwin.checker.linux.oracle.Regression;
 import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.oracle.finding.Finding;
+import dev.pagetwin.checker.linux.oracle.finding.Timing;
 import dev.pagetwin.checker.linux.search.translate.StepReplay;
 import dev.pagetwin.checker.linux.search.translate.Translator;
 import dev.pagetwin.checker.linux.search.translate.Untranslatable;
-import dev.pagetwin.checker.linux.triage.Finding;
-import dev.pagetwin.checker.linux.triage.Regressions;
-import dev.pagetwin.checker.linux.triage.Timing;
-import dev.pagetwin.checker.linux.triage.cex.KernelCex;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
@@ -105,7 +102,7 @@ public record Replayer(Runner runner, @Nullable Runner base, Capabilities kernel
         if (unpatched == null) {
             return Regression.shownBy(outcome, recorded.failure()) ? recorded : null;
         }
-        return new Regressions(runner, unpatched, kernel, Stop.NEVER).in(recorded.earlier(), recorded.program());
+        return Finding.regression(runner, unpatched, recorded.earlier(), recorded.program());
     }
 
     private Result passed(KernelCex cex, Outcome outcome, String varied) {

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.linux.triage;
+package dev.pagetwin.checker.linux.oracle.finding;
 
 import dev.pagetwin.checker.common.stop.Stop;
 import java.util.ArrayList;

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.linux.triage.compare;
+package dev.pagetwin.checker.linux.search.strategy;
 
 import dev.pagetwin.checker.linux.guest.observe.Behaviour.Difference;
 import dev.pagetwin.checker.linux.guest.observe.Observable;
@@ -7,13 +7,13 @@ import dev.pagetwin.checker.linux.guest.vm.Trace;
 import dev.pagetwin.checker.linux.guest.vm.Vm;
 import dev.pagetwin.checker.linux.oracle.Outcome;
 import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.oracle.finding.Disturbance;
+import dev.pagetwin.checker.linux.oracle.finding.Noise;
 import dev.pagetwin.checker.linux.search.Profile;
 import dev.pagetwin.checker.linux.search.SearchBudget;
 import dev.pagetwin.checker.linux.search.Subject;
 import dev.pagetwin.checker.linux.search.Worker;
 import dev.pagetwin.checker.linux.search.state.Race;
-import dev.pagetwin.checker.linux.triage.Disturbance;
-import dev.pagetwin.checker.linux.triage.Noise;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;

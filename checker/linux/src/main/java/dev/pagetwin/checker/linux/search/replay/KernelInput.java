@@ -1,7 +1,6 @@
-package dev.pagetwin.checker.linux.triage.replay;
+package dev.pagetwin.checker.linux.search.replay;
 
 import dev.pagetwin.checker.linux.oracle.Failure;
-import dev.pagetwin.checker.linux.triage.cex.KernelCex;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.spec.op.Op;

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.linux.triage;
+package dev.pagetwin.checker.linux.oracle.finding;
 
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Outcome;
@@ -25,6 +25,15 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
         this(List.of(), program, failure);
     }
 
+    /** The first regression in a program, or null. The later calls are left out, since they may show a bug of the base. */
+    public static @Nullable Finding regression(Runner tested, Runner base, List<Program> earlier, Program program) {
+        Outcome ours = tested.run(earlier, program, /* profile= */ false);
+        Failure failure = Regression.possible(ours, 1)
+                ? Regression.between(base.run(earlier, program, /* profile= */ false), ours)
+                : null;
+        return failure == null ? null : new Finding(earlier, program, failure).cut();
+    }
+
     /** The earlier programs, and then this one. */
     public List<Program> programs() {
         return Stream.concat(earlier.stream(), Stream.of(program)).toList();
@@ -35,30 +44,29 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
     }
 
     /** This failure, expected of another program. */
-    Finding with(Program other) {
+    public Finding with(Program other) {
         return new Finding(earlier, other, failure);
     }
 
     /** The programs up to one of them, counted from 0. */
-    Finding through(int last) {
+    public Finding through(int last) {
         return new Finding(earlier.subList(0, last), programs().get(last), failure);
     }
 
     /** This finding with other programs in place of the first ones. */
-    Finding startingWith(Finding start) {
+    public Finding startingWith(Finding start) {
         List<Program> programs = new ArrayList<>(programs());
         Collections.copy(programs, start.programs());
         return new Finding(programs.subList(0, earlier.size()), programs.get(earlier.size()), failure);
     }
 
     /** This finding without the calls after the failure. They cannot have caused it, unless a crash has followed. */
-    Finding cut() {
+    public Finding cut() {
         return failure.call() == 0 || failure.crashed() ? this : with(ProgramSlice.through(program, failure.call()));
     }
 
     /** The crash that follows this wrong value, if a kernel has it and its base has only the value. Else null. */
-    @Nullable
-    Finding crashOnlyOn(Runner tested, Runner base) {
+    public @Nullable Finding crashOnlyOn(Runner tested, Runner base) {
         boolean followed = failure.crashed() && !failure.source().inKernel();
         Finding same = followed ? in(base.run(earlier, program, /* profile= */ false)) : null;
         if (same == null || same.failure.crashed()) {
@@ -70,12 +78,12 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
     }
 
     /** This failure, expected without the earlier programs. */
-    Finding alone() {
+    public Finding alone() {
         return new Finding(program, failure);
     }
 
     /** The leak readings that a run of a variant needs. A crash that a kernel reports during the calls needs none, which is far cheaper. */
-    int readingsOn(Runner runner) {
+    public int readingsOn(Runner runner) {
         return failure.source().inKernel() && failure.call() == 0 && in(runOn(runner, 0)) != null
                 ? 0
                 : Runner.FEW_LEAK_READINGS;
@@ -85,7 +93,7 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
      * Runs the programs on a kernel. A leak must grow {@code leakReadings} times; with 0, nothing after the calls is
      * checked.
      */
-    Outcome runOn(Runner runner, int leakReadings) {
+    public Outcome runOn(Runner runner, int leakReadings) {
         // Only what shows after the calls needs the kernel to settle.
         return failure.call() == 0 && leakReadings > 0
                 ? runner.check(earlier, program, leakReadings)
@@ -93,8 +101,7 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
     }
 
     /** This failure as an outcome of these programs has it, or null. */
-    @Nullable
-    Finding in(Outcome outcome) {
+    public @Nullable Finding in(Outcome outcome) {
         if (outcome.program().equals(program) && Regression.shownBy(outcome, failure)) {
             return this;
         }
@@ -111,11 +118,11 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
     }
 
     /** Whether a kernel has the same failure at the same call. It must leak at least as much: a smaller leak hides nothing. */
-    boolean failsAlikeOn(Runner runner) {
+    public boolean failsAlikeOn(Runner runner) {
         return failsAlikeOn(runner, Runner.FEW_LEAK_READINGS);
     }
 
-    boolean failsAlikeOn(Runner runner, int leakReadings) {
+    public boolean failsAlikeOn(Runner runner, int leakReadings) {
         Finding same = in(runOn(runner, leakReadings));
         return same != null
                 && same.failure.call() == failure.call()

@@ -1,11 +1,11 @@
-package dev.pagetwin.checker.linux.triage.cex;
+package dev.pagetwin.checker.linux.search.replay;
 
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.linux.guest.vm.Setting;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Runner;
-import dev.pagetwin.checker.linux.triage.Finding;
+import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
@@ -107,7 +107,7 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
      *
      * @param position maps the number of a line to its number in the file, which differs in a mail
      */
-    static KernelCex parse(String name, List<String> lines, IntUnaryOperator position) {
+    public static KernelCex parse(String name, List<String> lines, IntUnaryOperator position) {
         Reader reader = new Reader(lines);
         try {
             reader.field(MAGIC);

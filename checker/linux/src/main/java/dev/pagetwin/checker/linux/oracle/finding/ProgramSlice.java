@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.linux.triage;
+package dev.pagetwin.checker.linux.oracle.finding;
 
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
@@ -25,7 +25,7 @@ public final class ProgramSlice {
     }
 
     /** The program without the steps that touch neither these pages, in any process, nor pages that were moved there. */
-    static Program of(Program program, Range pages) {
+    public static Program of(Program program, Range pages) {
         BitSet relevant = new BitSet();
         relevant.set(pages.va(), pages.end());
         List<Step> steps = program.steps();

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.linux.triage;
+package dev.pagetwin.checker.linux.oracle.finding;
 
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Runner;
@@ -22,12 +22,12 @@ public record Disturbance(int micros, int pages) {
             List.of(new Disturbance(300, 3), new Disturbance(1700, 17), new Disturbance(2900, 60));
 
     /** For failures: these span a timer tick, and a batch of the per-CPU page lists. */
-    static final List<Disturbance> SWEEP = IntStream.rangeClosed(1, 24)
+    public static final List<Disturbance> SWEEP = IntStream.rangeClosed(1, 24)
             .mapToObj(i -> new Disturbance(170 * i, 3 * i))
             .toList();
 
     /** The disturbed programs, and the failure at the call where they would have it. */
-    Finding applyTo(Finding finding) {
+    public Finding applyTo(Finding finding) {
         List<Program> earlier = new ArrayList<>(finding.earlier());
         earlier.add(earlier(finding.program().setup()));
         Failure failure = finding.failure();

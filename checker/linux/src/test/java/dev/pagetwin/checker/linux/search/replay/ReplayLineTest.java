@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.linux.triage.cex;
+package dev.pagetwin.checker.linux.search.replay;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.linux.triage;
+package dev.pagetwin.checker.linux.oracle.finding;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

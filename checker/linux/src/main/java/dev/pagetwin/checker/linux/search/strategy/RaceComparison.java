@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.linux.triage.compare;
+package dev.pagetwin.checker.linux.search.strategy;
 
 import dev.pagetwin.checker.linux.guest.calls.CallRow;
 import dev.pagetwin.checker.linux.guest.calls.CallTable;

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.linux.triage;
+package dev.pagetwin.checker.linux.oracle.finding;
 
 import dev.pagetwin.checker.linux.guest.calls.CallRow;
 import dev.pagetwin.checker.linux.guest.calls.CallTable;
@@ -27,7 +27,7 @@ public record Signature(String title, SortedSet<String> traits) {
         return new Signature(failure.title(), new TreeSet<>());
     }
 
-    static Signature of(Failure failure, List<Program> programs) {
+    public static Signature of(Failure failure, List<Program> programs) {
         SortedSet<String> traits = new TreeSet<>();
         if (!failure.source().inKernel()) {
             programs.forEach(program -> traits.addAll(traits(program)));

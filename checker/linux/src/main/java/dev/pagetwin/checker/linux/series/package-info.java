@@ -1,0 +1,2 @@
+/** Reads a patch series, builds its kernels and maps its lines to their instructions. */
+package dev.pagetwin.checker.linux.series;
