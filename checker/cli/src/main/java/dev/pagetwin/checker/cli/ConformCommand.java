@@ -7,6 +7,7 @@ import dev.pagetwin.checker.cli.options.ProgressReporter;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.result.Progress;
+import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.linux.guest.setup.Setup;
@@ -18,6 +19,8 @@ import dev.pagetwin.checker.linux.oracle.conform.ConformanceReport;
 import dev.pagetwin.checker.linux.oracle.conform.LitmusSpaces;
 import dev.pagetwin.checker.linux.oracle.conform.ModelLimit;
 import dev.pagetwin.checker.linux.oracle.conform.ObservedKernel;
+import dev.pagetwin.checker.linux.verdict.ComparisonEvidence.ModelComparison;
+import dev.pagetwin.checker.linux.verdict.VerdictTable;
 import dev.pagetwin.spec.plan.UsualChoices;
 import dev.pagetwin.spec.preset.LinuxRelease;
 import java.nio.file.Path;
@@ -82,8 +85,10 @@ final class ConformCommand extends Command {
         } catch (GuestException | Runner.Crash e) {
             throw new Unsupported(String.valueOf(e.getMessage()));
         }
+        TestResult result =
+                VerdictTable.judge(ModelComparison.of(report, prepared.image().release()));
         Path file = recording;
-        if (file != null && report.verdict() == Verdict.PASS) {
+        if (file != null && result.verdict() == Verdict.PASS) {
             Output.write(
                     file, report.search().arrows(prepared.image().release()).text());
         }
@@ -93,8 +98,8 @@ final class ConformCommand extends Command {
         if (!root().quiet()) {
             print(report.lines(paint()));
         }
-        conclude(report.verdict(), report.conclusion(prepared.image().release()));
-        return report.verdict().exitCode();
+        conclude(result.verdict(), result.text());
+        return result.verdict().exitCode();
     }
 
     private List<CallSpace> spaces() {

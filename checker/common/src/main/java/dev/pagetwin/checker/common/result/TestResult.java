@@ -71,6 +71,10 @@ public record TestResult(
         return verdict == Verdict.FAIL && !known;
     }
 
+    public boolean isInconclusive() {
+        return verdict == Verdict.INCONCLUSIVE;
+    }
+
     /** The result word and the message. */
     public String text() {
         return verdict + (known ? " (known)" : "") + (message.isEmpty() ? "" : ": " + message);

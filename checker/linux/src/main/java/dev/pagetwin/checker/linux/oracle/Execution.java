@@ -20,4 +20,10 @@ public record Execution(
         List<Failure> failures,
         String unfinished,
         String checked,
-        List<String> forReview) {}
+        List<String> forReview) {
+
+    /** Whether the program has exited or was killed by a signal. */
+    public boolean hasEnded() {
+        return waitStatus >= 0;
+    }
+}

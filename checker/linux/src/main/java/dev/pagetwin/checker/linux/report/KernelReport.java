@@ -76,7 +76,7 @@ public record KernelReport(
 
     /** How much was tested tells what a PASS is worth. Below a FAIL, it would only push the bug off the screen. */
     private List<String> forTerminal() {
-        if (verdict() != Verdict.FAIL) {
+        if (tests.stream().noneMatch(TestResult::isNewFailure)) {
             return lines(true, changes());
         }
         List<Note> kept = new ArrayList<>(notes);
@@ -136,12 +136,12 @@ public record KernelReport(
                 .map(test -> Signature.parse(test.signature()).title().strip())
                 .distinct()
                 .toList();
-        return switch (verdict()) {
-            case FAIL -> "found " + Phrases.count(titles.size(), "new failure") + ": " + Phrases.first(2, titles);
-            case INCONCLUSIVE, SKIP ->
-                doubts().map(TestResult::message).findFirst().orElse("no test ran");
-            case PASS, REPRODUCED -> passed;
-        };
+        if (!titles.isEmpty()) {
+            return "found " + Phrases.count(titles.size(), "new failure") + ": " + Phrases.first(2, titles);
+        }
+        return verdict() == Verdict.PASS
+                ? passed
+                : doubts().map(TestResult::message).findFirst().orElse("no test ran");
     }
 
     private List<TestResult> changes() {
@@ -149,7 +149,7 @@ public record KernelReport(
     }
 
     private Stream<TestResult> doubts() {
-        return tests.stream().filter(test -> test.verdict() == Verdict.INCONCLUSIVE);
+        return tests.stream().filter(TestResult::isInconclusive);
     }
 
     private List<TestResult> problems() {

@@ -11,11 +11,11 @@ import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
-import dev.pagetwin.checker.linux.guest.calls.Feature;
 import dev.pagetwin.checker.linux.guest.calls.Promise;
 import dev.pagetwin.checker.linux.guest.vm.Layout;
 import dev.pagetwin.checker.linux.guest.vm.VmConfig;
 import dev.pagetwin.checker.linux.oracle.PageTables;
+import dev.pagetwin.checker.linux.oracle.ReplayEnd;
 import dev.pagetwin.checker.linux.oracle.StateChecks;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.report.KernelReport.Note;
@@ -30,6 +30,12 @@ import dev.pagetwin.checker.linux.series.coverage.CoverageGate;
 import dev.pagetwin.checker.linux.series.coverage.CoverageReport;
 import dev.pagetwin.checker.linux.triage.Bug;
 import dev.pagetwin.checker.linux.triage.Judgement;
+import dev.pagetwin.checker.linux.verdict.Evidence;
+import dev.pagetwin.checker.linux.verdict.ExtentEvidence.LineCoverage;
+import dev.pagetwin.checker.linux.verdict.FailureEvidence.FixedFailure;
+import dev.pagetwin.checker.linux.verdict.GuestEvidence.UnmetNeeds;
+import dev.pagetwin.checker.linux.verdict.ReplayEvidence.ReplayedFile;
+import dev.pagetwin.checker.linux.verdict.VerdictTable;
 import dev.pagetwin.checker.model.litmus.OutcomeTable;
 import dev.pagetwin.spec.monitor.HardwareRules;
 import dev.pagetwin.spec.monitor.MmuRule;
@@ -286,6 +292,11 @@ public final class KernelSummary {
         }
     }
 
+    /** Adds the result that the table gives to an observation. */
+    public void add(Evidence evidence) {
+        add(VerdictTable.judge(evidence));
+    }
+
     public void add(TestResult test) {
         tests.add(test);
     }
@@ -341,8 +352,8 @@ public final class KernelSummary {
         }
     }
 
-    /** Names the kernel. Without swap or MTE the run is INCONCLUSIVE. */
-    public boolean testable(Capabilities kernel) {
+    /** Names the kernel, and the limits of its page size. */
+    public void nameKernel(Capabilities kernel) {
         line(Topic.KERNEL, "Linux " + kernel.release() + " under QEMU, " + kernel.pageSize() / 1024 + " KB pages");
         if (kernel.pageSize() > THP_SWAP_PAGE_SIZE) {
             line(
@@ -350,17 +361,6 @@ public final class KernelSummary {
                     "swap-out and swap-in of whole large folios: with " + kernel.pageSize() / 1024
                             + " KB pages reclaim splits them, unless a patch enables CONFIG_THP_SWAP");
         }
-        boolean swaps = Stream.of(Feature.ZRAM, Feature.BRD, Feature.LOOP).anyMatch(kernel::has);
-        if (swaps && kernel.has(Feature.MTE)) {
-            return true;
-        }
-        add(TestResult.of(
-                "kernel",
-                Verdict.INCONCLUSIVE,
-                swaps
-                        ? "the kernel has no MTE (see setup --kconfig)"
-                        : "the kernel cannot swap to zram, brd or loop (see --modules and setup --kconfig)"));
-        return false;
     }
 
     /** Adds the counterexamples that passed or were skipped. The judge reports those that failed. */
@@ -369,10 +369,10 @@ public final class KernelSummary {
         for (JobResult.Replayed result : results.stream()
                 .sorted(Comparator.comparing(JobResult.Replayed::name))
                 .toList()) {
-            if (result.verdict() != Verdict.FAIL) {
-                add(TestResult.of(result.name(), result.verdict(), result.message()));
+            if (result.end() != ReplayEnd.DIVERGED) {
+                add(new ReplayedFile(result.name(), result.end(), result.message()));
             }
-            if (result.verdict() == Verdict.SKIP) {
+            if (result.end() == ReplayEnd.NOT_APPLICABLE) {
                 unreplayed++;
                 skipped.computeIfAbsent(result.message(), unused -> new ArrayList<>())
                         .add(Directories.name(Path.of(result.name())));
@@ -400,7 +400,7 @@ public final class KernelSummary {
     /** Names the failures of the base on programs that the patched kernel passes. */
     public void fixed(List<Finding> findings) {
         List<String> names = findings.stream().map(Redaction::name).distinct().toList();
-        names.forEach(name -> add(TestResult.of("fixed: " + name, Verdict.PASS, "fails only without the patch")));
+        names.forEach(name -> add(new FixedFailure(name)));
         names.forEach(name -> line(Topic.FIXED, name));
     }
 
@@ -410,7 +410,7 @@ public final class KernelSummary {
         boolean interrupted = stop.requested();
         CoverageReport report =
                 interrupted ? new CoverageReport(measured.hunks(), List.of(), measured.knobs()) : measured;
-        TestResult judged = gate.judge(report);
+        TestResult judged = VerdictTable.judge(new LineCoverage(gate, report));
         // A failure ends the search early, and a shortfall is explained below the summary.
         boolean gaps = judged.verdict() == Verdict.PASS && results.stream().noneMatch(TestResult::isNewFailure);
         line(Topic.COVERAGE, report.summary() + (interrupted ? "; the run was interrupted" : ""));
@@ -429,16 +429,16 @@ public final class KernelSummary {
 
     /** Says what cannot be tested on this kernel. */
     public void lacks(Capabilities kernel) {
-        List<TestResult> skips = new ArrayList<>();
+        List<UnmetNeeds> skips = new ArrayList<>();
         if (!kernel.countsSlabs()) {
-            skips.add(TestResult.of("leaks of saved tags", Verdict.SKIP, Replayer.NO_SLABS));
+            skips.add(new UnmetNeeds("leaks of saved tags", List.of(Replayer.NO_SLABS)));
         }
         kernel.missing()
-                .forEach((feature, reason) -> skips.add(TestResult.of(feature.text(), Verdict.SKIP, reason.text())));
-        tests.addAll(skips);
+                .forEach((feature, reason) -> skips.add(new UnmetNeeds(feature.text(), List.of(reason.text()))));
+        skips.forEach(this::add);
         Map<String, List<String>> byReason = new LinkedHashMap<>();
         skips.forEach(skip -> byReason.computeIfAbsent(skip.message(), unused -> new ArrayList<>())
-                .add(skip.name()));
+                .add(skip.test()));
         byReason.forEach((reason, names) -> line(Topic.SKIPPED, String.join(", ", names) + ": " + reason));
     }
 }

@@ -1,20 +1,24 @@
 package dev.pagetwin.checker.linux.report;
 
 import dev.pagetwin.checker.common.result.TestResult;
-import dev.pagetwin.checker.common.result.Verdict;
-import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.search.Transition;
 import dev.pagetwin.checker.linux.search.replay.KernelCex;
 import dev.pagetwin.checker.linux.triage.Bug;
+import dev.pagetwin.checker.linux.verdict.FailureEvidence.TriagedFailure;
+import dev.pagetwin.checker.linux.verdict.VerdictTable;
 import java.util.List;
 
 /** Decides what reports may show. Of a possible security bug of a released kernel, they have only the title. */
 public final class Redaction {
-    public static final String ADVICE = "This may be a security bug, so its calls are not shown. If a released kernel\n"
-            + "has it, tell security@kernel.org before you publish anything.";
+    public static final String ADVICE = advice("calls");
 
     private Redaction() {}
+
+    static String advice(String withheld) {
+        return "This may be a security bug, so its " + withheld + " are not shown. If a released kernel\n"
+                + "has it, tell security@kernel.org before you publish anything.";
+    }
 
     /** How much a failure may reveal about a released kernel. */
     public enum Exposure {
@@ -36,16 +40,16 @@ public final class Redaction {
         return Exposure.SAME_FAILURE.withholds(ofReleased);
     }
 
-    /** The result of a failure. {@code note} follows its message. */
-    public static TestResult result(String name, Verdict verdict, Bug bug, String note, Exposure exposure) {
-        Failure failure = bug.finding().failure();
-        return exposure.withholds(bug.finding())
-                ? TestResult.of(name, verdict, failure.title() + note)
-                        .withSignature(bug.signature().title())
-                        .withDetail(ADVICE)
-                : TestResult.of(name, verdict, failure.text() + note)
-                        .withSignature(bug.signature().toString())
-                        .withDetail(String.join("\n", KernelCex.listing(bug.finding())) + "\n" + failure.explanation());
+    /** The result of a failure, with its calls unless they are withheld. */
+    public static TestResult result(String name, Bug bug, boolean hasBase, Exposure exposure) {
+        Finding finding = bug.finding();
+        boolean withheld = exposure.withholds(finding);
+        return VerdictTable.judge(new TriagedFailure(name, bug, hasBase, withheld))
+                .withDetail(
+                        withheld
+                                ? ADVICE
+                                : String.join("\n", KernelCex.listing(finding)) + "\n"
+                                        + finding.failure().explanation());
     }
 
     /** The name of a failure of the base. A signature lists the calls that it needs. */

@@ -1,7 +1,5 @@
 package dev.pagetwin.checker.linux.run;
 
-import dev.pagetwin.checker.common.result.TestResult;
-import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.guest.vm.GuestException;
 import dev.pagetwin.checker.linux.guest.vm.Setting;
@@ -14,6 +12,7 @@ import dev.pagetwin.checker.linux.series.coverage.DeletedLines;
 import dev.pagetwin.checker.linux.series.coverage.PatchCoverage;
 import dev.pagetwin.checker.linux.series.coverage.Stacks;
 import dev.pagetwin.checker.linux.series.kbuild.Build;
+import dev.pagetwin.checker.linux.verdict.GuestEvidence.UnprobedBase;
 import java.util.BitSet;
 import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -92,7 +91,7 @@ final class BaseKernel {
         try (Runner prober = new Runner(runner.image())) {
             return FeatureProbe.features(prober);
         } catch (GuestException | Runner.Crash e) {
-            summary.add(TestResult.of("base", Verdict.INCONCLUSIVE, "cannot be probed: " + e.getMessage()));
+            summary.add(new UnprobedBase(e));
             return patched;
         }
     }

@@ -14,6 +14,8 @@ import dev.pagetwin.checker.linux.series.coverage.CoverageReport;
 import dev.pagetwin.checker.linux.series.kbuild.ProgramBuilder;
 import dev.pagetwin.checker.linux.series.patch.Overlay;
 import dev.pagetwin.checker.linux.triage.repro.Reproducers;
+import dev.pagetwin.checker.linux.verdict.FailureEvidence.FailureWithoutBase;
+import dev.pagetwin.checker.linux.verdict.VerdictTable;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -61,7 +63,7 @@ final class Blame {
     }
 
     private TestResult explainFeature(TestResult difference, Capabilities patched) {
-        if (!session.context().fails(difference) && difference.verdict() != Verdict.INCONCLUSIVE) {
+        if (!session.context().fails(difference) && !difference.isInconclusive()) {
             return difference;
         }
         return located(report.explainBoot(difference, bisection.ofFeature(difference, pair.baseFeatures(patched))));
@@ -73,7 +75,7 @@ final class Blame {
         }
         BaseKernel base = pair.base();
         if (base == null) {
-            return PatchVerdict.withoutBase(test);
+            return VerdictTable.judge(new FailureWithoutBase(test));
         }
         if (run == null) {
             return located(report.explainBoot(test, bisection.ofBootCrash()));

@@ -1,15 +1,28 @@
 package dev.pagetwin.checker.linux.run;
 
 import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.result.Baseline;
 import dev.pagetwin.checker.common.result.RunContext;
+import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.linux.guest.vm.GuestException;
 import dev.pagetwin.checker.linux.guest.vm.VmConfig;
 import dev.pagetwin.checker.linux.oracle.ProgramMonitor;
 import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.report.KernelSummary;
+import dev.pagetwin.checker.linux.report.ProgramReport;
+import dev.pagetwin.checker.linux.report.Topic;
 import dev.pagetwin.checker.linux.series.kbuild.ProgramBuilder;
 import dev.pagetwin.checker.linux.triage.ProgramJudge;
+import dev.pagetwin.checker.linux.verdict.GuestEvidence.GuestError;
+import dev.pagetwin.checker.linux.verdict.ProgramEvidence.ProgramEnd;
+import dev.pagetwin.checker.linux.verdict.ProgramEvidence.ProgramProblem;
+import dev.pagetwin.checker.linux.verdict.VerdictTable;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.List;
+import java.util.Set;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * A user's program that is ready to run.
@@ -40,14 +53,58 @@ public record CompiledProgram(String name, byte[] archive, boolean inBase) {
                     Runner base = new Runner(guest(baseVm == null ? vm : baseVm, initramfs))) {
                 ProgramJudge.Kernel patched = monitored(tested, "", run.context());
                 ProgramJudge.Kernel unpatched = baseVm == null ? null : monitored(base, " on the base", run.context());
-                new ProgramReport(this, ProgramJudge.of(patched, unpatched)).addTo(run);
+                addResults(ProgramJudge.of(patched, unpatched), run);
                 run.runner().coverage().or(tested.coverage());
                 ranOnBase.or(base.coverage());
             } catch (GuestException e) {
-                run.summary().add(KernelRun.guestError(name, e, run.context()));
+                run.summary().add(new GuestError(name, e, run.context().stop().requested()));
             }
         });
         return ranOnBase;
+    }
+
+    /** A result for each problem that the base does not excuse, and one for the program's end unless a problem says it all. */
+    List<TestResult> results(ProgramJudge judged, Set<String> listed, Baseline accepted) {
+        List<TestResult> tests = new ArrayList<>();
+        for (ProgramJudge.Problem problem : judged.problems()) {
+            TestResult test = VerdictTable.judge(new ProgramProblem(name, problem, judged, inBase, listed));
+            if (!test.known() || judged.onBase() == null) {
+                tests.add(test);
+            }
+        }
+        ProgramEnd end = new ProgramEnd(name, judged.run());
+        boolean allExcused = tests.stream().allMatch(test -> test.known() || accepted.accepts(test.signature()));
+        if (tests.isEmpty() || end.reachedLimit() || allExcused && !judged.run().hasEnded()) {
+            tests.add(VerdictTable.judge(end));
+        }
+        return tests;
+    }
+
+    /** Adds the results to a run's summary. The last of them shows the program's output. */
+    private void addResults(ProgramJudge judged, KernelRun run) {
+        KernelSummary summary = run.summary();
+        List<TestResult> tests =
+                results(judged, run.listedFailures(), run.context().baseline());
+        TestResult last = tests.remove(tests.size() - 1);
+        tests.forEach(summary::add);
+        ProgramReport report = new ProgramReport(name, judged);
+        String ownDetail = last.detail().isEmpty() ? "" : last.detail() + "\n";
+        summary.show(last.withDetail(ownDetail + String.join("\n", report.detail(writeOutput(report, run)))));
+        summary.review(judged.run().forReview());
+        for (ProgramJudge.Problem problem : judged.problems()) {
+            if (problem.blame() == ProgramJudge.Blame.KNOWN) {
+                summary.line(Topic.KNOWN, name + ": " + judged.publicText(problem));
+                summary.caveat(name + " fails on the base too");
+            }
+        }
+    }
+
+    /** Returns the file with the complete output, or null if none is needed or it cannot be written. */
+    private static @Nullable Path writeOutput(ProgramReport report, KernelRun run) {
+        boolean withheld = report.withholdsAny();
+        Path file = report.logFile(
+                withheld ? run.target().privateDirectory() : run.context().out());
+        return report.isAbridged() && run.failures().write(file, report.completeOutput(), withheld) ? file : null;
     }
 
     private VmConfig guest(VmConfig vm, Path initramfs) {

@@ -1,7 +1,6 @@
 package dev.pagetwin.checker.linux.run;
 
 import dev.pagetwin.checker.common.result.TestResult;
-import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.linux.guest.vm.GuestException;
 import dev.pagetwin.checker.linux.guest.vm.VmConfig;
 import dev.pagetwin.checker.linux.oracle.Runner;
@@ -10,6 +9,8 @@ import dev.pagetwin.checker.linux.search.state.State;
 import dev.pagetwin.checker.linux.series.coverage.CoverageReport;
 import dev.pagetwin.checker.linux.series.coverage.DeletedLines;
 import dev.pagetwin.checker.linux.triage.BaseFailures;
+import dev.pagetwin.checker.linux.verdict.ExtentEvidence.LineCoverage;
+import dev.pagetwin.checker.linux.verdict.VerdictTable;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -105,7 +106,7 @@ record CoverageStage(KernelPair pair) {
     }
 
     private boolean passes(SeriesResults results) {
-        return pair.session().request().gate().judge(measure(results)).verdict() == Verdict.PASS;
+        return VerdictTable.passes(new LineCoverage(pair.session().request().gate(), measure(results)));
     }
 
     /** Each change of the boot settings may cost a boot. */

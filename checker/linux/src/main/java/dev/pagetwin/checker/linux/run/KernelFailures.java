@@ -5,14 +5,12 @@ import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.TestResult;
-import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.report.Redaction;
 import dev.pagetwin.checker.linux.report.Redaction.Exposure;
 import dev.pagetwin.checker.linux.search.replay.KernelCex;
 import dev.pagetwin.checker.linux.triage.Bug;
-import dev.pagetwin.checker.linux.triage.Judgement;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -117,22 +115,6 @@ record KernelFailures(KernelTarget target, Capabilities kernel, RunContext conte
     }
 
     private TestResult result(String name, Bug bug) {
-        String note = "";
-        Verdict verdict = Verdict.FAIL;
-        if (bug.judgement() instanceof Judgement.Known known) {
-            note = "; known by rule " + known.rule().text();
-        } else if (bug.judgement() instanceof Judgement.Unconfirmed unconfirmed) {
-            note = "; not confirmed" + (target.base() == null ? "" : " as new") + ": "
-                    + unconfirmed.why().text();
-            // Without a base the kernel has failed in any case. With one, nothing shows that the patch is the cause.
-            verdict = target.base() == null ? Verdict.FAIL : Verdict.INCONCLUSIVE;
-        } else if (bug.harmsBase()) {
-            note = "; the base has another bug on this program";
-        } else if (!bug.isBaseCleared()) {
-            note =
-                    "; the base or a release has a bug with this title, and not all nearby programs and timings could be tried";
-        }
-        TestResult test = Redaction.result(name, verdict, bug, note, exposure);
-        return bug.known() ? test.asKnown() : test;
+        return Redaction.result(name, bug, target.base() != null, exposure);
     }
 }

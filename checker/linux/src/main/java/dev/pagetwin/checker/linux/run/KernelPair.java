@@ -9,6 +9,10 @@ import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.search.state.State;
 import dev.pagetwin.checker.linux.series.coverage.CoverageGate;
 import dev.pagetwin.checker.linux.series.coverage.PatchCoverage;
+import dev.pagetwin.checker.linux.verdict.ComparisonEvidence;
+import dev.pagetwin.checker.linux.verdict.ComparisonEvidence.IncompleteComparison;
+import dev.pagetwin.checker.linux.verdict.ExtentEvidence.OnlySkips;
+import dev.pagetwin.checker.linux.verdict.VerdictTable;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
@@ -69,7 +73,7 @@ record KernelPair(
         BitSet executed = (BitSet) patched.coverage().clone();
         List<TestResult> tests = new ArrayList<>(new Blame(this, executed).explain(run));
         if (tests.stream().allMatch(test -> test.verdict() == Verdict.SKIP)) {
-            tests.add(TestResult.of("run", Verdict.INCONCLUSIVE, "no test ran"));
+            tests.add(VerdictTable.judge(new OnlySkips()));
         }
         return run == null
                 ? SeriesResults.NONE.withTests(tests).plusRan(executed)
@@ -120,8 +124,7 @@ record KernelPair(
     SearchReport.Policy policy() {
         boolean strict = session.request().noFunctionalChange();
         if (strict && base == null) {
-            session.summary()
-                    .add(TestResult.of("base", Verdict.INCONCLUSIVE, "no working base to compare the behaviour with"));
+            session.summary().add(new IncompleteComparison(/* hasBase= */ false, 0));
         }
         return new SearchReport.Policy(
                 strict && session.knobs().isEmpty(),
@@ -135,14 +138,11 @@ record KernelPair(
 
     /** A result for each feature in which the two kernels differ. */
     List<TestResult> compareFeatures(Capabilities ofPatched) {
-        List<TestResult> results = new ArrayList<>();
-        for (TestResult result : PatchVerdict.compareFeatures(baseFeatures(ofPatched), ofPatched)) {
-            // To take a call's effect away may be what a knob is for.
-            boolean intended =
-                    result.verdict() == Verdict.INCONCLUSIVE && !session.knobs().isEmpty();
-            results.add(intended ? TestResult.of(result.name(), Verdict.SKIP, result.message()) : result);
-        }
-        return results;
+        return ComparisonEvidence.ofFeatures(
+                        baseFeatures(ofPatched), ofPatched, !session.knobs().isEmpty())
+                .stream()
+                .map(VerdictTable::judge)
+                .toList();
     }
 
     /** What the user's tests need to know of these kernels. */

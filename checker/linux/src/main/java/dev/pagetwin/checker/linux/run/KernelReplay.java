@@ -3,10 +3,9 @@ package dev.pagetwin.checker.linux.run;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.TestResult;
-import dev.pagetwin.checker.common.result.Verdict;
-import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.linux.guest.vm.Code;
 import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.oracle.ReplayEnd;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.report.KernelSummary;
@@ -18,6 +17,11 @@ import dev.pagetwin.checker.linux.triage.Bug;
 import dev.pagetwin.checker.linux.triage.Judgement;
 import dev.pagetwin.checker.linux.triage.Shrinker;
 import dev.pagetwin.checker.linux.triage.compare.Change;
+import dev.pagetwin.checker.linux.verdict.ReplayEvidence.NothingToShrink;
+import dev.pagetwin.checker.linux.verdict.ReplayEvidence.ReplayedChange;
+import dev.pagetwin.checker.linux.verdict.ReplayEvidence.ReplayedFile;
+import dev.pagetwin.checker.linux.verdict.ReplayEvidence.ShrunkFile;
+import dev.pagetwin.checker.linux.verdict.VerdictTable;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -67,16 +71,17 @@ final class KernelReplay {
         boolean mayRunPatch = changed.isEmpty() || changed.intersects(runner.coverage());
         runner.coverage().or(ranEarlier);
 
-        if (result.verdict() == Verdict.FAIL) {
+        if (result.end() == ReplayEnd.DIVERGED) {
             Finding shown = addFailures(input, result, debugger);
             debugger.stopForGdb(shown.programs(), shown.failure());
             return List.of();
         }
-        if (result.verdict() == Verdict.SKIP) {
-            summary.add(TestResult.of(input.name(), Verdict.SKIP, result.message()));
+        ReplayedFile evidence = new ReplayedFile(input.name(), result.end(), result.message());
+        if (result.end() == ReplayEnd.NOT_APPLICABLE) {
+            summary.add(evidence);
             return List.of();
         }
-        boolean passed = result.verdict() == Verdict.PASS;
+        boolean passed = result.end() == ReplayEnd.COMPLETED;
         List<Finding> ofBase = passed && mayRunPatch ? failuresOnBase(input) : List.of();
         String listing = listing(input, ofBase, debugger);
         if (passed
@@ -84,8 +89,7 @@ final class KernelReplay {
                 && calls.recordedFailure().kind() == Failure.Kind.CHANGE) {
             addChange(calls, strict, listing);
         } else {
-            summary.add(TestResult.of(input.name(), result.verdict(), result.message())
-                    .withDetail(listing));
+            summary.add(VerdictTable.judge(evidence).withDetail(listing));
         }
         debugger.stopForGdb(replayer.programs(input), input.recordedFailure());
         return ofBase;
@@ -144,21 +148,12 @@ final class KernelReplay {
         run.releaseVms();
         String now = Change.valueOn(runner.image(), change);
         String was = base == null ? now : Change.valueOn(base.image(), change);
-        String text = change.failure().subject() + " is " + now;
-        if (now == null || was == null) {
-            summary.add(TestResult.of(input.name(), Verdict.INCONCLUSIVE, "the program does not run to its end"));
-        } else if (now.equals(was)) {
-            summary.add(TestResult.of(
-                            input.name(),
-                            Verdict.PASS,
-                            text + (base == null ? "" : " on both kernels") + "; the file says: "
-                                    + change.failure().message())
-                    .withDetail(listing));
+        ReplayedChange evidence = new ReplayedChange(input.name(), change.failure(), now, was, base != null, strict);
+        TestResult test = VerdictTable.judge(evidence).withDetail(evidence.endedEarly() ? "" : listing);
+        if (evidence.differs()) {
+            summary.compared(List.of(test), strict);
         } else {
-            TestResult test = TestResult.of(
-                    input.name(), strict ? Verdict.FAIL : Verdict.PASS, text + ", and " + was + " on the base");
-            summary.compared(
-                    List.of(test.withSignature(change.failure().title()).withDetail(listing)), strict);
+            summary.add(test);
         }
     }
 
@@ -178,10 +173,7 @@ final class KernelReplay {
         }
         Replayer.Result before = replayer.replay(input, Code.NONE);
         if (before.failures().isEmpty()) {
-            summary.add(TestResult.of(
-                    input.name(),
-                    before.verdict() == Verdict.PASS ? Verdict.FAIL : Verdict.INCONCLUSIVE,
-                    "does not reproduce: " + before.message()));
+            summary.add(new NothingToShrink(new ReplayedFile(input.name(), before.end(), before.message())));
             return;
         }
         Finding start = before.failures().get(0);
@@ -216,14 +208,12 @@ final class KernelReplay {
         String name =
                 fromStdin ? KernelFailures.name(shrunk) + Counterexamples.ENDING : String.valueOf(input.getFileName());
         Path output = rules.path(shrunk, name);
-        String message = Phrases.count(shrunk.program().calls().size(), "call") + ", was "
-                + start.program().calls().size();
-        if (rules.write(shrunk, output)) {
-            summary.line(Topic.SHRUNK, message);
+        ShrunkFile evidence = new ShrunkFile(
+                output, shrunk.program().calls().size(), start.program().calls().size(), rules.write(shrunk, output));
+        summary.add(evidence);
+        if (evidence.written()) {
+            summary.line(Topic.SHRUNK, evidence.message());
             summary.written(output, rules.withheld(shrunk));
-            summary.add(TestResult.of(output.toString(), Verdict.PASS, message));
-        } else {
-            summary.add(TestResult.of(output.toString(), Verdict.INCONCLUSIVE, "not written"));
         }
     }
 }

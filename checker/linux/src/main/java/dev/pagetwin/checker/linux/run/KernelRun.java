@@ -4,7 +4,6 @@ import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Baseline;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.TestResult;
-import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.guest.vm.GuestException;
 import dev.pagetwin.checker.linux.guest.vm.MemoryOptions;
@@ -21,6 +20,11 @@ import dev.pagetwin.checker.linux.triage.Bug;
 import dev.pagetwin.checker.linux.triage.Judge;
 import dev.pagetwin.checker.linux.triage.Judgement;
 import dev.pagetwin.checker.linux.triage.timeline.StateTable;
+import dev.pagetwin.checker.linux.verdict.GuestEvidence.BootCrash;
+import dev.pagetwin.checker.linux.verdict.GuestEvidence.GuestError;
+import dev.pagetwin.checker.linux.verdict.GuestEvidence.Prerequisites;
+import dev.pagetwin.checker.linux.verdict.GuestEvidence.TestsPrevented;
+import dev.pagetwin.checker.linux.verdict.VerdictTable;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Program;
@@ -30,7 +34,9 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -58,8 +64,6 @@ record KernelRun(
         List<Program> samples,
         List<State> hits,
         BitSet ranOnBase) {
-    /** The name of the test that fails if the kernel crashes with no program running. */
-    private static final String BOOT = "boot";
 
     /** Boots and probes a kernel, and runs the command if it can be tested. Returns null if the boot or a probe fails. */
     static @Nullable KernelRun run(
@@ -92,20 +96,22 @@ record KernelRun(
                     new ArrayList<>(),
                     new ArrayList<>(),
                     new BitSet());
-            if (summary.testable(kernel)) {
+            summary.nameKernel(kernel);
+            Prerequisites prerequisites = new Prerequisites(kernel);
+            if (VerdictTable.passes(prerequisites)) {
                 reportMemoryOptions(target.vm(), runner, summary);
                 summary.unmonitored(target.vm());
                 command.accept(run);
                 summary.known(run.reported);
+            } else {
+                summary.add(prerequisites);
             }
         } catch (GuestException e) {
-            summary.add(guestError("guest", e, context));
+            summary.add(new GuestError("guest", e, context.stop().requested()));
         } catch (Runner.Crash crash) {
-            summary.add(TestResult.of(BOOT, Verdict.FAIL, crash.failure().text())
-                    .withSignature("boot: " + crash.failure().title())
-                    .withDetail(crash.failure().explanation()));
-            // A baseline may accept the crash, but that must not make the run pass.
-            summary.add(TestResult.of("run", Verdict.INCONCLUSIVE, "the kernel crashed with no program running"));
+            BootCrash evidence = new BootCrash(crash.failure());
+            summary.add(evidence);
+            summary.add(new TestsPrevented(evidence));
         }
         return run;
     }
@@ -127,12 +133,6 @@ record KernelRun(
             runner.reset(Call.of(CallType.SETUP));
             summary.line(Topic.GUEST, String.join(", ", MemoryOptions.inForce(runner.vm())));
         }
-    }
-
-    /** The result for a failure of QEMU. Ctrl-C in a terminal also ends QEMU. */
-    static TestResult guestError(String test, GuestException e, RunContext context) {
-        String message = context.stop().requested() ? "interrupted" : String.valueOf(e.getMessage());
-        return TestResult.of(test, Verdict.INCONCLUSIVE, message);
     }
 
     private static List<Signature> baseline(KernelTarget target, RunContext context, KernelSummary summary) {
@@ -157,10 +157,9 @@ record KernelRun(
                 .toList();
     }
 
-    /** Whether a kernel without a base is known to have every failure with this title. */
-    boolean lists(String title) {
-        return base == null
-                && baseline.stream().anyMatch(known -> known.toString().equals(title));
+    /** The signatures of the failures that a kernel without a base is known to have. */
+    Set<String> listedFailures() {
+        return base == null ? baseline.stream().map(Signature::toString).collect(Collectors.toSet()) : Set.of();
     }
 
     KernelFailures failures() {

@@ -9,6 +9,9 @@ import dev.pagetwin.checker.linux.guest.calls.Feature;
 import dev.pagetwin.checker.linux.report.Topic;
 import dev.pagetwin.checker.linux.series.coverage.Knob;
 import dev.pagetwin.checker.linux.series.coverage.PatchCoverage;
+import dev.pagetwin.checker.linux.verdict.Evidence;
+import dev.pagetwin.checker.linux.verdict.SeriesEvidence.KnobValuesRefused;
+import dev.pagetwin.checker.linux.verdict.VerdictTable;
 import java.util.ArrayList;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -43,8 +46,8 @@ final class KnobStage {
             return new KnobStage(pair, survey, null);
         }
         session.context().progress().at("reading and writing the new knobs", 0, 0);
-        return new KnobStage(
-                pair, survey, kernels.withLines(survey.run(pair.coverage().knobs(), pair.patched(), base.runner())));
+        Evidence handlers = survey.run(pair.coverage().knobs(), pair.patched(), base.runner());
+        return new KnobStage(pair, survey, kernels.withLines(VerdictTable.judge(handlers)));
     }
 
     /** The code that the survey has run. */
@@ -94,9 +97,7 @@ final class KnobStage {
         try {
             found = pair.searchAgain(further, index, earlier, List.of());
         } catch (BadInput refused) {
-            TestResult doubt = TestResult.of(
-                            "knobs", Verdict.INCONCLUSIVE, "the kernel does not take these values together")
-                    .withDetail(String.valueOf(refused.getMessage()));
+            TestResult doubt = VerdictTable.judge(new KnobValuesRefused(refused));
             found = SeriesResults.NONE.withTests(List.of(doubt));
         }
         noteNewSkips(found, earlier, values);

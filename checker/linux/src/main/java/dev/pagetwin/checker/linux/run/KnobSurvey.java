@@ -2,8 +2,6 @@ package dev.pagetwin.checker.linux.run;
 
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Output;
-import dev.pagetwin.checker.common.result.TestResult;
-import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.linux.guest.vm.GuestException;
 import dev.pagetwin.checker.linux.guest.vm.Protocol;
 import dev.pagetwin.checker.linux.guest.vm.Setting;
@@ -11,6 +9,10 @@ import dev.pagetwin.checker.linux.guest.vm.Trace;
 import dev.pagetwin.checker.linux.guest.vm.Vm;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.series.coverage.Knob;
+import dev.pagetwin.checker.linux.verdict.Evidence;
+import dev.pagetwin.checker.linux.verdict.SeriesEvidence.KnobCrash;
+import dev.pagetwin.checker.linux.verdict.SeriesEvidence.KnobGuestError;
+import dev.pagetwin.checker.linux.verdict.SeriesEvidence.KnobsExercised;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
 import java.util.ArrayList;
@@ -73,8 +75,8 @@ final class KnobSurvey {
         this.room = Protocol.MAX_SETTINGS - given;
     }
 
-    /** Runs the show and store handlers. It fails if the kernel crashes or warns: the base lacks these files. */
-    TestResult run(List<Knob> knobs, Runner patched, Runner base) {
+    /** Runs the show and store handlers. */
+    Evidence run(List<Knob> knobs, Runner patched, Runner base) {
         try {
             Set<String> added = list(patched);
             added.removeAll(list(base));
@@ -91,13 +93,11 @@ final class KnobSurvey {
             for (int i = 0; i < writes.size() && room > 0; i += room) {
                 write(writes.subList(i, Math.min(writes.size(), i + room)));
             }
-            return TestResult.of("knobs", Verdict.PASS, "no failure while they were read and written");
+            return new KnobsExercised(knobs);
         } catch (Runner.Crash crash) {
-            return TestResult.of("knobs", Verdict.FAIL, crash.failure().text())
-                    .withSignature("knobs: " + crash.failure().title())
-                    .withDetail("while " + activity + "\n" + crash.failure().explanation());
+            return new KnobCrash(crash.failure(), activity);
         } catch (GuestException e) {
-            return TestResult.of("knobs", Verdict.INCONCLUSIVE, e.getMessage() + ", while " + activity);
+            return new KnobGuestError(e, activity);
         }
     }
 

@@ -3,7 +3,6 @@ package dev.pagetwin.checker.linux.run;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.TestResult;
-import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.linux.guest.vm.VmConfig;
 import dev.pagetwin.checker.linux.report.KernelReport;
 import dev.pagetwin.checker.linux.report.KernelSummary;
@@ -11,6 +10,8 @@ import dev.pagetwin.checker.linux.report.Topic;
 import dev.pagetwin.checker.linux.search.replay.KernelInput;
 import dev.pagetwin.checker.linux.series.coverage.CoverageReport;
 import dev.pagetwin.checker.linux.series.coverage.PatchCoverage;
+import dev.pagetwin.checker.linux.verdict.ExtentEvidence.LineCoverage;
+import dev.pagetwin.checker.linux.verdict.VerdictTable;
 import java.nio.file.Path;
 import java.util.BitSet;
 import java.util.EnumSet;
@@ -128,7 +129,9 @@ final class LinuxRun {
                 && !lines.optimisedAway()
                 && coverage.changedCode().isEmpty();
         return coverage.changesCode()
-                && (!unbuilt || session.request().gate().judge(lines).verdict() == Verdict.PASS);
+                && (!unbuilt
+                        || VerdictTable.passes(
+                                new LineCoverage(session.request().gate(), lines)));
     }
 
     private KernelReport notBooted(PatchCoverage coverage) {

@@ -2,7 +2,6 @@ package dev.pagetwin.checker.linux.run;
 
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.result.TestResult;
-import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.guest.calls.Feature;
 import dev.pagetwin.checker.linux.guest.vm.Code;
@@ -18,6 +17,8 @@ import dev.pagetwin.checker.linux.search.campaign.Journal;
 import dev.pagetwin.checker.linux.search.campaign.Store;
 import dev.pagetwin.checker.linux.search.litmus.Sweep;
 import dev.pagetwin.checker.linux.triage.Bug;
+import dev.pagetwin.checker.linux.verdict.GuestEvidence.UnmetNeeds;
+import dev.pagetwin.checker.linux.verdict.VerdictTable;
 import dev.pagetwin.checker.model.litmus.Litmus;
 import dev.pagetwin.checker.model.litmus.OutcomeTable;
 import dev.pagetwin.checker.model.litmus.RunnableCases;
@@ -25,7 +26,7 @@ import dev.pagetwin.spec.syscall.Program;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Runs one litmus test: connects the sweeps of both kernels to an engine and to the judge. {@link LitmusReport} prints the result. */
+/** Runs one litmus test: connects the sweeps of both kernels to an engine and to the judge. {@link SweptTest} collects the results. */
 final class LitmusRun {
     private final KernelRun run;
     private final UserTests.@Nullable Built built;
@@ -94,7 +95,7 @@ final class LitmusRun {
     void run(boolean exhaustive, double share) {
         runnable.caveats().forEach(run.summary()::caveat);
         if (test.cases().isEmpty()) {
-            run.summary().show(TestResult.of(test.name(), Verdict.SKIP, String.join("; ", runnable.skipped())));
+            run.summary().show(VerdictTable.judge(new UnmetNeeds(test.name(), runnable.skipped())));
             return;
         }
         int earlierResults = run.summary().tests().size();
@@ -103,7 +104,7 @@ final class LitmusRun {
             OutcomeTable<Sweep> table = sweep(exhaustive, share);
             swept = true;
             run.runner().coverage().or(table.tested().results().coverage());
-            new LitmusReport(run, built, debugger, triage, table).addToSummary(runnable.statements());
+            new SweptTest(run, built, debugger, triage, table).addToSummary(runnable.statements());
         } finally {
             triage.report(swept);
         }

@@ -3,8 +3,6 @@ package dev.pagetwin.checker.linux.run;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Budget;
 import dev.pagetwin.checker.common.result.RunContext;
-import dev.pagetwin.checker.common.result.TestResult;
-import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.linux.report.Topic;
@@ -14,6 +12,9 @@ import dev.pagetwin.checker.linux.series.kbuild.Build;
 import dev.pagetwin.checker.linux.series.kbuild.CompileError;
 import dev.pagetwin.checker.linux.series.kbuild.KernelBuilder;
 import dev.pagetwin.checker.linux.series.patch.Series;
+import dev.pagetwin.checker.linux.verdict.SeriesEvidence.LockdepBuildStopped;
+import dev.pagetwin.checker.linux.verdict.SeriesEvidence.LockdepCompileError;
+import dev.pagetwin.checker.linux.verdict.VerdictTable;
 import java.util.List;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -84,13 +85,9 @@ final class LockdepStage {
             }
             return earlier.plusTests(found.tests());
         } catch (CompileError e) {
-            return earlier.plusTests(
-                    List.of(TestResult.of("lockdep", Verdict.FAIL, "does not build with CONFIG_PROVE_LOCKING")
-                            .withDetail(String.join("\n", e.lines()))));
+            return earlier.plusTests(List.of(VerdictTable.judge(new LockdepCompileError(e.lines()))));
         } catch (Unsupported e) {
-            return earlier.plusTests(
-                    List.of(TestResult.of("lockdep", Verdict.INCONCLUSIVE, "the build with lockdep did not finish")
-                            .withDetail(String.valueOf(e.getMessage()))));
+            return earlier.plusTests(List.of(VerdictTable.judge(new LockdepBuildStopped(e))));
         }
     }
 

@@ -3,7 +3,6 @@ package dev.pagetwin.checker.linux.run;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
-import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.linux.report.KernelSummary;
 import dev.pagetwin.checker.linux.report.Topic;
@@ -42,7 +41,7 @@ record ModelStage(ModelCheck model, KernelSummary summary) {
         for (TestResult test : result.tests()) {
             if (test.known()) {
                 summary.line(Topic.KNOWN, test.signature() + " (the base fails too)");
-            } else if (test.verdict() == Verdict.INCONCLUSIVE) {
+            } else if (test.isInconclusive()) {
                 summary.line(Topic.MODEL, test.message());
                 summary.caveat("contpte.c ran only partly in the model");
             }

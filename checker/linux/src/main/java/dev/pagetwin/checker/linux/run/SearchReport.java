@@ -3,7 +3,6 @@ package dev.pagetwin.checker.linux.run;
 import dev.pagetwin.checker.common.report.Json;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.result.TestResult;
-import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.linux.guest.calls.Feature;
@@ -17,7 +16,6 @@ import dev.pagetwin.checker.linux.report.Redaction;
 import dev.pagetwin.checker.linux.report.Topic;
 import dev.pagetwin.checker.linux.search.Corpus;
 import dev.pagetwin.checker.linux.search.Counter;
-import dev.pagetwin.checker.linux.search.CounterGroup;
 import dev.pagetwin.checker.linux.search.Scheduler.Row;
 import dev.pagetwin.checker.linux.search.Statistics;
 import dev.pagetwin.checker.linux.search.Strategy;
@@ -29,6 +27,10 @@ import dev.pagetwin.checker.linux.search.state.State;
 import dev.pagetwin.checker.linux.triage.compare.Change;
 import dev.pagetwin.checker.linux.triage.compare.Comparison;
 import dev.pagetwin.checker.linux.triage.compare.CostChange;
+import dev.pagetwin.checker.linux.verdict.ComparisonEvidence.BehaviourChange;
+import dev.pagetwin.checker.linux.verdict.ComparisonEvidence.IncompleteComparison;
+import dev.pagetwin.checker.linux.verdict.ExtentEvidence.SearchExtent;
+import dev.pagetwin.checker.linux.verdict.VerdictTable;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
@@ -59,9 +61,6 @@ record SearchReport(
         @Nullable Comparison comparison,
         Triage triage) {
     private static final int COSTS_SHOWN = 3;
-
-    /** Fewer tests say nothing about a kernel. */
-    private static final int MIN_TESTS = 100;
 
     /**
      * How a behaviour change is reported.
@@ -101,7 +100,7 @@ record SearchReport(
             leftOut(summary, found.timed(), "transitions whose differences depend on timing or on page frames");
         }
         if (triage.allKnown() && found != null) {
-            summary.add(test(transitions));
+            summary.add(SearchExtent.of(corpus, rows));
         }
 
         Document json = new Document(
@@ -125,20 +124,6 @@ record SearchReport(
                 .filter(row -> row.run() > 0)
                 .map(row -> Phrases.count(row.run(), row.strategy().unit()))
                 .collect(Collectors.joining(", "));
-    }
-
-    /** The verdict on the search itself. A kernel on which most programs end early has not been tested. */
-    private TestResult test(List<Transition> transitions) {
-        Statistics counts = corpus.total().statistics();
-        long programs = transitions.size() + counts.get(Counter.RANDOM_PROGRAMS);
-        long abandoned = count(transitions, Result.ABANDONED) + counts.sum(CounterGroup.ABANDONED);
-        long tests = rows.stream().mapToLong(Row::run).sum() - count(transitions, Result.ABANDONED);
-        boolean enough =
-                tests >= MIN_TESTS || tests > 0 && rows.stream().allMatch(row -> row.strategy() == Strategy.REPLAY);
-        String text = tests + " tests judged, " + abandoned + " of " + programs + " programs abandoned";
-        return enough && 2 * abandoned <= programs
-                ? TestResult.of("search", Verdict.PASS, text)
-                : TestResult.of("search", Verdict.INCONCLUSIVE, "only " + text);
     }
 
     private void describeStrategies(KernelSummary summary) {
@@ -301,9 +286,8 @@ record SearchReport(
             Finding cex = change.counterexample();
             if (run.summary().isNewChange(KernelFailures.name(cex), change.signature())) {
                 String culprit = change.inRace() ? "" : policy.culprit.apply(change);
-                TestResult test = TestResult.of(
-                                KernelFailures.name(cex), policy.strict ? Verdict.FAIL : Verdict.PASS, headline(change))
-                        .withSignature(change.signature())
+                TestResult test = VerdictTable.judge(new BehaviourChange(
+                                KernelFailures.name(cex), headline(change), change.signature(), policy.strict))
                         .withDetail(String.join("\n", details(change, culprit)));
                 Path file = run.failures().path(cex, test.name() + Counterexamples.ENDING);
                 test = new FailurePages(run).withPage(test, cex, run.failures().cex(cex, file));
@@ -316,10 +300,8 @@ record SearchReport(
         if (compared && hidden == 0 || !tests.isEmpty()) {
             run.summary().compared(tests, policy.strict);
         } else if (policy.strict) {
-            String why = compared
-                    ? "some differences from the base cannot be shown"
-                    : "no transition was compared with the base";
-            run.summary().add(TestResult.of("comparison", Verdict.INCONCLUSIVE, why));
+            run.summary()
+                    .add(new IncompleteComparison(/* hasBase= */ true, count(corpus.transitions(), Result.COMPARED)));
         }
         return json;
     }

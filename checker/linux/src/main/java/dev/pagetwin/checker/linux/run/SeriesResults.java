@@ -1,7 +1,6 @@
 package dev.pagetwin.checker.linux.run;
 
 import dev.pagetwin.checker.common.result.TestResult;
-import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.linux.search.state.State;
 import dev.pagetwin.checker.linux.triage.BaseFailures;
 import dev.pagetwin.spec.syscall.Program;
@@ -61,7 +60,7 @@ record SeriesResults(
     /** The tests that can change a verdict: new failures, and inconclusive ones. */
     List<TestResult> problems() {
         return tests.stream()
-                .filter(test -> test.isNewFailure() || test.verdict() == Verdict.INCONCLUSIVE)
+                .filter(test -> test.isNewFailure() || test.isInconclusive())
                 .toList();
     }
 

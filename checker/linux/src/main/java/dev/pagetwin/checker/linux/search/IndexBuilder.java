@@ -1,11 +1,11 @@
 package dev.pagetwin.checker.linux.search;
 
 import dev.pagetwin.checker.common.result.Progress;
-import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.linux.guest.vm.Code;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.KernelFunction;
+import dev.pagetwin.checker.linux.oracle.ReplayEnd;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.search.state.Dimension;
 import dev.pagetwin.checker.linux.search.state.State;
@@ -120,7 +120,7 @@ public final class IndexBuilder implements Scheduler.Listener {
             }
         }
         for (JobResult.Replayed file : result.replayed()) {
-            if (file.verdict() == Verdict.PASS) {
+            if (file.end() == ReplayEnd.COMPLETED) {
                 forEachFunction(
                         file.code(),
                         (visitors, code) -> visitors.counterexamples.putIfAbsent(code.path(), passing.size()));

@@ -1,10 +1,10 @@
 package dev.pagetwin.checker.linux.search;
 
-import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.linux.guest.observe.Behaviour;
 import dev.pagetwin.checker.linux.guest.vm.Code;
 import dev.pagetwin.checker.linux.guest.vm.Trace;
 import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.oracle.ReplayEnd;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.search.state.Race;
 import dev.pagetwin.checker.linux.search.state.State;
@@ -100,7 +100,7 @@ public record JobResult(
      *
      * @param code all kernel code that it ran; empty if there is a patch
      */
-    public record Replayed(String name, Verdict verdict, String message, Code code) {}
+    public record Replayed(String name, ReplayEnd end, String message, Code code) {}
 
     /**
      * A program that has failed on one of the kernels.

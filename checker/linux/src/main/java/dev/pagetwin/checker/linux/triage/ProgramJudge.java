@@ -57,7 +57,7 @@ public record ProgramJudge(Execution run, @Nullable Execution onBase, List<Probl
     public static ProgramJudge of(Kernel tested, @Nullable Kernel base) {
         Execution run = tested.run(0, /* leaks= */ true);
         // A failure of a program that ran to its end may have needed the repetitions of the leak check.
-        boolean leaks = ended(run) && !run.failures().isEmpty();
+        boolean leaks = run.hasEnded() && !run.failures().isEmpty();
         Runs patched = new Runs(tested, leaks, new ArrayList<>(List.of(run)));
         Runs unpatched = base == null ? null : new Runs(base, leaks, new ArrayList<>());
         Execution onBase = unpatched == null ? null : unpatched.at(0);
@@ -68,7 +68,7 @@ public record ProgramJudge(Execution run, @Nullable Execution onBase, List<Probl
             Blame blame = blame(patched, unpatched, shows, base == null ? 1 : STARTS_OF_KERNEL_FAILURE);
             problems.add(new Problem(failure.title(), failure.text(), failure, blame));
         }
-        TestOutput reference = TestOutput.of(onBase == null || !ended(onBase) ? run : onBase);
+        TestOutput reference = TestOutput.of(onBase == null || !onBase.hasEnded() ? run : onBase);
         Map<Execution, Map<String, String>> parsed = new IdentityHashMap<>();
         complaints(run, reference).forEach((name, text) -> {
             Predicate<Execution> shows = other -> parsed.computeIfAbsent(other, key -> complaints(other, reference))
@@ -76,6 +76,16 @@ public record ProgramJudge(Execution run, @Nullable Execution onBase, List<Probl
             problems.add(new Problem(name, text, null, blame(patched, unpatched, shows, STARTS)));
         });
         return new ProgramJudge(run, onBase, problems);
+    }
+
+    /** Every failure that the monitors find may be a security bug, unless the series causes it. */
+    public boolean withholds(Problem problem) {
+        return problem.failure() != null && (onBase == null || problem.blame() != Blame.NEW);
+    }
+
+    /** As much of a problem as a report may show. */
+    public String publicText(Problem problem) {
+        return withholds(problem) ? problem.name() : problem.text();
     }
 
     private static Blame blame(Runs patched, @Nullable Runs base, Predicate<Execution> shows, int repeats) {
@@ -97,16 +107,12 @@ public record ProgramJudge(Execution run, @Nullable Execution onBase, List<Probl
         if (shows.test(onBase)) {
             return Noise.Sighting.SHOWN;
         }
-        return ended(onBase) ? Noise.Sighting.ABSENT : Noise.Sighting.UNKNOWN;
-    }
-
-    private static boolean ended(Execution execution) {
-        return execution.waitStatus() >= 0;
+        return onBase.hasEnded() ? Noise.Sighting.ABSENT : Noise.Sighting.UNKNOWN;
     }
 
     /** The problems that a program reports itself, by name. */
     private static Map<String, String> complaints(Execution execution, TestOutput reference) {
-        return ended(execution) ? TestOutput.of(execution).problems(reference) : Map.of();
+        return execution.hasEnded() ? TestOutput.of(execution).problems(reference) : Map.of();
     }
 
     /** Each start time is run once, when it is first needed. */

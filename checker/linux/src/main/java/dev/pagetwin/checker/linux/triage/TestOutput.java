@@ -1,12 +1,12 @@
 package dev.pagetwin.checker.linux.triage;
 
-import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.linux.guest.vm.Signals;
 import dev.pagetwin.checker.linux.oracle.Execution;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.SortedMap;
+import java.util.StringJoiner;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -31,8 +31,15 @@ public record TestOutput(SortedMap<Integer, Case> cases, String ending, boolean 
 
     private static final int NO_PLAN = -1;
 
-    /** One result line. Its verdict is PASS, FAIL or SKIP. */
-    public record Case(Verdict verdict, String line) {}
+    /** What a KTAP line says. */
+    public enum KtapResult {
+        OK,
+        NOT_OK,
+        SKIP
+    }
+
+    /** One result line. */
+    public record Case(KtapResult reported, String line) {}
 
     /** Reads the output and the wait status of a run. Lines that are not KTAP are ignored. */
     public static TestOutput of(Execution run) {
@@ -48,8 +55,8 @@ public record TestOutput(SortedMap<Integer, Case> cases, String ending, boolean 
                 // A child process repeats its parent's numbers.
                 cases.merge(
                         number == null ? cases.size() + 1 : Integer.parseInt(number),
-                        new Case(verdict(line), line),
-                        (first, second) -> first.verdict == Verdict.FAIL ? first : second);
+                        new Case(reported(line), line),
+                        (first, second) -> first.reported == KtapResult.NOT_OK ? first : second);
             } else if (planned.matches()) {
                 plan = Integer.parseInt(String.valueOf(planned.group(1)));
             } else if (line.startsWith("Bail out!")) {
@@ -60,11 +67,11 @@ public record TestOutput(SortedMap<Integer, Case> cases, String ending, boolean 
         return new TestOutput(cases, ending(status, cases.values(), plan, bailedOut), status == SKIP || plan == 0);
     }
 
-    private static Verdict verdict(String line) {
+    private static KtapResult reported(String line) {
         if (line.matches("(?i).*# *(SKIP|TODO)\\b.*")) {
-            return Verdict.SKIP;
+            return KtapResult.SKIP;
         }
-        return line.startsWith("ok") || line.matches("(?i).*# *XFAIL\\b.*") ? Verdict.PASS : Verdict.FAIL;
+        return line.startsWith("ok") || line.matches("(?i).*# *XFAIL\\b.*") ? KtapResult.OK : KtapResult.NOT_OK;
     }
 
     private static String ending(long status, Collection<Case> cases, int plan, boolean bailedOut) {
@@ -78,7 +85,7 @@ public record TestOutput(SortedMap<Integer, Case> cases, String ending, boolean 
         if (cases.size() < plan && status != SKIP) {
             return (bailedOut ? "bailed out" : "ended") + " after " + cases.size() + " of " + plan + " cases";
         }
-        boolean failed = cases.stream().anyMatch(result -> result.verdict == Verdict.FAIL);
+        boolean failed = cases.stream().anyMatch(result -> result.reported == KtapResult.NOT_OK);
         if (bailedOut) {
             // Selftests also bail out to sum up their failed cases.
             return failed && plan != NO_PLAN ? "" : "bailed out";
@@ -88,14 +95,14 @@ public record TestOutput(SortedMap<Integer, Case> cases, String ending, boolean 
 
     /** Whether a case has passed, or without cases the program. */
     public boolean passedAny() {
-        return cases.isEmpty() ? ending.isEmpty() && !skipped : count(Verdict.PASS) > 0;
+        return cases.isEmpty() ? ending.isEmpty() && !skipped : count(KtapResult.OK) > 0;
     }
 
     /** The cases that fail here, or are skipped although they pass in {@code reference}: a text for each name. */
     Map<String, String> problems(TestOutput reference) {
         Map<String, String> problems = new LinkedHashMap<>();
         cases.forEach((number, result) -> {
-            if (result.verdict == Verdict.FAIL) {
+            if (result.reported == KtapResult.NOT_OK) {
                 problems.put("case " + number + " fails", result.line);
             }
         });
@@ -105,8 +112,8 @@ public record TestOutput(SortedMap<Integer, Case> cases, String ending, boolean 
             problems.put("skips itself", "the program skips itself");
         } else {
             reference.cases.forEach((number, result) -> {
-                Case own = cases.getOrDefault(number, new Case(Verdict.SKIP, "case " + number + " is missing"));
-                if (result.verdict == Verdict.PASS && own.verdict == Verdict.SKIP) {
+                Case own = cases.getOrDefault(number, new Case(KtapResult.SKIP, "case " + number + " is missing"));
+                if (result.reported == KtapResult.OK && own.reported == KtapResult.SKIP) {
                     problems.put("case " + number + " is skipped", own.line);
                 }
             });
@@ -114,9 +121,9 @@ public record TestOutput(SortedMap<Integer, Case> cases, String ending, boolean 
         return problems;
     }
 
-    private long count(Verdict verdict) {
+    private long count(KtapResult reported) {
         return cases.values().stream()
-                .filter(result -> result.verdict == verdict)
+                .filter(result -> result.reported == reported)
                 .count();
     }
 
@@ -128,7 +135,15 @@ public record TestOutput(SortedMap<Integer, Case> cases, String ending, boolean 
             }
             return skipped ? "skipped itself" : "exited with code 0";
         }
-        return count(Verdict.PASS) + " passed, " + count(Verdict.FAIL) + " failed, " + count(Verdict.SKIP) + " skipped"
-                + (ending.isEmpty() ? "" : "; " + ending);
+        return count(KtapResult.OK) + " passed, " + count(KtapResult.NOT_OK) + " failed, " + count(KtapResult.SKIP)
+                + " skipped" + (ending.isEmpty() ? "" : "; " + ending);
+    }
+
+    /** The summary of any run, with the titles of the kernel's failures. */
+    public static String summaryOf(Execution execution) {
+        StringJoiner summary = new StringJoiner("; ");
+        summary.add(execution.hasEnded() ? of(execution).summary() : "did not finish");
+        execution.failures().forEach(failure -> summary.add(failure.title()));
+        return summary.toString();
     }
 }

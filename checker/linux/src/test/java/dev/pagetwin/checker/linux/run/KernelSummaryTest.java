@@ -16,6 +16,7 @@ import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.guest.calls.Promise;
 import dev.pagetwin.checker.linux.guest.vm.Code;
+import dev.pagetwin.checker.linux.oracle.ReplayEnd;
 import dev.pagetwin.checker.linux.report.KernelCexPage;
 import dev.pagetwin.checker.linux.report.KernelReport;
 import dev.pagetwin.checker.linux.report.KernelSummary;
@@ -104,7 +105,7 @@ class KernelSummaryTest {
         String path = "mm/" + "long/".repeat(20) + "a.c";
         summary.line(Topic.KERNEL, "Linux");
         summary.detail(Topic.BUILD, "3 files compiled");
-        summary.replayed(List.of(new JobResult.Replayed("old.cex", Verdict.SKIP, "needs KSM", Code.NONE)));
+        summary.replayed(List.of(new JobResult.Replayed("old.cex", ReplayEnd.NOT_APPLICABLE, "needs KSM", Code.NONE)));
         summary.line(Topic.SKIPPED, "a feature");
         for (int i = 0; i < 30; i++) {
             summary.line(Topic.UNTESTED, path + ":" + i + " in f()");
@@ -188,8 +189,8 @@ class KernelSummaryTest {
     void skippedCounterexamplesAreGroupedByReason() {
         KernelSummary summary = new KernelSummary();
         summary.replayed(List.of(
-                new JobResult.Replayed("x/a.cex", Verdict.SKIP, "step 1 (pin) races", Code.NONE),
-                new JobResult.Replayed("y/b.cex", Verdict.SKIP, "step 1 (pin) races", Code.NONE)));
+                new JobResult.Replayed("x/a.cex", ReplayEnd.NOT_APPLICABLE, "step 1 (pin) races", Code.NONE),
+                new JobResult.Replayed("y/b.cex", ReplayEnd.NOT_APPLICABLE, "step 1 (pin) races", Code.NONE)));
         summary.report(List.of(PASSED), context(), "").written(context(), false);
         assertThat(out.resolve("pagetwin-report.txt")).content().contains("SKIP 2 (step 1 (pin) races): a.cex, b.cex");
     }
@@ -209,7 +210,7 @@ class KernelSummaryTest {
     @CsvSource({"4096, false", "16384, true"})
     void saysThatLargerPagesHaveNoLargeSwapIn(int pageSize, boolean said) {
         KernelSummary summary = new KernelSummary();
-        summary.testable(new Capabilities("7.3", pageSize, Map.of(), true));
+        summary.nameKernel(new Capabilities("7.3", pageSize, Map.of(), true));
 
         assertThat(summary.report(List.of(), context(), "").notes().stream()
                         .anyMatch(note -> note.text().contains("swap-in of whole large folios")))
@@ -260,8 +261,8 @@ class KernelSummaryTest {
     void eachReportOfABreachHasItsHarmAndSource() {
         Bug bug = searched("no-flush on mmap", "").bugs().get(0);
         KernelCex cex = new KernelCex("6.12", 4096, "pagetwin replay a.cex", bug.finding());
-        String terminal = Redaction.result("a", Verdict.FAIL, bug, "", Redaction.Exposure.NONE)
-                .detail();
+        String terminal =
+                Redaction.result("a", bug, true, Redaction.Exposure.NONE).detail();
         String mail = String.join("\n", KernelCexText.lines(cex));
         assertThat(List.of(terminal, mail, KernelCexPage.html(cex)))
                 .allSatisfy(text -> assertThat(text)

@@ -28,6 +28,9 @@ import dev.pagetwin.checker.linux.series.patch.Overlay;
 import dev.pagetwin.checker.linux.series.patch.Series;
 import dev.pagetwin.checker.linux.triage.Bug;
 import dev.pagetwin.checker.linux.triage.Judgement;
+import dev.pagetwin.checker.linux.verdict.ComparisonEvidence;
+import dev.pagetwin.checker.linux.verdict.FailureEvidence.FailureWithoutBase;
+import dev.pagetwin.checker.linux.verdict.VerdictTable;
 import dev.pagetwin.spec.syscall.Program;
 import java.nio.file.Path;
 import java.util.List;
@@ -50,9 +53,9 @@ class PatchVerdictTest {
     @Test
     void onlyAFeatureOfTheBaseCanBeLost() {
         Capabilities less = FakeSearch.without(KERNEL, Feature.ZSWAP, "EINVAL");
-        assertThat(PatchVerdict.compareFeatures(KERNEL, less)).singleElement().matches(TestResult::isNewFailure);
-        assertThat(PatchVerdict.compareFeatures(less, less)).isEmpty();
-        assertThat(PatchVerdict.compareFeatures(less, KERNEL))
+        assertThat(compareFeatures(KERNEL, less)).singleElement().matches(TestResult::isNewFailure);
+        assertThat(compareFeatures(less, less)).isEmpty();
+        assertThat(compareFeatures(less, KERNEL))
                 .extracting(TestResult::verdict)
                 .containsExactly(Verdict.PASS);
     }
@@ -61,13 +64,13 @@ class PatchVerdictTest {
     void aCallThatNoLongerHasAnEffectIsNeitherPassedNorBlamed() {
         Capabilities.Reason idle = new Capabilities.Reason("in any words", Capabilities.Reason.Cause.NO_EFFECT);
         Capabilities less = new Capabilities("6.12", 4096, Map.of(Feature.named("storing in zswap"), idle), true);
-        assertThat(exitCode(PatchVerdict.compareFeatures(KERNEL, less).get(0))).isEqualTo(3);
+        assertThat(exitCode(compareFeatures(KERNEL, less).get(0))).isEqualTo(3);
     }
 
     @Test
     void anEarlierPatchIsBlamedOnlyForTheSameFailureAtBoot() {
         Capabilities less = FakeSearch.without(KERNEL, Feature.ZSWAP, "EINVAL");
-        TestResult lost = PatchVerdict.compareFeatures(KERNEL, less).get(0);
+        TestResult lost = compareFeatures(KERNEL, less).get(0);
         TestResult crash = TestResult.of("boot", Verdict.FAIL, "panic");
         assertThat(Stream.of(KERNEL, less).map(kernel -> PatchVerdict.atBoot(lost, KERNEL, kernel)))
                 .containsExactly(Verdict.PASS, Verdict.FAIL);
@@ -85,8 +88,10 @@ class PatchVerdictTest {
 
     @Test
     void aBrokenBaseLeavesFailuresInconclusive() {
-        assertThat(exitCode(PatchVerdict.withoutBase(found(true, false)))).isEqualTo(3);
-        assertThat(exitCode(PatchVerdict.withoutBase(found(true, true)))).isZero();
+        TestResult failure = found(true, false);
+        TestResult result = VerdictTable.judge(new FailureWithoutBase(failure));
+        assertThat(exitCode(result)).isEqualTo(3);
+        assertThat(result.counterexample()).isEqualTo(failure.counterexample());
     }
 
     @Test
@@ -206,13 +211,19 @@ class PatchVerdictTest {
                 FeatureProbe.features(new Runner(FakeKernel.parse("returns-error 1 on mmap map=droppable")));
         Capabilities older =
                 FeatureProbe.features(new Runner(FakeKernel.parse("returns-error 22 on mmap map=droppable")));
-        assertThat(PatchVerdict.compareFeatures(forbidding, patched))
+        assertThat(compareFeatures(forbidding, patched))
                 .containsExactly(TestResult.of(
                         "dropped refusal of MAP_DROPPABLE",
                         Verdict.FAIL,
                         "works only with the patch; on the base, mmap returns EPERM"));
-        assertThat(PatchVerdict.compareFeatures(older, patched))
+        assertThat(compareFeatures(older, patched))
                 .containsExactly(TestResult.of(
                         "MAP_DROPPABLE", Verdict.PASS, "works only with the patch; on the base, mmap returns EINVAL"));
+    }
+
+    private static List<TestResult> compareFeatures(Capabilities base, Capabilities patched) {
+        return ComparisonEvidence.ofFeatures(base, patched, false).stream()
+                .map(VerdictTable::judge)
+                .toList();
     }
 }

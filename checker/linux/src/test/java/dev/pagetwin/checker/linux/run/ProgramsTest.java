@@ -4,10 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Baseline;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.linux.oracle.Execution;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.report.KernelSummary;
+import dev.pagetwin.checker.linux.report.ProgramReport;
 import dev.pagetwin.checker.linux.series.kbuild.UserProgram;
 import dev.pagetwin.checker.linux.series.patch.Overlay;
 import dev.pagetwin.checker.linux.series.patch.Series;
@@ -19,6 +21,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -84,10 +87,8 @@ class ProgramsTest {
         0,leak more              | 0,leak           | false | FAIL: leaked pages: secret
         """)
     void givesEachProgramItsVerdict(String patched, String base, boolean old, String expected) {
-        List<TestResult> results = new ProgramReport(
-                        new CompiledProgram("a.c", new byte[0], old),
-                        ProgramJudge.of(kernel(patched), base == null ? null : kernel(base)))
-                .results();
+        List<TestResult> results = new CompiledProgram("a.c", new byte[0], old)
+                .results(ProgramJudge.of(kernel(patched), base == null ? null : kernel(base)), Set.of(), Baseline.NONE);
         assertThat(results).extracting(TestResult::text).containsExactly(expected);
         assertThat(results.toString().contains("secret")).isEqualTo(expected.contains("secret"));
     }
@@ -139,10 +140,7 @@ class ProgramsTest {
     }
 
     private static List<String> describeBase(String patched, String base) {
-        return new ProgramReport(
-                        new CompiledProgram("a.c", new byte[0], /* inBase= */ false),
-                        ProgramJudge.of(kernel(patched), kernel(base)))
-                .describeBase();
+        return new ProgramReport("a.c", ProgramJudge.of(kernel(patched), kernel(base))).describeBase();
     }
 
     @Test

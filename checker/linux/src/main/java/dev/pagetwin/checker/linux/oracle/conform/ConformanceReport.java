@@ -3,7 +3,6 @@ package dev.pagetwin.checker.linux.oracle.conform;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.report.Colours;
 import dev.pagetwin.checker.common.report.Table;
-import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.model.cex.Counterexamples;
@@ -18,7 +17,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** The result of a {@link Conformance} search. It fails on a difference that is no limit, and on a limit that is no difference. */
+/** The result of a {@link Conformance} search. */
 public record ConformanceReport(Conformance search, List<ModelLimit> limits) {
     /** This report for a search of only some spaces, which need not show every limit. */
     public ConformanceReport withoutUnseenLimits() {
@@ -39,7 +38,7 @@ public record ConformanceReport(Conformance search, List<ModelLimit> limits) {
     }
 
     /** The titles of the differences that no limit explains. */
-    List<String> unlisted() {
+    public List<String> unlisted() {
         List<String> titles = new ArrayList<>(search.mismatches.keySet());
         titles.removeAll(listed());
         titles.removeAll(knownBreaches());
@@ -61,28 +60,21 @@ public record ConformanceReport(Conformance search, List<ModelLimit> limits) {
     }
 
     /** The titles among the limits that Linux did not show. */
-    List<String> stale() {
+    public List<String> stale() {
         return listed().stream()
                 .filter(title -> !search.mismatches.containsKey(title))
                 .toList();
     }
 
-    public Verdict verdict() {
-        return unlisted().isEmpty() && stale().isEmpty() ? Verdict.PASS : Verdict.FAIL;
-    }
-
-    /** The last line, for a kernel with this {@code uname -r}. */
-    public String conclusion(String kernel) {
-        if (verdict() == Verdict.FAIL) {
-            return "FAIL: " + Phrases.count(unlisted().size(), "new difference") + " from Linux " + kernel + ", and "
-                    + Phrases.count(stale().size(), "stale limit") + ".";
-        }
-        int calls = search.searched.values().stream()
+    /** The number of calls that were compared. */
+    public int calls() {
+        return search.searched.values().stream()
                 .mapToInt(Conformance.Searched::calls)
                 .sum();
-        int differing = search.mismatches.values().stream().mapToInt(List::size).sum();
-        return "PASS: the model follows Linux " + kernel + " in " + Phrases.count(calls - differing, "call")
-                + ". It differs in " + differing + ", by " + Phrases.count(limits.size(), "known limit") + ".";
+    }
+
+    public int differingCalls() {
+        return search.mismatches.values().stream().mapToInt(List::size).sum();
     }
 
     /** Every page state that either side has shown, one in a line. */

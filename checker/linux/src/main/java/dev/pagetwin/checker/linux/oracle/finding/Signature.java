@@ -41,6 +41,11 @@ public record Signature(String title, SortedSet<String> traits) {
         return traits;
     }
 
+    /** Makes free text fit for a title in a baseline, where " with " would start the traits. */
+    public static String escape(String text) {
+        return text.replace(WITH, ", ");
+    }
+
     public static Signature parse(String text) {
         String[] parts = text.split(WITH, 2);
         return new Signature(

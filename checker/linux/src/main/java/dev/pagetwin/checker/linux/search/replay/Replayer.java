@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.linux.search.replay;
 
-import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.guest.calls.Feature;
@@ -9,6 +8,7 @@ import dev.pagetwin.checker.linux.guest.vm.Code;
 import dev.pagetwin.checker.linux.guest.vm.GuestException;
 import dev.pagetwin.checker.linux.oracle.Outcome;
 import dev.pagetwin.checker.linux.oracle.Regression;
+import dev.pagetwin.checker.linux.oracle.ReplayEnd;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.oracle.finding.Timing;
@@ -30,11 +30,11 @@ public record Replayer(Runner runner, @Nullable Runner base, Capabilities kernel
      * The result of a replay.
      *
      * @param message what was tested, or the reason for a SKIP
-     * @param failures every failure that showed, whichever the file records; none unless the verdict is FAIL
+     * @param failures every failure that showed, whichever the file records; none unless the replay has diverged
      */
-    public record Result(Verdict verdict, String message, List<Finding> failures) {
-        Result(Verdict verdict, String message) {
-            this(verdict, message, List.of());
+    public record Result(ReplayEnd end, String message, List<Finding> failures) {
+        Result(ReplayEnd end, String message) {
+            this(end, message, List.of());
         }
     }
 
@@ -48,11 +48,11 @@ public record Replayer(Runner runner, @Nullable Runner base, Capabilities kernel
         if (input instanceof KernelInput.Steps steps) {
             StepReplay.Result result = StepReplay.replay(runner, kernel, steps.cex());
             Finding finding = result.finding();
-            return new Result(result.verdict(), result.message(), finding == null ? List.of() : List.of(finding));
+            return new Result(result.end(), result.message(), finding == null ? List.of() : List.of(finding));
         }
         KernelCex cex = ((KernelInput.Calls) input).cex();
         String need = unmetNeed(cex);
-        return need == null ? replayCalls(cex, wanted) : new Result(Verdict.SKIP, "needs " + need);
+        return need == null ? replayCalls(cex, wanted) : new Result(ReplayEnd.NOT_APPLICABLE, "needs " + need);
     }
 
     /** A feature that a counterexample needs and this kernel lacks, or null. */
@@ -77,7 +77,7 @@ public record Replayer(Runner runner, @Nullable Runner base, Capabilities kernel
         String varied = replay.variants() == 0
                 ? ""
                 : "; tried " + Phrases.count(replay.variants(), "other value") + " of delay or fail-nth";
-        return failures.isEmpty() ? passed(cex, replay.exact(), varied) : new Result(Verdict.FAIL, "", failures);
+        return failures.isEmpty() ? passed(cex, replay.exact(), varied) : new Result(ReplayEnd.DIVERGED, "", failures);
     }
 
     /**
@@ -111,13 +111,13 @@ public record Replayer(Runner runner, @Nullable Runner base, Capabilities kernel
                 && LeakCounter.named(cex.finding().failure().subject(), cex.pageSize())
                         .filter(LeakCounter::slab)
                         .isPresent()) {
-            return new Result(Verdict.SKIP, NO_SLABS);
+            return new Result(ReplayEnd.NOT_APPLICABLE, NO_SLABS);
         }
         String tested = outcome.program().uses(Arg.UNCHECKED)
                 ? "no failure in this unchecked program"
                 : "every call agrees with the specification";
         return abandoned == null
-                ? new Result(Verdict.PASS, tested + varied)
-                : new Result(Verdict.INCONCLUSIVE, abandoned);
+                ? new Result(ReplayEnd.COMPLETED, tested + varied)
+                : new Result(ReplayEnd.ABANDONED, abandoned);
     }
 }

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.linux.search.strategy;
 
-import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.linux.guest.vm.Code;
+import dev.pagetwin.checker.linux.oracle.ReplayEnd;
 import dev.pagetwin.checker.linux.search.Counter;
 import dev.pagetwin.checker.linux.search.Job;
 import dev.pagetwin.checker.linux.search.JobResult;
@@ -63,9 +63,9 @@ public final class SavedPrograms implements Source {
                         replayer.replay(inputs.get(i), worker.kernels().patch().functions());
                 Code code = worker.kernels().directed() ? Code.NONE : Code.of(executed);
                 String name = inputs.get(i).name();
-                worker.result().replayed().add(new JobResult.Replayed(name, result.verdict(), result.message(), code));
+                worker.result().replayed().add(new JobResult.Replayed(name, result.end(), result.message(), code));
                 result.failures().forEach(finding -> worker.result().failures().add(new JobResult.Failed(finding)));
-                worker.count(Counter.REPLAYED, result.verdict() == Verdict.SKIP ? 0 : 1);
+                worker.count(Counter.REPLAYED, result.end() == ReplayEnd.NOT_APPLICABLE ? 0 : 1);
             }
         }
     }

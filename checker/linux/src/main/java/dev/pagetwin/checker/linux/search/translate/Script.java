@@ -23,7 +23,7 @@ import java.util.stream.IntStream;
  */
 final class Script {
     final int scale;
-    final List<Evidence> evidence = new ArrayList<>();
+    final List<StepEffect> evidence = new ArrayList<>();
 
     /** Where the program differs from the counterexample. */
     final Set<String> caveats = new TreeSet<>();
@@ -79,8 +79,8 @@ final class Script {
     }
 
     /** Expects evidence at the first page of the last call. */
-    void expect(Action action, Evidence.Kind kind) {
-        evidence.add(new Evidence(
+    void expect(Action action, StepEffect.Kind kind) {
+        evidence.add(new StepEffect(
                 action.text(), kind, calls.size(), calls.get(calls.size() - 1).va()));
     }
 

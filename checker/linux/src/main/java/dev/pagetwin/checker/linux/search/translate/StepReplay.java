@@ -1,11 +1,11 @@
 package dev.pagetwin.checker.linux.search.translate;
 
-import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.guest.calls.Feature;
 import dev.pagetwin.checker.linux.guest.vm.Trace;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Outcome;
+import dev.pagetwin.checker.linux.oracle.ReplayEnd;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.model.cex.Counterexample;
@@ -28,13 +28,13 @@ public final class StepReplay {
             Set.of(TAG_LEAK, "SlotInUseIsReferenced", "SwapCountMatchesEntries", "RefcountMatchesReferences");
 
     /**
-     * PASS, FAIL or SKIP.
+     * The result of a replay.
      *
      * @param message one line: what was tested, the failure, or the reason for skipping
-     * @param finding null unless the verdict is FAIL
+     * @param finding null unless the replay has diverged
      */
     public record Result(
-            Verdict verdict, String message, @Nullable Finding finding) {}
+            ReplayEnd end, String message, @Nullable Finding finding) {}
 
     private StepReplay() {}
 
@@ -55,14 +55,14 @@ public final class StepReplay {
         Outcome outcome = run(runner, kernel, script.program(), leaks);
         Failure failure = outcome.failure();
         if (failure != null) {
-            return new Result(Verdict.FAIL, failure.text(), new Finding(outcome.program(), failure));
+            return new Result(ReplayEnd.DIVERGED, failure.text(), new Finding(outcome.program(), failure));
         }
         String abandoned = outcome.abandoned();
         if (abandoned != null) {
             return skip(abandoned);
         }
         Trace trace = outcome.trace();
-        for (Evidence evidence : script.evidence) {
+        for (StepEffect evidence : script.evidence) {
             if (!evidence.shownBy(trace.pageTables(evidence.call() - 1), trace.pageTables(evidence.call()))) {
                 return skip(evidence.absence());
             }
@@ -72,7 +72,7 @@ public final class StepReplay {
         }
         List<String> tested = new ArrayList<>(script.caveats);
         tested.add(0, outcome.judged() + " calls as specified" + (leaks ? ", no leak" : ""));
-        return new Result(Verdict.PASS, String.join("; ", tested), null);
+        return new Result(ReplayEnd.COMPLETED, String.join("; ", tested), null);
     }
 
     /** Runs a program and, if it passes and has only small pages, runs it again on a nearly full swap device. */
@@ -103,6 +103,6 @@ public final class StepReplay {
     }
 
     private static Result skip(String reason) {
-        return new Result(Verdict.SKIP, reason, null);
+        return new Result(ReplayEnd.NOT_APPLICABLE, reason, null);
     }
 }

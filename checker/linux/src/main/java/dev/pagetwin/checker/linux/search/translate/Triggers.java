@@ -66,7 +66,7 @@ record Triggers(Script script, Capabilities kernel, Action action) {
             script.add(script.on(CallType.DOFORK, step.mm(), step.va(), 1));
         } else if (op instanceof Collapse step) {
             script.add(script.on(CallType.COLLAPSE, step.mm(), step.va(), 1 << step.order()));
-            script.expect(action, Evidence.Kind.PMD);
+            script.expect(action, StepEffect.Kind.PMD);
         } else if (op instanceof Migrate.Isolate step) {
             migrate(firstOf(mappings(step.page())));
         } else if (op instanceof Ksm.Merge step) {
@@ -111,12 +111,12 @@ record Triggers(Script script, Capabilities kernel, Action action) {
         script.add(script.on(CallType.STORE, mm, Va.of(va.index() >> order << order), 1 << order)
                 .with(Arg.DATA, Arg.DATA.max()));
         if (realOrder == kernel.pmdOrder()) {
-            script.expect(action, Evidence.Kind.PMD);
+            script.expect(action, StepEffect.Kind.PMD);
         }
         if (action.before().bounds().cont() > 1
                 && realOrder >= kernel.contOrder()
                 && action.first() instanceof Large.Fault) {
-            script.expect(action, Evidence.Kind.CONTPTE);
+            script.expect(action, StepEffect.Kind.CONTPTE);
         }
         script.add(script.global(CallType.THP));
     }
@@ -129,7 +129,7 @@ record Triggers(Script script, Capabilities kernel, Action action) {
             script.add(script.on(offline ? CallType.INSPECT : CallType.MIGRATE, folio));
             script.add(script.on(offline ? CallType.SOFT_OFFLINE : CallType.MIGRATE, folio)
                     .with(Arg.NODE, 1));
-            script.expect(action, Evidence.Kind.MIGRATED);
+            script.expect(action, StepEffect.Kind.MIGRATED);
             if (action.find(Pmd.Split.class) != null) {
                 script.caveats.add("pmd.split left to the kernel");
             }
@@ -151,7 +151,7 @@ record Triggers(Script script, Capabilities kernel, Action action) {
         for (Range range : mappings) {
             script.add(script.on(CallType.INSPECT, range));
             if (!action.finished() || !staysMapped(MmId.of(range.mm()), Va.of(range.va()))) {
-                script.expect(action, Evidence.Kind.RECLAIMED);
+                script.expect(action, StepEffect.Kind.RECLAIMED);
             }
         }
         if (action.finished()) {

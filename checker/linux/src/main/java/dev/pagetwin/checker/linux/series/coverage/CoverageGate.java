@@ -1,8 +1,6 @@
 package dev.pagetwin.checker.linux.series.coverage;
 
 import dev.pagetwin.checker.common.result.Output;
-import dev.pagetwin.checker.common.result.TestResult;
-import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.linux.series.coverage.ChangedLine.Status;
@@ -19,17 +17,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param failUnder the percentage of the changed lines that must run; 0 accepts anything
  */
 public record CoverageGate(int failUnder) {
-    private static final String TEST = "patch coverage";
-
-    /** Returns PASS, or INCONCLUSIVE with what did not run and how to run it. */
-    public TestResult judge(CoverageReport report) {
-        String shortfall = shortfall(report);
-        if (shortfall != null) {
-            return TestResult.of(TEST, Verdict.INCONCLUSIVE, shortfall).withDetail(explain(report));
-        }
-        String waived = failUnder == 0 ? "not required, since --fail-under is 0; " : "";
-        return TestResult.of(TEST, Verdict.PASS, waived + report.linesRan());
-    }
 
     /** Whether more search could turn the result into a pass. What a new knob guards is left to another search. */
     public boolean wantsMoreSearch(CoverageReport report) {
@@ -40,7 +27,7 @@ public record CoverageGate(int failUnder) {
     }
 
     /** Why the coverage is too low for a pass, or null if it is enough. */
-    private @Nullable String shortfall(CoverageReport report) {
+    public @Nullable String shortfall(CoverageReport report) {
         if (failUnder == 0 || report.lines().isEmpty()) {
             return null;
         }
@@ -121,7 +108,8 @@ public record CoverageGate(int failUnder) {
                 .toList();
     }
 
-    private static String explain(CoverageReport report) {
+    /** Says what did not run, and how to run it. */
+    public static String explain(CoverageReport report) {
         List<String> lines = new ArrayList<>();
         report.gaps().forEach(gap -> lines.addAll(describe(gap)));
         for (Knob knob : knobsWorthSetting(report)) {

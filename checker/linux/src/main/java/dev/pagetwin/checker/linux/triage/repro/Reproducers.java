@@ -3,7 +3,6 @@ package dev.pagetwin.checker.linux.triage.repro;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.host.SetupException;
 import dev.pagetwin.checker.common.result.BadInput;
-import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.linux.guest.vm.GuestException;
@@ -15,6 +14,7 @@ import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.search.replay.KernelCex;
 import dev.pagetwin.checker.linux.series.kbuild.ProgramBuilder;
 import dev.pagetwin.checker.linux.series.kbuild.UserProgram;
+import dev.pagetwin.checker.linux.triage.TestOutput.KtapResult;
 import dev.pagetwin.checker.linux.triage.cex.CReproducer;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
@@ -53,9 +53,9 @@ public record Reproducers(ProgramBuilder builder, VmConfig patched, VmConfig bas
             String output = run(patched, archive, setup);
             boolean stopped = stoppedBy(cex.finding().failure(), output);
             if (!stopped) {
-                require(Verdict.FAIL, output, "with the patch");
+                require(KtapResult.NOT_OK, output, "with the patch");
             }
-            require(Verdict.PASS, run(base, archive, setup), "on the base");
+            require(KtapResult.OK, run(base, archive, setup), "on the base");
             return new Reproducer(
                     program.source(),
                     "It has " + program.source().lines().count()
@@ -87,7 +87,7 @@ public record Reproducers(ProgramBuilder builder, VmConfig patched, VmConfig bas
      *
      * @throws NoShortForm unless the result is the wanted one
      */
-    static void require(Verdict wanted, String output, String where) throws NoShortForm {
+    static void require(KtapResult wanted, String output, String where) throws NoShortForm {
         String result = output.lines()
                 .filter(line -> line.matches("(not )?ok 1 .*"))
                 .findFirst()
@@ -95,12 +95,12 @@ public record Reproducers(ProgramBuilder builder, VmConfig patched, VmConfig bas
         if (result.isEmpty()) {
             throw unconfirmed("gives no result", where);
         }
-        Verdict found = result.startsWith("not") ? Verdict.FAIL : Verdict.PASS;
-        if (found == Verdict.PASS && result.contains("# SKIP")) {
+        KtapResult found = result.startsWith("not") ? KtapResult.NOT_OK : KtapResult.OK;
+        if (found == KtapResult.OK && result.contains("# SKIP")) {
             throw unconfirmed(result.replaceFirst(".*# SKIP (.*)", "is skipped ($1)"), where);
         }
         if (found != wanted) {
-            throw unconfirmed(found == Verdict.FAIL ? "fails" : "passes", where);
+            throw unconfirmed(found == KtapResult.NOT_OK ? "fails" : "passes", where);
         }
     }
 

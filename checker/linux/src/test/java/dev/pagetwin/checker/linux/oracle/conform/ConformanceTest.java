@@ -10,6 +10,8 @@ import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.linux.guest.observe.PageState;
 import dev.pagetwin.checker.linux.guest.vm.GuestState;
+import dev.pagetwin.checker.linux.verdict.ComparisonEvidence.ModelComparison;
+import dev.pagetwin.checker.linux.verdict.VerdictTable;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.diagram.Arrow;
 import dev.pagetwin.checker.model.diagram.DiagramState;
@@ -91,13 +93,13 @@ class ConformanceTest {
     void aDifferenceFailsUnlessALimitListsIt() {
         Conformance search = afterStore("madvise.pageout", SWAPPED.with(Flag.SAVED_TAGS, false));
         ConformanceReport report = new ConformanceReport(search, List.of());
-        assertThat(report.verdict()).isEqualTo(Verdict.FAIL);
+        assertThat(verdictOf(report)).isEqualTo(Verdict.FAIL);
         assertThat(report.lines(Colours.PLAIN))
                 .contains("difference: " + NO_SAVED_TAGS + " (1 call)", "  model      " + SWAPPED);
         assertThat(report.states())
                 .contains(
                         "Linux  swap-entry no-folio exclusive swap-count=1", "model  " + SWAPPED, "both   " + WRITABLE);
-        assertThat(new ConformanceReport(search, List.of(new ModelLimit("known", List.of(NO_SAVED_TAGS)))).verdict())
+        assertThat(verdictOf(new ConformanceReport(search, List.of(new ModelLimit("known", List.of(NO_SAVED_TAGS))))))
                 .isEqualTo(Verdict.PASS);
     }
 
@@ -145,7 +147,7 @@ class ConformanceTest {
     void aLimitThatIsNotSeenFails() {
         ConformanceReport report = new ConformanceReport(
                 afterStore("madvise.pageout", SWAPPED), List.of(new ModelLimit("known", List.of(NO_SAVED_TAGS))));
-        assertThat(report.verdict()).isEqualTo(Verdict.FAIL);
+        assertThat(verdictOf(report)).isEqualTo(Verdict.FAIL);
         assertThat(report.lines(Colours.PLAIN)).contains("  " + NO_SAVED_TAGS + " (stale: not seen)");
     }
 
@@ -207,5 +209,9 @@ class ConformanceTest {
                 .anyMatch(ConformanceReport::isKnownBreach);
         assertThat(List.of("", "wrong data", "BreakBeforeMake in some_function"))
                 .noneMatch(ConformanceReport::isKnownBreach);
+    }
+
+    private static Verdict verdictOf(ConformanceReport report) {
+        return VerdictTable.judge(ModelComparison.of(report, "7.3")).verdict();
     }
 }

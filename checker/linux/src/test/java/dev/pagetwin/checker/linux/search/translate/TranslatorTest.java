@@ -63,7 +63,8 @@ class TranslatorTest {
         assertThat(script.program().toString())
                 .contains("thp mm=A order=" + order, "mremap mm=A va=0 len=" + block / 2 + " to=" + block)
                 .endsWith("read mm=A va=" + block / 2 + " len=" + block);
-        assertThat(script.evidence).containsExactly(new Evidence("step 2 (large.fault)", Evidence.Kind.CONTPTE, 3, 0));
+        assertThat(script.evidence)
+                .containsExactly(new StepEffect("step 2 (large.fault)", StepEffect.Kind.CONTPTE, 3, 0));
     }
 
     @Test
@@ -89,8 +90,8 @@ class TranslatorTest {
         "CONTPTE, 0x10000000001003, 0x1003",
         "PMD, 0x200001, 0x200003"
     })
-    void pageTablesShowWhetherAStepHappened(Evidence.Kind kind, long happened, long missed) {
-        Evidence evidence = new Evidence("step", kind, 2, 0);
+    void pageTablesShowWhetherAStepHappened(StepEffect.Kind kind, long happened, long missed) {
+        StepEffect evidence = new StepEffect("step", kind, 2, 0);
         long[] before = {0x1003};
         assertThat(evidence.shownBy(before, new long[] {happened})).isTrue();
         assertThat(evidence.shownBy(before, new long[] {missed})).isFalse();

@@ -6,6 +6,8 @@ import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.linux.series.coverage.ChangedLine.Status;
 import dev.pagetwin.checker.linux.series.patch.Series;
+import dev.pagetwin.checker.linux.verdict.ExtentEvidence.LineCoverage;
+import dev.pagetwin.checker.linux.verdict.VerdictTable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -112,14 +114,14 @@ class CoverageGateTest {
                     out(4); // hot
                 }
                 """));
-        TestResult result = GATE.judge(report);
+        TestResult result = judge(GATE, report);
         assertThat(result.text()).isEqualTo("INCONCLUSIVE: only 1 of 4 changed lines ran, less than 75%");
         assertThat(result.detail())
                 .contains(
                         "mm/a.c:8-10 in entry()", "last condition that ran: mm/a.c:7: if (x > 7)\n", "--fail-under 0");
         assertThat(GATE.wantsMoreSearch(report)).isTrue();
         assertThat(Stream.of(0, 25, 26)
-                        .map(percent -> new CoverageGate(percent).judge(report).verdict()))
+                        .map(percent -> judge(new CoverageGate(percent), report).verdict()))
                 .containsExactly(Verdict.PASS, Verdict.PASS, Verdict.INCONCLUSIVE);
     }
 
@@ -141,8 +143,8 @@ class CoverageGateTest {
                     out(4); // + hot
                 }
                 """.formatted(condition)));
-        assertThat(GATE.judge(report).verdict()).isEqualTo(verdict);
-        assertThat(new CoverageGate(90).judge(report).verdict()).isEqualTo(Verdict.INCONCLUSIVE);
+        assertThat(judge(GATE, report).verdict()).isEqualTo(verdict);
+        assertThat(judge(new CoverageGate(90), report).verdict()).isEqualTo(Verdict.INCONCLUSIVE);
     }
 
     @Test
@@ -151,7 +153,7 @@ class CoverageGateTest {
         PatchCoverage coverage = kernel.coverage(kernel.additions());
         coverage.searchedWith(List.of("/sys/eager=1"));
         coverage.found(coverage.knobs().get(0), "/sys/eager");
-        TestResult result = new CoverageGate(1).judge(coverage.measure(kernel.ran("hot")));
+        TestResult result = judge(new CoverageGate(1), coverage.measure(kernel.ran("hot")));
         assertThat(result.verdict()).isEqualTo(Verdict.INCONCLUSIVE);
         assertThat(result.detail()).contains("all of hurry()", "--set /sys/eager=VALUE");
     }
@@ -171,7 +173,7 @@ class CoverageGateTest {
         String after = "#include \"lib.h\"\n" + code;
         var change = new Series.FileChange(
                 "mm/a.c", after.replace("out(1);", "out(0);\nout(1);"), after, List.of(new Series.Hunk(5, 1, 4, 0)));
-        assertThat(GATE.judge(kernel.coverage(List.of(change)).measure(kernel.ran("hot")))
+        assertThat(judge(GATE, kernel.coverage(List.of(change)).measure(kernel.ran("hot")))
                         .detail())
                 .contains("never ran: mm/a.c:5 in entry()", "last condition that ran: mm/a.c:4: if (x > 7)");
     }
@@ -195,7 +197,7 @@ class CoverageGateTest {
                     out(4);
                 } // +}
                 """).withImage());
-        assertThat(GATE.judge(report).text()).isEqualTo("PASS: 3 of 4 changed lines ran");
+        assertThat(judge(GATE, report).text()).isEqualTo("PASS: 3 of 4 changed lines ran");
         assertThat(report.places(Status.FOLDED)).containsExactly("folded: mm/a.c:6");
         assertThat(report.places(Status.EXEMPT)).containsExactly("nothing in this kernel calls leave(): mm/a.c:13,15");
         assertThat(GATE.wantsMoreSearch(report)).isFalse();
@@ -229,20 +231,20 @@ class CoverageGateTest {
                 "arch/x86/mm/b.c", "void other(void) // {+\n{\n\tout(8);\n}\n")));
         assertThat(report.summary())
                 .isEqualTo("7 of 9 changed lines ran, in 1 of 2 functions; 4 more cannot run in this guest");
-        assertThat(GATE.judge(report).text()).isEqualTo("INCONCLUSIVE: the changed function unused() never ran");
+        assertThat(judge(GATE, report).text()).isEqualTo("INCONCLUSIVE: the changed function unused() never ran");
         assertThat(report.gaps()).extracting(Gap::text).containsExactly("mm/a.c:12,14, all of unused()");
         assertThat(report.places(Status.EXEMPT))
                 .containsExactly("other architecture: arch/x86/mm/b.c:1,3", "inactive #else: mm/a.c:17,19");
         assertThat(report.lcov()).contains("DA:14,0").doesNotContain("x86", "DA:19");
-        assertThat(new CoverageGate(0).judge(report).verdict()).isEqualTo(Verdict.PASS);
+        assertThat(judge(new CoverageGate(0), report).verdict()).isEqualTo(Verdict.PASS);
     }
 
     @ParameterizedTest
     @CsvSource({"drivers/b.c, is built", "arch/x86/mm/b.c, can run in this kernel"})
     void aSeriesOfWhichNothingIsBuiltIsNoPass(String path, String ending) throws IOException {
         CoverageReport report = measure(kernel(Map.of("mm/a.c", "", path, "void f(void)\n{\n\tout(1); // +\n}\n")));
-        assertThat(GATE.judge(report).text()).isEqualTo("INCONCLUSIVE: none of the changed code " + ending);
-        assertThat(new CoverageGate(0).judge(report).verdict()).isEqualTo(Verdict.PASS);
+        assertThat(judge(GATE, report).text()).isEqualTo("INCONCLUSIVE: none of the changed code " + ending);
+        assertThat(judge(new CoverageGate(0), report).verdict()).isEqualTo(Verdict.PASS);
     }
 
     @Test
@@ -259,8 +261,8 @@ class CoverageGateTest {
                 #endif
                 }
                 """));
-        assertThat(GATE.judge(report).message()).startsWith("only 1 of 2 changed lines ran");
-        assertThat(GATE.judge(report).detail()).contains("--config FILE with CONFIG_OFF=y");
+        assertThat(judge(GATE, report).message()).startsWith("only 1 of 2 changed lines ran");
+        assertThat(judge(GATE, report).detail()).contains("--config FILE with CONFIG_OFF=y");
     }
 
     @Test
@@ -275,27 +277,27 @@ class CoverageGateTest {
                     out(2); // hot
                 }
                 """));
-        assertThat(GATE.judge(report).text()).startsWith("INCONCLUSIVE: cannot tell whether");
+        assertThat(judge(GATE, report).text()).startsWith("INCONCLUSIVE: cannot tell whether");
     }
 
     @Test
     void aNewKnobIsNamedAndSettingItLeadsToAPass() throws IOException {
         ToyKernel kernel = kernel(SYSFS_KNOB);
         PatchCoverage coverage = kernel.coverage(kernel.additions());
-        assertThat(GATE.judge(coverage.measure(kernel.ran("hot"))).detail()).doesNotContain("--set");
+        assertThat(judge(GATE, coverage.measure(kernel.ran("hot"))).detail()).doesNotContain("--set");
         coverage.found(coverage.knobs().get(0), "/sys/kernel/mm/eager");
         CoverageReport unset = coverage.measure(kernel.ran("hot"));
-        TestResult result = GATE.judge(unset);
+        TestResult result = judge(GATE, unset);
         assertThat(result.text()).matches("INCONCLUSIVE: the new knob eager guards \\d lines that never ran");
         assertThat(result.detail())
                 .containsSubsequence("all of hurry()", "mm/a.c:30: if (on)", "--set /sys/kernel/mm/eager=VALUE");
-        assertThat(new CoverageGate(1).judge(unset).verdict()).isEqualTo(Verdict.INCONCLUSIVE);
-        assertThat(new CoverageGate(0).judge(unset).verdict()).isEqualTo(Verdict.PASS);
+        assertThat(judge(new CoverageGate(1), unset).verdict()).isEqualTo(Verdict.INCONCLUSIVE);
+        assertThat(judge(new CoverageGate(0), unset).verdict()).isEqualTo(Verdict.PASS);
         assertThat(GATE.wantsMoreSearch(unset)).isFalse();
 
         CoverageReport set =
                 kernel.coverage(kernel.additions(), "/sys/kernel/mm/eager=1").measure(kernel.ran("hot", "set"));
-        assertThat(new CoverageGate(100).judge(set).verdict()).isEqualTo(Verdict.PASS);
+        assertThat(judge(new CoverageGate(100), set).verdict()).isEqualTo(Verdict.PASS);
     }
 
     @ParameterizedTest
@@ -322,9 +324,9 @@ class CoverageGateTest {
                 }
                 """.formatted(declaration.replace("} __", "} // + hot\n__")));
         CoverageGate lenient = new CoverageGate(1);
-        assertThat(lenient.judge(measure(kernel)).detail()).contains("if (!on)", option);
+        assertThat(judge(lenient, measure(kernel)).detail()).contains("if (!on)", option);
         CoverageReport set = kernel.coverage(kernel.additions(), setting).measure(kernel.ran("hot"));
-        assertThat(lenient.judge(set).verdict()).isEqualTo(Verdict.PASS);
+        assertThat(judge(lenient, set).verdict()).isEqualTo(Verdict.PASS);
     }
 
     @Test
@@ -350,7 +352,7 @@ class CoverageGateTest {
         assertThat(report.knobs())
                 .extracting(Knob::name, Knob::writable)
                 .hasToString("[(\"a.on\", true), (\"hits\", false)]");
-        assertThat(GATE.judge(report).verdict()).isEqualTo(Verdict.PASS);
+        assertThat(judge(GATE, report).verdict()).isEqualTo(Verdict.PASS);
     }
 
     @ParameterizedTest
@@ -372,8 +374,8 @@ class CoverageGateTest {
                     out(1); // hot
                 }
                 """.formatted(start, body));
-        assertThat(GATE.judge(measure(kernel)).text()).isEqualTo(expected);
-        assertThat(GATE.judge(kernel.coverage(kernel.additions(), "a.on=1").measure(kernel.ran("hot")))
+        assertThat(judge(GATE, measure(kernel)).text()).isEqualTo(expected);
+        assertThat(judge(GATE, kernel.coverage(kernel.additions(), "a.on=1").measure(kernel.ran("hot")))
                         .verdict())
                 .isEqualTo(Verdict.PASS);
     }
@@ -395,7 +397,7 @@ class CoverageGateTest {
                     out(2); // hot
                 }
                 """);
-        assertThat(GATE.judge(measure(kernel)).message()).startsWith("the new knob a.on guards");
+        assertThat(judge(GATE, measure(kernel)).message()).startsWith("the new knob a.on guards");
     }
 
     @Test
@@ -417,7 +419,7 @@ class CoverageGateTest {
         for (String old : List.of("nothing();", "other();")) {
             String before = after.replace("(*p)", "(!*p)").replace("    nothing();", old);
             var change = new Series.FileChange("mm/a.c", before, after, List.of(new Series.Hunk(5, 2, 5, 2)));
-            TestResult result = GATE.judge(kernel.coverage(List.of(change)).measure(kernel.ran("hot")));
+            TestResult result = judge(GATE, kernel.coverage(List.of(change)).measure(kernel.ran("hot")));
             assertThat(result.verdict()).isEqualTo(old.equals("other();") ? Verdict.INCONCLUSIVE : Verdict.PASS);
             assertThat(result.detail()).doesNotContain("--config");
         }
@@ -502,7 +504,11 @@ class CoverageGateTest {
                 .collect(Collectors.joining()));
         CoverageReport report = measure(kernel);
         assertThat(report.functionsThatRan()).startsWith("f0(), f1(), ").endsWith(", f99()");
-        assertThat(GATE.judge(report).message()).isEqualTo("10 changed functions never ran");
-        assertThat(GATE.judge(report).detail()).hasLineCount(12).contains("check --run FILE");
+        assertThat(judge(GATE, report).message()).isEqualTo("10 changed functions never ran");
+        assertThat(judge(GATE, report).detail()).hasLineCount(12).contains("check --run FILE");
+    }
+
+    static TestResult judge(CoverageGate gate, CoverageReport report) {
+        return VerdictTable.judge(new LineCoverage(gate, report));
     }
 }

@@ -218,7 +218,8 @@ class PatchCoverageTest {
     void codeThatTheCompilerRemovedIsNotCalledUnbuilt() {
         CoverageReport removed = coverage("a.c", "51", "0").lines(new BitSet());
         assertThat(removed.optimisedAway()).isTrue();
-        assertThat(new CoverageGate(75).judge(removed).message()).contains("the compiler removed or merged them");
+        assertThat(CoverageGateTest.judge(new CoverageGate(75), removed).message())
+                .contains("the compiler removed or merged them");
         assertThat(coverage("off.c", "41", "0").lines(new BitSet()).optimisedAway())
                 .isFalse();
     }

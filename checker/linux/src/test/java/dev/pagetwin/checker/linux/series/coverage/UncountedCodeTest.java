@@ -63,20 +63,21 @@ class UncountedCodeTest {
         CoverageReport report = measure(SOURCE.formatted(outside, inside));
 
         assertThat(report.lines().get(0).reason().text()).isEqualTo(reason);
-        assertThat(GATE.judge(report).verdict()).isEqualTo(reason.isEmpty() ? Verdict.INCONCLUSIVE : Verdict.PASS);
+        assertThat(CoverageGateTest.judge(GATE, report).verdict())
+                .isEqualTo(reason.isEmpty() ? Verdict.INCONCLUSIVE : Verdict.PASS);
     }
 
     @ParameterizedTest
     @CsvSource({"'', INCONCLUSIVE", "#ifdef CONFIG_MEMORY_HOTPLUG~added(); // +~#endif, PASS"})
     void aNewFunctionMustHaveACallerInSomeConfig(String caller, Verdict verdict) throws IOException {
-        assertThat(GATE.judge(measure(SOURCE.formatted("void added(void) { a = 3; } // +", caller)))
+        assertThat(CoverageGateTest.judge(GATE, measure(SOURCE.formatted("void added(void) { a = 3; } // +", caller)))
                         .verdict())
                 .isEqualTo(verdict);
     }
 
     @Test
     void aSeriesOfWhichNothingCanRunIsNoPass() throws IOException {
-        assertThat(GATE.judge(measure(SOURCE.formatted("", "").replace("+ hot", "hot")))
+        assertThat(CoverageGateTest.judge(GATE, measure(SOURCE.formatted("", "").replace("+ hot", "hot")))
                         .text())
                 .isEqualTo("INCONCLUSIVE: none of the changed code can run in this kernel");
     }
@@ -94,7 +95,8 @@ class UncountedCodeTest {
         CoverageReport report = measure(SOURCE.formatted("", code.formatted("changed(); // +")));
 
         assertThat(report.lines().get(2).reason().kind()).isEqualTo(kind);
-        assertThat(GATE.judge(report).verdict()).isEqualTo(verdict);
-        assertThat(GATE.judge(report).detail().contains("--config")).isEqualTo(kind == Reason.Kind.OPTION);
+        assertThat(CoverageGateTest.judge(GATE, report).verdict()).isEqualTo(verdict);
+        assertThat(CoverageGateTest.judge(GATE, report).detail().contains("--config"))
+                .isEqualTo(kind == Reason.Kind.OPTION);
     }
 }

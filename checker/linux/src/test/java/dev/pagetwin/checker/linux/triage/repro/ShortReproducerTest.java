@@ -3,12 +3,12 @@ package dev.pagetwin.checker.linux.triage.repro;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.linux.guest.vm.FakeKernel;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.search.replay.KernelCex;
+import dev.pagetwin.checker.linux.triage.TestOutput;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Program;
@@ -103,12 +103,12 @@ class ShortReproducerTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            FAIL | ok 1 a | passes
-            FAIL | 1..1 | gives no result
-            PASS | not ok 1 a | fails
-            PASS | ok 1 a # SKIP needs swap | is skipped (needs swap)
+            NOT_OK | ok 1 a | passes
+            NOT_OK | 1..1 | gives no result
+            OK | not ok 1 a | fails
+            OK | ok 1 a # SKIP needs swap | is skipped (needs swap)
             """)
-    void onlyTheWantedResultConfirms(Verdict wanted, String output, String found) {
+    void onlyTheWantedResultConfirms(TestOutput.KtapResult wanted, String output, String found) {
         assertThatThrownBy(() -> Reproducers.require(wanted, output, "here"))
                 .hasMessage("an ordinary program " + found + " here");
     }

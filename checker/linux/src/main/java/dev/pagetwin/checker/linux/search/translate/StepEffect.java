@@ -9,7 +9,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param call the call after which it shows, from 1
  */
-record Evidence(String step, Kind kind, int call, int page) {
+record StepEffect(String step, Kind kind, int call, int page) {
     /** The type bits of a descriptor. They are not zero in a present PTE, even with {@code PROT_NONE}. */
     private static final long TYPE = 3;
 

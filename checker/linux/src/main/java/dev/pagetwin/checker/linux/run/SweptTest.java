@@ -2,21 +2,20 @@ package dev.pagetwin.checker.linux.run;
 
 import dev.pagetwin.checker.common.host.Digest;
 import dev.pagetwin.checker.common.result.TestResult;
-import dev.pagetwin.checker.common.result.Verdict;
-import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.report.KernelSummary;
-import dev.pagetwin.checker.linux.search.Counter;
+import dev.pagetwin.checker.linux.report.LitmusReport;
 import dev.pagetwin.checker.linux.search.PreemptionPoints;
 import dev.pagetwin.checker.linux.search.litmus.IdleSettings;
-import dev.pagetwin.checker.linux.search.litmus.LitmusResults;
 import dev.pagetwin.checker.linux.search.litmus.Sweep;
 import dev.pagetwin.checker.linux.search.state.Race;
-import dev.pagetwin.checker.linux.series.coverage.PatchCoverage;
 import dev.pagetwin.checker.linux.series.coverage.Stacks;
 import dev.pagetwin.checker.linux.triage.Bug;
 import dev.pagetwin.checker.linux.triage.cex.KernelCexText;
+import dev.pagetwin.checker.linux.verdict.ComparisonEvidence.BehaviourChange;
+import dev.pagetwin.checker.linux.verdict.FailureEvidence.BugInLitmusTest;
+import dev.pagetwin.checker.linux.verdict.VerdictTable;
 import dev.pagetwin.checker.model.litmus.Litmus;
 import dev.pagetwin.checker.model.litmus.OutcomeTable;
 import dev.pagetwin.spec.syscall.Arg;
@@ -28,11 +27,11 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Reports a litmus test that has run: its verdict, its outcomes, its claims, and what its runs have reached.
+ * Collects the results of a litmus test after its sweeps, and makes the further runs that explain them.
  *
  * @param built null for a kernel image
  */
-record LitmusReport(
+record SweptTest(
         KernelRun run, UserTests.@Nullable Built built, Debugger debugger, Triage triage, OutcomeTable<Sweep> table) {
     /** How many accesses on either side of a switch are searched for one in mm's own code. */
     private static final int ACCESSES_NEAR = 400;
@@ -43,7 +42,7 @@ record LitmusReport(
         if (!hidesCounts()) {
             summary.counted(table.tested().results().statistics());
         }
-        addCaveats();
+        report().addCaveats(summary);
         Bug bug = triage.newBug();
         List<TestResult> claims = triage.withholdsAny()
                 ? table.brokenClaimsWithoutCases()
@@ -67,38 +66,19 @@ record LitmusReport(
         return test().hasAny() && triage.withholdsAny();
     }
 
+    private LitmusReport report() {
+        UserTests.Built tree = built;
+        return new LitmusReport(table, !triage.endedEarly(), tree == null ? null : tree.coverage());
+    }
+
     private Litmus test() {
         return table.test();
     }
 
-    /** The FAIL has the signature of the bug, which has a result of its own. So the two count as one failure. */
     private TestResult verdictByBug(Bug bug) {
         String signature = run.failures().replayed(test().name(), bug).signature();
-        return result(Verdict.FAIL, bug.finding().failure().title()).withSignature(signature);
-    }
-
-    private TestResult result(Verdict verdict, String message) {
-        return TestResult.of(test().name(), verdict, message);
-    }
-
-    private void addCaveats() {
-        LitmusResults results = table.tested().results();
-        boolean finished = !triage.endedEarly();
-        if (finished && results.neverOverlapped()) {
-            run.summary().caveat("the calls of a race never overlapped");
-        }
-        if (finished && table.tested().injects() && results.statistics().get(Counter.INJECTED) == 0) {
-            run.summary().caveat("fail-nth injected no failure in a test");
-        }
-        if (table.examples().stream().anyMatch(program -> program.uses(Arg.UNCHECKED))) {
-            run.summary().caveat("some runs were unchecked");
-        }
-        if (!table.tested().unknownFacts().isEmpty()) {
-            run.summary().caveat("some facts are unknown");
-        }
-        if (table.base() != null && table.uncompared() > 0) {
-            run.summary().caveat("some cases were not compared");
-        }
+        return VerdictTable.judge(
+                new BugInLitmusTest(test().name(), bug.finding().failure(), signature));
     }
 
     private void addComparison() {
@@ -107,9 +87,11 @@ record LitmusReport(
         String change = table.change();
         List<TestResult> changes = new ArrayList<>();
         if (!change.isEmpty()) {
-            Verdict verdict = strict ? Verdict.FAIL : Verdict.PASS;
-            changes.add(TestResult.of("behaviour of " + test().name(), verdict, test().name() + ": " + change)
-                    .withSignature("behaviour change in " + test().fileName()));
+            changes.add(VerdictTable.judge(new BehaviourChange(
+                    "behaviour of " + test().name(),
+                    test().name() + ": " + change,
+                    "behaviour change in " + test().fileName(),
+                    strict)));
         }
         run.summary().compared(changes, strict);
     }
@@ -123,7 +105,7 @@ record LitmusReport(
             lines.addAll(run.summary().present(table));
             table.witnesses().forEach(witness -> lines.addAll(Wrap.words("  - ", witness)));
         }
-        for (String statement : hidesCounts() ? skipped : extent(skipped)) {
+        for (String statement : hidesCounts() ? skipped : report().extent(skipped, idleSettings())) {
             lines.addAll(Wrap.words("  - ", statement));
         }
         if (bug != null && !run.failures().of(bug).withheld(bug.finding())) {
@@ -146,34 +128,6 @@ record LitmusReport(
             return List.of();
         }
         return List.of("  A run has a possible security bug, so the outcomes are in", "  " + file);
-    }
-
-    /** Says what the runs have reached, since a wrong question passes. */
-    private List<String> extent(List<String> skipped) {
-        List<String> lines = new ArrayList<>(table.tested().extent());
-        lines.addAll(skipped);
-        lines.addAll(idleSettings());
-        Sweep base = table.base();
-        if (base != null) {
-            base.unknownFacts().forEach(text -> lines.add("on the base, " + text));
-        }
-        if (base != null && table.uncompared() > 0) {
-            base.results().withoutOutcome().forEach(text -> lines.add("on the base, " + text));
-            lines.add(Phrases.count(table.uncompared(), "case") + " not compared with the base: a run has no outcome,"
-                    + " a delay or fail-nth is fixed, or what differs depends on the start time");
-        }
-        UserTests.Built tree = built;
-        PatchCoverage coverage = tree == null ? null : tree.coverage();
-        if (coverage != null) {
-            String functionsRun =
-                    coverage.lines(table.tested().results().ranByCalls()).functionsThatRan();
-            if (!functionsRun.isEmpty()) {
-                lines.add("the calls ran " + functionsRun);
-            } else if (!triage.endedEarly()) {
-                lines.add("the calls ran no changed line");
-            }
-        }
-        return lines;
     }
 
     /** The settings that had no effect. Naming their cases could give away the case with a possible security bug. */

@@ -1,0 +1,69 @@
+package dev.pagetwin.checker.linux.report;
+
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.linux.search.Counter;
+import dev.pagetwin.checker.linux.search.litmus.LitmusResults;
+import dev.pagetwin.checker.linux.search.litmus.Sweep;
+import dev.pagetwin.checker.linux.series.coverage.PatchCoverage;
+import dev.pagetwin.checker.model.litmus.OutcomeTable;
+import dev.pagetwin.spec.syscall.Arg;
+import java.util.ArrayList;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Says what the runs of a litmus test have reached.
+ *
+ * @param finished false if a failure or an interrupt has ended the sweep
+ * @param coverage null without a series
+ */
+public record LitmusReport(
+        OutcomeTable<Sweep> table,
+        boolean finished,
+        @Nullable PatchCoverage coverage) {
+    public void addCaveats(KernelSummary summary) {
+        LitmusResults results = table.tested().results();
+
+        if (finished && results.neverOverlapped()) {
+            summary.caveat("the calls of a race never overlapped");
+        }
+        if (finished && table.tested().injects() && results.statistics().get(Counter.INJECTED) == 0) {
+            summary.caveat("fail-nth injected no failure in a test");
+        }
+        if (table.examples().stream().anyMatch(program -> program.uses(Arg.UNCHECKED))) {
+            summary.caveat("some runs were unchecked");
+        }
+        if (!table.tested().unknownFacts().isEmpty()) {
+            summary.caveat("some facts are unknown");
+        }
+        if (table.base() != null && table.uncompared() > 0) {
+            summary.caveat("some cases were not compared");
+        }
+    }
+
+    /** Says what the runs have reached, since a wrong question passes. */
+    public List<String> extent(List<String> skipped, List<String> idleSettings) {
+        List<String> lines = new ArrayList<>(table.tested().extent());
+        lines.addAll(skipped);
+        lines.addAll(idleSettings);
+        Sweep base = table.base();
+        if (base != null) {
+            base.unknownFacts().forEach(text -> lines.add("on the base, " + text));
+        }
+        if (base != null && table.uncompared() > 0) {
+            base.results().withoutOutcome().forEach(text -> lines.add("on the base, " + text));
+            lines.add(Phrases.count(table.uncompared(), "case") + " not compared with the base: a run has no outcome,"
+                    + " a delay or fail-nth is fixed, or what differs depends on the start time");
+        }
+        if (coverage != null) {
+            String functionsRun =
+                    coverage.lines(table.tested().results().ranByCalls()).functionsThatRan();
+            if (!functionsRun.isEmpty()) {
+                lines.add("the calls ran " + functionsRun);
+            } else if (finished) {
+                lines.add("the calls ran no changed line");
+            }
+        }
+        return lines;
+    }
+}

@@ -1,0 +1,133 @@
+package dev.pagetwin.checker.linux.report;
+
+import dev.pagetwin.checker.common.text.Wrap;
+import dev.pagetwin.checker.linux.oracle.Execution;
+import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.triage.ProgramJudge;
+import dev.pagetwin.checker.linux.triage.TestOutput;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Reports the judged runs of a user's program. */
+public record ProgramReport(String name, ProgramJudge judged) {
+    private static final int OUTPUT_LINES_SHOWN = 30;
+    private static final int LOG_LINES_SHOWN = 10;
+    private static final Pattern ADDRESS_BITS = Pattern.compile("CONFIG_ARM64_VA_BITS=(\\d\\d)");
+    private static final int USUAL_ADDRESS_BITS = 48;
+
+    /** The end of the output, the start of the kernel log, and what was checked. {@code file} has the {@link #completeOutput}, or is null. */
+    public List<String> detail(@Nullable Path file) {
+        boolean withheld = withholdsAny();
+        List<String> output = output(judged.run());
+        List<String> log = log();
+        List<String> lines = new ArrayList<>();
+        if (withheld) {
+            lines.add(Redaction.advice("details"));
+        } else {
+            lines.addAll(quotedEnd(output));
+            log.stream().limit(LOG_LINES_SHOWN).forEach(lines::add);
+        }
+        if (judged.run().failures().stream().anyMatch(failure -> failure.kind() == Failure.Kind.LEAK)) {
+            lines.add("  A mount, cgroup or file in /dev that each run leaves behind is a leak too.");
+        }
+        if (file != null) {
+            lines.add("  complete output: " + file);
+        }
+        lines.addAll(describeBase());
+        lines.addAll(Wrap.words("  ", "checked: " + judged.run().checked()));
+        return lines;
+    }
+
+    /** Whether the {@link #detail} leaves out some of the output. */
+    public boolean isAbridged() {
+        return withholdsAny()
+                || Math.max(output(judged.run()).size(), otherOutputOfBase().size()) > OUTPUT_LINES_SHOWN
+                || log().size() > LOG_LINES_SHOWN;
+    }
+
+    /** How the program ended on the base, and its output there if that differs. */
+    public List<String> describeBase() {
+        Execution onBase = judged.onBase();
+        if (onBase == null) {
+            return List.of();
+        }
+        String heading = "  base: " + TestOutput.summaryOf(onBase);
+        if (onBase.output().equals(judged.run().output())) {
+            return List.of(heading);
+        }
+        if (onBase.output().isEmpty()) {
+            return List.of(heading + "; no output");
+        }
+        List<String> lines = new ArrayList<>(List.of(heading + "; its output differs"));
+        if (!withholdsAny()) {
+            lines.addAll(quotedEnd(otherOutputOfBase()));
+        }
+        return lines;
+    }
+
+    /** The output on the base, if it differs. Empty too if that kernel has failed, which may be a security bug. */
+    private List<String> otherOutputOfBase() {
+        Execution onBase = judged.onBase();
+        if (onBase == null
+                || !onBase.failures().isEmpty()
+                || onBase.output().equals(judged.run().output())) {
+            return List.of();
+        }
+        return output(onBase);
+    }
+
+    private static List<String> quotedEnd(List<String> output) {
+        return output.stream()
+                .skip(Math.max(0, output.size() - OUTPUT_LINES_SHOWN))
+                .map(line -> "  | " + line)
+                .toList();
+    }
+
+    /** A note if a kernel with this config gives a program less address space than distributions do. */
+    public static Optional<String> addressSpaceLimit(String config) {
+        Matcher option = ADDRESS_BITS.matcher(config);
+        int bits = option.find() ? Integer.parseInt(String.valueOf(option.group(1))) : USUAL_ADDRESS_BITS;
+        if (bits >= USUAL_ADDRESS_BITS) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                "programs have " + (1L << bits >> 30)
+                        + " GiB of address space, and mmap returns ENOMEM beyond that; for more, use --config FILE with CONFIG_ARM64_VA_BITS_48=y");
+    }
+
+    public Path logFile(Path directory) {
+        String stem = name.replaceAll("\\W+", "-").replaceFirst("^-", "");
+        return directory.resolve(String.format(Locale.ROOT, "%.100s.log", stem));
+    }
+
+    public String completeOutput() {
+        List<String> lines = new ArrayList<>(output(judged.run()));
+        lines.addAll(log());
+        judged.run().failures().forEach(failure -> lines.add(failure.text() + "\n" + failure.detail()));
+        otherOutputOfBase().forEach(line -> lines.add("  base: " + line));
+        return String.join("\n", lines) + "\n";
+    }
+
+    /** The program's output, with a question mark for each unprintable byte. */
+    private static List<String> output(Execution execution) {
+        return execution
+                .output()
+                .lines()
+                .map(line -> line.replaceAll("[^\t -~]", "?"))
+                .toList();
+    }
+
+    private List<String> log() {
+        return judged.run().log().lines().map(line -> "  kernel: " + line).toList();
+    }
+
+    public boolean withholdsAny() {
+        return judged.problems().stream().anyMatch(judged::withholds);
+    }
+}

@@ -1,0 +1,126 @@
+package dev.pagetwin.checker.linux.verdict;
+
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.linux.guest.calls.Capabilities;
+import dev.pagetwin.checker.linux.guest.calls.Feature;
+import dev.pagetwin.checker.linux.oracle.conform.ConformanceReport;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Differences between a kernel and its base, or the model. */
+public sealed interface ComparisonEvidence extends Evidence {
+    /** The features that only one of two kernels has. {@code knobsSet} says whether the series' knobs have other values than their defaults. */
+    static List<Evidence> ofFeatures(Capabilities base, Capabilities patched, boolean knobsSet) {
+        List<Evidence> differences = new ArrayList<>();
+        patched.missing().forEach((feature, reason) -> {
+            if (base.has(feature)) {
+                differences.add(new LostFeature(feature, reason, knobsSet));
+            }
+        });
+        base.missing().forEach((feature, reason) -> {
+            if (patched.has(feature)) {
+                differences.add(new GainedFeature(feature, reason));
+            }
+        });
+        return differences;
+    }
+
+    /** The probe of a feature works only on the base. */
+    record LostFeature(Feature feature, Capabilities.Reason withPatch, boolean knobsSet) implements ComparisonEvidence {
+        boolean callFails() {
+            return withPatch.cause() != Capabilities.Reason.Cause.NO_EFFECT;
+        }
+
+        @Override
+        public String test() {
+            return "lost " + feature.text();
+        }
+
+        @Override
+        public String message() {
+            return "works only without the patch: " + withPatch;
+        }
+    }
+
+    /** The probe of a feature works only with the patch. */
+    record GainedFeature(Feature feature, Capabilities.Reason onBase) implements ComparisonEvidence {
+        boolean wasForbidden() {
+            return onBase.cause() == Capabilities.Reason.Cause.FORBIDDEN;
+        }
+
+        @Override
+        public String test() {
+            return (wasForbidden() ? "dropped refusal of " : "") + feature.text();
+        }
+
+        @Override
+        public String message() {
+            return "works only with the patch; on the base, " + onBase;
+        }
+    }
+
+    /** A confirmed difference that the specification allows. {@code strict} stands for {@code --no-functional-change}. */
+    record BehaviourChange(String test, String difference, String signature, boolean strict)
+            implements ComparisonEvidence {
+
+        @Override
+        public String message() {
+            return difference;
+        }
+
+        @Override
+        public TestResult addDetails(TestResult result) {
+            return result.withSignature(signature);
+        }
+    }
+
+    /** A comparison under {@code --no-functional-change} that has no base, no compared transition, or only private differences. */
+    record IncompleteComparison(boolean hasBase, long comparedTransitions) implements ComparisonEvidence {
+
+        @Override
+        public String test() {
+            return hasBase ? "comparison" : "base";
+        }
+
+        @Override
+        public String message() {
+            if (!hasBase) {
+                return "no working base to compare the behaviour with";
+            }
+            return comparedTransitions > 0
+                    ? "some differences from the base cannot be shown"
+                    : "no transition was compared with the base";
+        }
+    }
+
+    /** The result of {@code conform}: the differences that no limit of the model explains, and the limits that Linux did not show. */
+    record ModelComparison(
+            String release, List<String> unlisted, List<String> stale, int calls, int differingCalls, int limits)
+            implements ComparisonEvidence {
+        public static ModelComparison of(ConformanceReport report, String release) {
+            return new ModelComparison(
+                    release,
+                    report.unlisted(),
+                    report.stale(),
+                    report.calls(),
+                    report.differingCalls(),
+                    report.limits().size());
+        }
+
+        @Override
+        public String test() {
+            return "conform";
+        }
+
+        @Override
+        public String message() {
+            if (unlisted.isEmpty() && stale.isEmpty()) {
+                return "the model follows Linux " + release + " in " + Phrases.count(calls - differingCalls, "call")
+                        + ". It differs in " + differingCalls + ", by " + Phrases.count(limits, "known limit") + ".";
+            }
+            return Phrases.count(unlisted.size(), "new difference") + " from Linux " + release + ", and "
+                    + Phrases.count(stale.size(), "stale limit") + ".";
+        }
+    }
+}

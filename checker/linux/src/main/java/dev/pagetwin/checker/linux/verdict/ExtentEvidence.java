@@ -1,0 +1,94 @@
+package dev.pagetwin.checker.linux.verdict;
+
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.linux.search.Corpus;
+import dev.pagetwin.checker.linux.search.Counter;
+import dev.pagetwin.checker.linux.search.CounterGroup;
+import dev.pagetwin.checker.linux.search.Scheduler;
+import dev.pagetwin.checker.linux.search.Statistics;
+import dev.pagetwin.checker.linux.search.Strategy;
+import dev.pagetwin.checker.linux.search.Transition;
+import dev.pagetwin.checker.linux.series.coverage.CoverageGate;
+import dev.pagetwin.checker.linux.series.coverage.CoverageReport;
+import java.util.List;
+
+/** How much a run has tested. */
+public sealed interface ExtentEvidence extends Evidence {
+    /** The counts of a search that has found no new failure. */
+    record SearchExtent(long judgedTests, long programs, long abandonedPrograms, boolean onlyReplays)
+            implements ExtentEvidence {
+        static final int MIN_TESTS = 100;
+
+        public static SearchExtent of(Corpus corpus, List<Scheduler.Row> rows) {
+            Statistics counts = corpus.total().statistics();
+            List<Transition> transitions = corpus.transitions();
+            long abandoned = transitions.stream()
+                    .filter(transition -> transition.result() == Transition.Result.ABANDONED)
+                    .count();
+            return new SearchExtent(
+                    rows.stream().mapToLong(Scheduler.Row::run).sum() - abandoned,
+                    transitions.size() + counts.get(Counter.RANDOM_PROGRAMS),
+                    abandoned + counts.sum(CounterGroup.ABANDONED),
+                    rows.stream().allMatch(row -> row.strategy() == Strategy.REPLAY));
+        }
+
+        boolean hasTooFewTests() {
+            return judgedTests < (onlyReplays ? 1 : MIN_TESTS);
+        }
+
+        boolean isMostlyAbandoned() {
+            return 2 * abandonedPrograms > programs;
+        }
+
+        @Override
+        public String test() {
+            return "search";
+        }
+
+        @Override
+        public String message() {
+            return (hasTooFewTests() || isMostlyAbandoned() ? "only " : "") + judgedTests + " tests judged, "
+                    + abandonedPrograms + " of " + programs + " programs abandoned";
+        }
+    }
+
+    /** Every test of a session was skipped. */
+    record OnlySkips() implements ExtentEvidence {
+
+        @Override
+        public String test() {
+            return "run";
+        }
+
+        @Override
+        public String message() {
+            return "no test ran";
+        }
+    }
+
+    /** The changed lines that have run, and the share that the user requires. */
+    record LineCoverage(CoverageGate gate, CoverageReport report) implements ExtentEvidence {
+        boolean fallsShort() {
+            return gate.shortfall(report) != null;
+        }
+
+        @Override
+        public String test() {
+            return "patch coverage";
+        }
+
+        @Override
+        public String message() {
+            String shortfall = gate.shortfall(report);
+            if (shortfall != null) {
+                return shortfall;
+            }
+            return (gate.failUnder() == 0 ? "not required, since --fail-under is 0; " : "") + report.linesRan();
+        }
+
+        @Override
+        public TestResult addDetails(TestResult result) {
+            return fallsShort() ? result.withDetail(CoverageGate.explain(report)) : result;
+        }
+    }
+}

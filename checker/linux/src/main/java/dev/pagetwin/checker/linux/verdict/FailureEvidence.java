@@ -1,0 +1,95 @@
+package dev.pagetwin.checker.linux.verdict;
+
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.triage.Bug;
+import dev.pagetwin.checker.linux.triage.Judgement;
+import java.nio.file.Path;
+import java.util.function.Supplier;
+
+/** Failures that an oracle has found. */
+public sealed interface FailureEvidence extends Evidence {
+    /** A failure after triage. Of a {@code withheld} one, only the title may be shown. */
+    record TriagedFailure(String test, Bug bug, boolean hasBase, boolean withheld) implements FailureEvidence {
+        private String note() {
+            if (bug.judgement() instanceof Judgement.Known known) {
+                return "; known by rule " + known.rule().text();
+            }
+            if (bug.judgement() instanceof Judgement.Unconfirmed unconfirmed) {
+                return "; not confirmed" + (hasBase ? " as new" : "") + ": "
+                        + unconfirmed.why().text();
+            }
+            if (bug.harmsBase()) {
+                return "; the base has another bug on this program";
+            }
+            return bug.isBaseCleared()
+                    ? ""
+                    : "; the base or a release has a bug with this title, and not all nearby programs and timings could be tried";
+        }
+
+        @Override
+        public String message() {
+            Failure failure = bug.finding().failure();
+            return (withheld ? failure.title() : failure.text()) + note();
+        }
+
+        @Override
+        public TestResult addDetails(TestResult result) {
+            return result.withSignature(
+                    withheld ? bug.signature().title() : bug.signature().toString());
+        }
+    }
+
+    /** A run of a litmus test has met a new bug. The bug has its own result with the same signature, so the two count as one. */
+    record BugInLitmusTest(String test, Failure failure, String signature) implements FailureEvidence {
+
+        @Override
+        public String message() {
+            return failure.title();
+        }
+
+        @Override
+        public TestResult addDetails(TestResult result) {
+            return result.withSignature(signature);
+        }
+    }
+
+    /** A failure with the series, whose base does not build or boot. */
+    record FailureWithoutBase(TestResult failure) implements FailureEvidence {
+
+        @Override
+        public String test() {
+            return failure.name();
+        }
+
+        @Override
+        public String message() {
+            return "no working base to compare with: " + failure.message();
+        }
+
+        @Override
+        public TestResult addDetails(TestResult result) {
+            TestResult detailed = result.withSignature(failure.signature()).withDetail(failure.detail());
+            Path file = failure.counterexample();
+            if (file != null) {
+                detailed = detailed.withCounterexample(file);
+            }
+            Supplier<String> html = failure.html();
+            return html == null ? detailed : detailed.withHtml(html);
+        }
+    }
+
+    /** A failure of the base on a program that the patched kernel passes. */
+    record FixedFailure(String title) implements FailureEvidence {
+
+        @Override
+        public String test() {
+            return "fixed: " + title;
+        }
+
+        @Override
+        public String message() {
+            return "fails only without the patch";
+        }
+    }
+}

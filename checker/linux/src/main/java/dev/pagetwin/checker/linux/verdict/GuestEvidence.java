@@ -1,0 +1,101 @@
+package dev.pagetwin.checker.linux.verdict;
+
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.linux.guest.calls.Capabilities;
+import dev.pagetwin.checker.linux.guest.calls.Feature;
+import dev.pagetwin.checker.linux.guest.vm.GuestException;
+import dev.pagetwin.checker.linux.oracle.Failure;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Observations of a kernel or of QEMU that need no test program. */
+public sealed interface GuestEvidence extends Evidence {
+    /** The kernel has crashed with no program running. */
+    record BootCrash(Failure crash) implements GuestEvidence {
+
+        @Override
+        public String test() {
+            return "boot";
+        }
+
+        @Override
+        public String message() {
+            return crash.text();
+        }
+
+        @Override
+        public TestResult addDetails(TestResult result) {
+            return result.withSignature("boot: " + crash.title()).withDetail(crash.explanation());
+        }
+    }
+
+    /** A {@link BootCrash} has prevented the remaining tests. */
+    record TestsPrevented(BootCrash cause) implements GuestEvidence {
+
+        @Override
+        public String test() {
+            return "run";
+        }
+
+        @Override
+        public String message() {
+            return "the kernel crashed with no program running";
+        }
+    }
+
+    /** QEMU or the executor has failed. Ctrl-C in a terminal also ends QEMU. */
+    record GuestError(String test, GuestException error, boolean interrupted) implements GuestEvidence {
+
+        @Override
+        public String message() {
+            return interrupted ? "interrupted" : String.valueOf(error.getMessage());
+        }
+    }
+
+    /** The result of the probes for swap and MTE. */
+    record Prerequisites(Capabilities kernel) implements GuestEvidence {
+        boolean swaps() {
+            return Stream.of(Feature.ZRAM, Feature.BRD, Feature.LOOP).anyMatch(kernel::has);
+        }
+
+        boolean hasMte() {
+            return kernel.has(Feature.MTE);
+        }
+
+        @Override
+        public String test() {
+            return "kernel";
+        }
+
+        @Override
+        public String message() {
+            if (!swaps()) {
+                return "the kernel cannot swap to zram, brd or loop (see --modules and setup --kconfig)";
+            }
+            return hasMte() ? "the kernel has swap and MTE" : "the kernel has no MTE (see setup --kconfig)";
+        }
+    }
+
+    /** The kernel lacks something that a test needs. */
+    record UnmetNeeds(String test, List<String> needs) implements GuestEvidence {
+
+        @Override
+        public String message() {
+            return String.join("; ", needs);
+        }
+    }
+
+    /** The base has booted, and then crashed or lost its guest during the probes. */
+    record UnprobedBase(RuntimeException error) implements GuestEvidence {
+
+        @Override
+        public String test() {
+            return "base";
+        }
+
+        @Override
+        public String message() {
+            return "cannot be probed: " + error.getMessage();
+        }
+    }
+}

@@ -1,0 +1,83 @@
+package dev.pagetwin.checker.linux.verdict;
+
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.linux.oracle.Execution;
+import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.oracle.finding.Signature;
+import dev.pagetwin.checker.linux.triage.ProgramJudge;
+import dev.pagetwin.checker.linux.triage.TestOutput;
+import java.util.Set;
+
+/** Observations of a user's C program or a selftest. */
+public sealed interface ProgramEvidence extends Evidence {
+    /**
+     * A failure of the kernel during a program, or a complaint of the program itself.
+     *
+     * @param inBase whether the program is a selftest that the base has too
+     * @param listed the signatures of the known failures of a kernel without a base
+     */
+    record ProgramProblem(
+            String test, ProgramJudge.Problem problem, ProgramJudge runs, boolean inBase, Set<String> listed)
+            implements ProgramEvidence {
+        boolean isExcusedByBase() {
+            // The test of a new interface fails on the base in any case, so that excuses nothing.
+            boolean newTestFails = problem.failure() == null && !inBase;
+            return problem.blame() == ProgramJudge.Blame.KNOWN
+                    && !newTestFails
+                    && runs.run().hasEnded();
+        }
+
+        boolean isUnattributed() {
+            return problem.blame() != ProgramJudge.Blame.NEW;
+        }
+
+        boolean isOldTestWithoutBase() {
+            return inBase && problem.failure() == null && runs.onBase() == null;
+        }
+
+        boolean isListed() {
+            return listed.contains(signature());
+        }
+
+        private String signature() {
+            return problem.failure() == null ? test + ": " + Signature.escape(problem.name()) : problem.name();
+        }
+
+        @Override
+        public String message() {
+            String doubt = switch (problem.blame()) {
+                case NEW -> isOldTestWithoutBase() ? "; without a base, this guest may be the cause" : "";
+                case KNOWN -> "; the base fails too";
+                case UNSTEADY -> "; it depends on the start time";
+                case UNCOMPARED -> "; the program does not finish on the base";
+            };
+            return runs.publicText(problem) + doubt;
+        }
+
+        @Override
+        public TestResult addDetails(TestResult result) {
+            Failure failure = problem.failure();
+            return result.withSignature(signature())
+                    .withDetail(failure == null || runs.withholds(problem) ? "" : failure.explanation());
+        }
+    }
+
+    /** How a program has ended, apart from its problems. */
+    record ProgramEnd(String test, Execution run) implements ProgramEvidence {
+        public boolean reachedLimit() {
+            return !run.unfinished().isEmpty();
+        }
+
+        boolean passedAnyCase() {
+            return TestOutput.of(run).passedAny();
+        }
+
+        @Override
+        public String message() {
+            if (reachedLimit()) {
+                return "the program has used up its " + run.unfinished();
+            }
+            return run.hasEnded() ? TestOutput.summaryOf(run) : "a known failure has ended the program";
+        }
+    }
+}

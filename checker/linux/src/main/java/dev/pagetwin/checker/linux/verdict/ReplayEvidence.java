@@ -1,0 +1,77 @@
+package dev.pagetwin.checker.linux.verdict;
+
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.oracle.ReplayEnd;
+import java.nio.file.Path;
+import java.util.Objects;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Observations of {@code replay} and {@code shrink}. A replay that diverges goes to triage instead. */
+public sealed interface ReplayEvidence extends Evidence {
+    /** The replay of a counterexample. The message says what was tested, or what stood in the way. */
+    record ReplayedFile(String test, ReplayEnd end, String message) implements ReplayEvidence {}
+
+    /** The replay of a recorded behaviour change. A value is null if the program has ended early; without a base the two are equal. */
+    record ReplayedChange(
+            String test,
+            Failure recorded,
+            @Nullable String now,
+            @Nullable String was,
+            boolean hasBase,
+            boolean strict) implements ReplayEvidence {
+        public boolean endedEarly() {
+            return now == null || was == null;
+        }
+
+        public boolean differs() {
+            return !endedEarly() && !Objects.equals(now, was);
+        }
+
+        @Override
+        public String message() {
+            if (endedEarly()) {
+                return "the program does not run to its end";
+            }
+            String value = recorded.subject() + " is " + now;
+            if (differs()) {
+                return value + ", and " + was + " on the base";
+            }
+            return value + (hasBase ? " on both kernels" : "") + "; the file says: " + recorded.message();
+        }
+
+        @Override
+        public TestResult addDetails(TestResult result) {
+            return differs() ? result.withSignature(recorded.title()) : result;
+        }
+    }
+
+    /** The input of {@code shrink} shows no failure. */
+    record NothingToShrink(ReplayedFile replay) implements ReplayEvidence {
+
+        @Override
+        public String test() {
+            return replay.test();
+        }
+
+        @Override
+        public String message() {
+            return "does not reproduce: " + replay.message();
+        }
+    }
+
+    /** The output of {@code shrink}. */
+    record ShrunkFile(Path file, int calls, int callsBefore, boolean written) implements ReplayEvidence {
+
+        @Override
+        public String test() {
+            return file.toString();
+        }
+
+        @Override
+        public String message() {
+            return written ? Phrases.count(calls, "call") + ", was " + callsBefore : "not written";
+        }
+    }
+}

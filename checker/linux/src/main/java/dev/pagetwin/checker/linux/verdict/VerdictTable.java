@@ -1,0 +1,212 @@
+package dev.pagetwin.checker.linux.verdict;
+
+import static dev.pagetwin.checker.common.result.Verdict.FAIL;
+import static dev.pagetwin.checker.common.result.Verdict.INCONCLUSIVE;
+import static dev.pagetwin.checker.common.result.Verdict.PASS;
+import static dev.pagetwin.checker.common.result.Verdict.SKIP;
+
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.linux.oracle.ReplayEnd;
+import dev.pagetwin.checker.linux.verdict.ComparisonEvidence.BehaviourChange;
+import dev.pagetwin.checker.linux.verdict.ComparisonEvidence.GainedFeature;
+import dev.pagetwin.checker.linux.verdict.ComparisonEvidence.IncompleteComparison;
+import dev.pagetwin.checker.linux.verdict.ComparisonEvidence.LostFeature;
+import dev.pagetwin.checker.linux.verdict.ComparisonEvidence.ModelComparison;
+import dev.pagetwin.checker.linux.verdict.ExtentEvidence.LineCoverage;
+import dev.pagetwin.checker.linux.verdict.ExtentEvidence.OnlySkips;
+import dev.pagetwin.checker.linux.verdict.ExtentEvidence.SearchExtent;
+import dev.pagetwin.checker.linux.verdict.FailureEvidence.BugInLitmusTest;
+import dev.pagetwin.checker.linux.verdict.FailureEvidence.FailureWithoutBase;
+import dev.pagetwin.checker.linux.verdict.FailureEvidence.FixedFailure;
+import dev.pagetwin.checker.linux.verdict.FailureEvidence.TriagedFailure;
+import dev.pagetwin.checker.linux.verdict.GuestEvidence.BootCrash;
+import dev.pagetwin.checker.linux.verdict.GuestEvidence.GuestError;
+import dev.pagetwin.checker.linux.verdict.GuestEvidence.Prerequisites;
+import dev.pagetwin.checker.linux.verdict.GuestEvidence.TestsPrevented;
+import dev.pagetwin.checker.linux.verdict.GuestEvidence.UnmetNeeds;
+import dev.pagetwin.checker.linux.verdict.GuestEvidence.UnprobedBase;
+import dev.pagetwin.checker.linux.verdict.ProgramEvidence.ProgramEnd;
+import dev.pagetwin.checker.linux.verdict.ProgramEvidence.ProgramProblem;
+import dev.pagetwin.checker.linux.verdict.ReplayEvidence.NothingToShrink;
+import dev.pagetwin.checker.linux.verdict.ReplayEvidence.ReplayedChange;
+import dev.pagetwin.checker.linux.verdict.ReplayEvidence.ReplayedFile;
+import dev.pagetwin.checker.linux.verdict.ReplayEvidence.ShrunkFile;
+import dev.pagetwin.checker.linux.verdict.SeriesEvidence.KnobCrash;
+import dev.pagetwin.checker.linux.verdict.SeriesEvidence.KnobGuestError;
+import dev.pagetwin.checker.linux.verdict.SeriesEvidence.KnobValuesRefused;
+import dev.pagetwin.checker.linux.verdict.SeriesEvidence.KnobsExercised;
+import dev.pagetwin.checker.linux.verdict.SeriesEvidence.LockdepBuildStopped;
+import dev.pagetwin.checker.linux.verdict.SeriesEvidence.LockdepCompileError;
+import java.util.List;
+import java.util.function.Predicate;
+
+/**
+ * Turns {@link Evidence} into verdicts. The first row that matches decides, and the last row of each kind has no condition.
+ * A run has the worst verdict of its results. {@code checker/docs/verdicts.md} shows the same rows.
+ */
+public final class VerdictTable {
+    static final List<Row> ROWS = List.of(
+            always(BootCrash.class).then(FAIL, "A kernel must boot."),
+            always(TestsPrevented.class)
+                    .then(INCONCLUSIVE, "A baseline may accept a crash at boot, but nothing was tested."),
+            always(GuestError.class).then(INCONCLUSIVE, "A failure of QEMU says nothing about the kernel."),
+            when(Prerequisites.class, "the kernel has swap and MTE", kernel -> kernel.swaps() && kernel.hasMte())
+                    .then(PASS, "The tests can run."),
+            otherwise(Prerequisites.class).then(INCONCLUSIVE, "Most tests need both."),
+            always(UnmetNeeds.class).then(SKIP, "A kernel need not have every feature."),
+            always(UnprobedBase.class).then(INCONCLUSIVE, "A lost feature would go unnoticed."),
+            when(
+                            TriagedFailure.class,
+                            "a rule of triage excuses it",
+                            failure -> failure.bug().known())
+                    .thenKnown("The report names the rule."),
+            when(
+                            TriagedFailure.class,
+                            "it is confirmed as new",
+                            failure -> failure.bug().isNew())
+                    .then(FAIL, "It repeats, and nothing excuses it."),
+            when(TriagedFailure.class, "there is a base", TriagedFailure::hasBase)
+                    .then(INCONCLUSIVE, "Nothing shows that the patch is the cause."),
+            otherwise(TriagedFailure.class).then(FAIL, "The kernel has failed, even if only once."),
+            always(BugInLitmusTest.class).then(FAIL, "The oracles apply whatever the test claims."),
+            always(FailureWithoutBase.class).then(INCONCLUSIVE, "The failure may be older than the series."),
+            always(FixedFailure.class).then(PASS, "Only the base fails."),
+            when(LostFeature.class, "a call of the probe fails", LostFeature::callFails)
+                    .then(FAIL, "The tests that need the feature would only be skipped."),
+            when(LostFeature.class, "a new knob is set", LostFeature::knobsSet)
+                    .then(SKIP, "The knob may be meant to switch the feature off."),
+            otherwise(LostFeature.class).then(INCONCLUSIVE, "A call that now does nothing may be a new policy."),
+            when(GainedFeature.class, "the base forbids the request", GainedFeature::wasForbidden)
+                    .then(FAIL, "A check was lost."),
+            otherwise(GainedFeature.class).then(PASS, "The feature is new."),
+            when(BehaviourChange.class, "--no-functional-change is given", BehaviourChange::strict)
+                    .then(FAIL, "The series claims to change nothing."),
+            otherwise(BehaviourChange.class).then(PASS, "The specification allows both behaviours."),
+            always(IncompleteComparison.class)
+                    .then(INCONCLUSIVE, "The claim of --no-functional-change was not checked."),
+            when(
+                            ModelComparison.class,
+                            "no limit explains a difference",
+                            model -> !model.unlisted().isEmpty())
+                    .then(FAIL, "The model does not follow Linux."),
+            when(
+                            ModelComparison.class,
+                            "a listed limit did not show",
+                            model -> !model.stale().isEmpty())
+                    .then(FAIL, "A stale limit could hide a later difference."),
+            otherwise(ModelComparison.class).then(PASS, "Each difference is a listed limit."),
+            when(
+                            SearchExtent.class,
+                            "fewer than " + SearchExtent.MIN_TESTS + " tests were judged (none, for replays alone)",
+                            SearchExtent::hasTooFewTests)
+                    .then(INCONCLUSIVE, "So few tests say nothing about a kernel."),
+            when(SearchExtent.class, "over half of the programs ended early", SearchExtent::isMostlyAbandoned)
+                    .then(INCONCLUSIVE, "Their remaining calls were not tested."),
+            otherwise(SearchExtent.class).then(PASS, "The search found no new failure."),
+            always(OnlySkips.class).then(INCONCLUSIVE, "Lines that ran at boot do not make a test."),
+            when(LineCoverage.class, "the coverage gate finds a shortfall", LineCoverage::fallsShort)
+                    .then(INCONCLUSIVE, "Code that did not run was not tested."),
+            otherwise(LineCoverage.class).then(PASS, "Enough changed lines ran for --fail-under."),
+            when(ReplayedFile.class, "every call ran as specified", file -> file.end() == ReplayEnd.COMPLETED)
+                    .then(PASS, "The kernel does not show this bug."),
+            when(ReplayedFile.class, "the kernel cannot run the file", file -> file.end() == ReplayEnd.NOT_APPLICABLE)
+                    .then(SKIP, "The report names the obstacle."),
+            otherwise(ReplayedFile.class).then(INCONCLUSIVE, "The program ended early."),
+            when(ReplayedChange.class, "the program ended early", ReplayedChange::endedEarly)
+                    .then(INCONCLUSIVE, "The value was not read."),
+            when(
+                            ReplayedChange.class,
+                            "the kernels differ under --no-functional-change",
+                            change -> change.differs() && change.strict())
+                    .then(FAIL, "The series claims to change nothing."),
+            otherwise(ReplayedChange.class).then(PASS, "The specification allows the value."),
+            when(
+                            NothingToShrink.class,
+                            "every call ran as specified",
+                            input -> input.replay().end() == ReplayEnd.COMPLETED)
+                    .then(FAIL, "The file is no counterexample for this kernel."),
+            otherwise(NothingToShrink.class).then(INCONCLUSIVE, "The file did not run to its end."),
+            when(ShrunkFile.class, "it was written", ShrunkFile::written)
+                    .then(PASS, "It fails from the initial state."),
+            otherwise(ShrunkFile.class).then(INCONCLUSIVE, "The result is lost."),
+            when(
+                            ProgramProblem.class,
+                            "the base has it, the program ended, and it is no complaint of a new test",
+                            ProgramProblem::isExcusedByBase)
+                    .thenKnown("The problem is older than the series."),
+            when(
+                            ProgramProblem.class,
+                            "the base has it or does not finish, or it depends on the start time",
+                            ProgramProblem::isUnattributed)
+                    .then(INCONCLUSIVE, "Nothing shows that the patch is the cause."),
+            when(
+                            ProgramProblem.class,
+                            "an existing selftest complains, and there is no base",
+                            ProgramProblem::isOldTestWithoutBase)
+                    .then(INCONCLUSIVE, "Many selftests have cases that this guest cannot pass."),
+            when(ProgramProblem.class, "the baseline lists it", ProgramProblem::isListed)
+                    .thenKnown("The kernel is known to have this bug."),
+            otherwise(ProgramProblem.class).then(FAIL, "It repeats, and nothing excuses it."),
+            when(
+                            ProgramEnd.class,
+                            "a limit or a known failure has ended it",
+                            end -> end.reachedLimit() || !end.run().hasEnded())
+                    .then(INCONCLUSIVE, "The rest of the program did not run."),
+            when(ProgramEnd.class, "a case has passed", ProgramEnd::passedAnyCase)
+                    .then(PASS, "The program ran without a new problem."),
+            otherwise(ProgramEnd.class).then(SKIP, "The program has tested nothing."),
+            always(KnobsExercised.class).then(PASS, "The handlers ran without a failure."),
+            always(KnobCrash.class).then(FAIL, "The base lacks these files, so the series is the cause."),
+            always(KnobGuestError.class).then(INCONCLUSIVE, "A failure of QEMU says nothing about the kernel."),
+            always(KnobValuesRefused.class).then(INCONCLUSIVE, "The search with these values did not run."),
+            always(LockdepCompileError.class).then(FAIL, "The base builds with the same config."),
+            always(LockdepBuildStopped.class).then(INCONCLUSIVE, "The changed locking was not checked."));
+
+    /** One rule. A {@code known} failure is reported, and does not fail the run. */
+    record Row(Premise premise, Verdict verdict, boolean known, String reason) {}
+
+    /** The evidence that a row applies to. {@code condition} says in words what {@code matches} tests. */
+    record Premise(Class<? extends Evidence> kind, String condition, Predicate<Evidence> matches) {
+        Row then(Verdict verdict, String reason) {
+            return new Row(this, verdict, /* known= */ false, reason);
+        }
+
+        Row thenKnown(String reason) {
+            return new Row(this, FAIL, /* known= */ true, reason);
+        }
+    }
+
+    private VerdictTable() {}
+
+    /** Returns the result of one observation. */
+    public static TestResult judge(Evidence evidence) {
+        Row row = rowFor(evidence);
+        TestResult result = evidence.addDetails(TestResult.of(evidence.test(), row.verdict(), evidence.message()));
+        return row.known() ? result.asKnown() : result;
+    }
+
+    /** Whether an observation would pass. Stages ask this to decide whether more work is needed. */
+    public static boolean passes(Evidence evidence) {
+        return rowFor(evidence).verdict() == PASS;
+    }
+
+    static Row rowFor(Evidence evidence) {
+        return ROWS.stream()
+                .filter(row -> row.premise().matches().test(evidence))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private static <E extends Evidence> Premise when(Class<E> kind, String condition, Predicate<E> holds) {
+        return new Premise(kind, condition, evidence -> kind.isInstance(evidence) && holds.test(kind.cast(evidence)));
+    }
+
+    private static Premise otherwise(Class<? extends Evidence> kind) {
+        return new Premise(kind, "otherwise", kind::isInstance);
+    }
+
+    private static Premise always(Class<? extends Evidence> kind) {
+        return new Premise(kind, "always", kind::isInstance);
+    }
+}
