@@ -101,14 +101,18 @@ enum {
 
 enum {
 	ENOENT = 2,
+	ESRCH = 3,
 	EINTR = 4,
 	EIO = 5,
+	ENXIO = 6,
+	ECHILD = 10,
 	EAGAIN = 11,
 	ENOMEM = 12,
 	EFAULT = 14,
 	EEXIST = 17,
 	EINVAL = 22,
-	ENOSPC = 28
+	ENOSPC = 28,
+	ENOSYS = 38
 };
 enum {
 	AT_FDCWD = -100,
@@ -380,6 +384,10 @@ struct uffd_message {
 	u64 detail;
 	u64 address;
 	u64 unused;
+};
+
+struct cache_statistics {
+	long cached, unused[4];
 };
 
 struct page_region {

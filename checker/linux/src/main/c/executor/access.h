@@ -92,7 +92,7 @@ static long read_through_udmabuf(u64 position, struct granule *data)
 	if (page < 0)
 		return page;
 	*data = load(page + position % page_size);
-	sys(munmap, page, page_size);
+	checked_sys(munmap, page, page_size);
 	return sizeof(*data);
 }
 
@@ -320,12 +320,13 @@ static long do_access(struct thread *self)
 	int checked = self->call.type == CALL_CHECKED_LOAD;
 
 	if (checked)
-		sys(prctl, PR_SET_TAGGED_ADDR_CTRL, PR_TAGGED_ADDR_ENABLE | PR_MTE_TCF_SYNC);
+		checked_sys(prctl, PR_SET_TAGGED_ADDR_CTRL,
+		            PR_TAGGED_ADDR_ENABLE | PR_MTE_TCF_SYNC);
 	for (int page = 0; page < self->call.len; page++) {
 		self->message.access.fault = try_access(self, page);
 		send(self, MESSAGE_ACCESS, sizeof(struct access));
 	}
 	if (checked)
-		sys(prctl, PR_SET_TAGGED_ADDR_CTRL, PR_TAGGED_ADDR_ENABLE);
+		checked_sys(prctl, PR_SET_TAGGED_ADDR_CTRL, PR_TAGGED_ADDR_ENABLE);
 	return 0;
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The calls of a program. Each returns 0, a number of pages, or a negative errno. */
+/* The calls of a program. Each returns 0, the number that it has read, or a negative errno. */
 #pragma once
 
 #include "access.h"
@@ -11,6 +11,8 @@
 #include "system.h"
 
 #define KSWAPD_TIME (1500 * MICROSECOND)
+/* The most base pages for which inspect reads an entry each. */
+#define INSPECTED_PAGES 512
 
 static const u8 advice[CALL_TYPES] = {
 	[CALL_DONTNEED] = MADV_DONTNEED,
@@ -72,13 +74,22 @@ static long do_mmap(const struct call *call)
 	                  flags & MAP_ANONYMOUS ? 0 : offset));
 }
 
+/* Reads a number of kB, and returns it in pages. */
+static long read_pages(const char *path, const char *key)
+{
+	long kilobytes = read_number(path, key);
+
+	return status(kilobytes) ?: kilobytes * 1024 / (long)page_size;
+}
+
 static long do_munmap_all(void)
 {
 	long result = sys(munmap, BOUNDARY / 2, 2 * FAR_DISTANCE)
 	                      ?: sys(munmap, shared->base, shared->setup.pages * shared->unit);
 	long huge = shared->setup.hugetlb ? read_number("/proc/self/status", "HugetlbPages:") : 0;
+	long locked = read_number("/proc/self/status", "VmLck:");
 
-	return result ?: huge + read_number("/proc/self/status", "VmLck:");
+	return result ?: status(huge) ?: status(locked) ?: huge + locked;
 }
 
 /* Does nothing unless the pages and their wide tail are one VMA. A move that also shrinks makes
@@ -107,6 +118,12 @@ asm(".text\n"
     "	svc 0\n"
     "	b idle\n");
 
+static void end_child(int pid)
+{
+	if (!checked_sys(kill, pid, SIGKILL))
+		wait_for(pid);
+}
+
 static long do_fork_idle(struct thread *self)
 {
 	int children[self->call.count];
@@ -115,11 +132,9 @@ static long do_fork_idle(struct thread *self)
 	while (count < self->call.count &&
 	       (children[count] = spawn(CLONE_FILES | SIGCHLD, self->stack, idle, NULL)) > 0)
 		count++;
-	while (count--) {
-		sys(kill, children[count], SIGKILL);
-		sys(wait4, children[count]);
-	}
-	return 0;
+	for (int i = count - 1; i >= 0; i--)
+		end_child(children[i]);
+	return count < self->call.count ? children[count] : 0;
 }
 
 /* Most kernels move one VMA at a time, and where VMAs end is their choice. So a refused range is
@@ -181,63 +196,124 @@ static long do_migrate(const struct call *call)
 		pages[i] = pointer_to(call->va + i * call->len / count);
 		nodes[i] = call->node;
 	}
+	/* The kernel may decline any page. observe reports where each one is. */
 	return sys(move_pages, 0, count, pages, nodes, results, flags);
 }
 
-static long do_inspect(const struct call *call, u64 address, u64 size)
+/* Returns the number of entries that were read. */
+static long read_pagemap(u64 address, u64 pages)
+{
+	u64 entries[INSPECTED_PAGES];
+	int fd = open(PAGEMAP, O_RDONLY);
+	long size = status(fd)
+	                    ?: sys(pread, fd, entries, pages * sizeof(*entries),
+	                           address / page_size * sizeof(*entries));
+
+	sys(close, fd);
+	return status(size) ?: size / (long)sizeof(*entries);
+}
+
+static long count_present(u64 address, u64 size)
 {
 	enum {
-		ENTRIES = 512,
-		REGION_WORDS = 3,
-		CATEGORIES = 0x7f
+		ALL_CATEGORIES = 0x7f,
+		REGIONS = 170
 	};
-	u64 entries[ENTRIES];
-	u64 pages = size / page_size < ENTRIES ? size / page_size : ENTRIES;
-	u64 scan[12] = { sizeof(scan),
-		         0,
-		         address,
-		         address + size,
-		         0,
-		         (u64)entries,
-		         ENTRIES / REGION_WORDS,
-		         [11] = CATEGORIES };
+	struct page_region regions[REGIONS];
+	struct page_scan scan = { .size = sizeof(scan),
+		                  .start = address,
+		                  .end = address + size,
+		                  .regions = regions,
+		                  .capacity = REGIONS,
+		                  .returned = ALL_CATEGORIES };
+	int fd = open(PAGEMAP, O_RDONLY);
+	long found = status(fd) ?: sys(ioctl, fd, PAGEMAP_SCAN, &scan), pages = 0;
+
+	sys(close, fd);
+	for (int i = 0; i < found; i++) {
+		if (regions[i].categories & PAGE_IS_PRESENT)
+			pages += (regions[i].end - regions[i].start) / page_size;
+	}
+	return status(found) ?: pages;
+}
+
+static long count_resident(u64 address, u64 pages)
+{
+	u8 resident[INSPECTED_PAGES];
+	long result = sys(mincore, address, pages * page_size, resident);
+
+	for (u64 i = 0; i < pages && result >= 0; i++)
+		result += resident[i] & 1;
+	return result;
+}
+
+/* Returns the page's node as a mask, which is empty for a hole or the zero page. */
+static long find_node(u64 address)
+{
+	int node;
+	long result = sys(move_pages, sys(getpid, 0), 1, &address, NULL, &node);
+
+	return result ?: node < 0 ? allow(ENOENT, allow(EFAULT, node)) : 1 << node;
+}
+
+/* Returns the number of pages in the file's next extent of data. */
+static long measure_extent(u64 position)
+{
+	long start = sys(lseek, shared->file, position, SEEK_DATA);
+	long end = status(start) ?: sys(lseek, shared->file, start, SEEK_HOLE);
+
+	return status(end) ?: (end - start) / (long)page_size;
+}
+
+static long count_swap_devices(void)
+{
+	char text[1024];
+	int fd = open("/proc/swaps", O_RDONLY), lines = 0;
+	long size = status(fd) ?: sys(read, fd, text, sizeof(text));
+
+	sys(close, fd);
+	/* Each line but the heading starts with a path. */
+	for (int at = 1; at < size; at++)
+		lines += text[at - 1] == '\n' && text[at] == '/';
+	return status(size) ?: lines;
+}
+
+static __attribute__((noinline)) long do_inspect(const struct call *call, u64 address, u64 size)
+{
+	u64 pages = size / page_size < INSPECTED_PAGES ? size / page_size : INSPECTED_PAGES;
 	struct range in_file = { position_of(call->va), size };
-	long result;
-	int fd;
+	struct cache_statistics cache;
+	int node;
 
 	switch (call->walk) {
 	case ARG_WALK_MINCORE:
-		return sys(mincore, address, pages * page_size, entries);
+		return count_resident(address, pages);
 	case ARG_WALK_CLEAR_REFS:
 		return echo("/proc/self/clear_refs", "1");
 	case ARG_WALK_SMAPS:
-		return read_number("/proc/self/smaps_rollup", "Rss:");
+		return read_pages("/proc/self/smaps_rollup", "Rss:");
 	case ARG_WALK_NUMA_MAPS:
 		return read_number("/proc/self/numa_maps", "mapped=");
 	case ARG_WALK_MOVE_PAGES:
-		return sys(move_pages, sys(getpid, 0), 1, &address, NULL, entries);
+		return find_node(address);
 	case ARG_WALK_GET_MEMPOLICY:
-		return sys(get_mempolicy, entries, NULL, 0, address, MPOL_F_NODE | MPOL_F_ADDR);
+		return sys(get_mempolicy, &node, NULL, 0, address, MPOL_F_NODE | MPOL_F_ADDR)
+		               ?: node;
 	case ARG_WALK_FUTEX:
 		return sys(futex, address, FUTEX_WAKE, 1);
 	case ARG_WALK_MSYNC:
 		return sys(msync, address, size, MS_SYNC);
 	case ARG_WALK_LSEEK:
-		return sys(lseek, shared->file,
-		           sys(lseek, shared->file, in_file.address, SEEK_DATA), SEEK_HOLE);
+		return measure_extent(in_file.address);
 	case ARG_WALK_CACHESTAT:
-		return sys(cachestat, shared->file, &in_file, entries);
+		return sys(cachestat, shared->file, &in_file, &cache) ?: cache.cached;
 	case ARG_WALK_SWAPS:
-		return read_number("/proc/swaps", "/");
+		return count_swap_devices();
+	case ARG_WALK_PAGEMAP_SCAN:
+		return count_present(address, size);
+	default:
+		return read_pagemap(address, pages);
 	}
-	fd = open("/proc/self/pagemap", O_RDONLY);
-	if (call->walk == ARG_WALK_PAGEMAP_SCAN)
-		result = sys(ioctl, fd, PAGEMAP_SCAN, scan);
-	else
-		result = sys(pread, fd, entries, pages * sizeof(*entries),
-		             address_of(call->va) / page_size * sizeof(*entries));
-	sys(close, fd);
-	return result;
 }
 
 /* memory.reclaim retries for millions of instructions when it cannot get its amount. A signal ends
@@ -245,10 +321,19 @@ static long do_inspect(const struct call *call, u64 address, u64 size)
 static long do_reclaim(int fd, u64 size, long longer)
 {
 	int timer = signal_later(SIGALRM, 0, 100 * MICROSECOND + 5 * size + longer);
-	long result = print(fd, "%d", (int)size);
+	long result = status(timer) ?: print(fd, "%d", (int)size);
 
-	sys(timer_delete, timer);
+	if (timer >= 0)
+		checked_sys(timer_delete, timer);
 	return result == -EINTR || result == -EAGAIN ? 0 : result;
+}
+
+static long reclaim_in_cgroups(u64 size, long longer)
+{
+	long result =
+		shared->second_cgroup_was_made ? do_reclaim(others_reclaim_fd, size, longer) : 0;
+
+	return do_reclaim(reclaim_fd, size, longer) ?: result;
 }
 
 /* Returns a field of a node's meminfo, in kB. */
@@ -300,7 +385,7 @@ static long run_kswapd(long duration)
 
 	if (pages < 0)
 		return pages;
-	sys(munmap, pages, page_size);
+	checked_sys(munmap, pages, page_size);
 	sleep(0, duration);
 	return 0;
 }
@@ -313,7 +398,7 @@ static long do_kswapd(const struct call *call)
 	if (result)
 		return result;
 	result = run_kswapd(KSWAPD_TIME + call->wait * MICROSECOND);
-	echo(VM "min_free_kbytes", "%d", (int)usual);
+	checked_echo(VM "min_free_kbytes", "%d", (int)usual);
 	return result;
 }
 
@@ -321,7 +406,7 @@ static long do_kswapd(const struct call *call)
 static void refresh_lru_sizes(void)
 {
 	flush(VM "stat_refresh");
-	read_number("/cgroup/memory.stat", "");
+	checked_number("/cgroup/memory.stat", "");
 }
 
 /* Puts the first node below its minimum, and keeps the second above for everybody else. The
@@ -353,28 +438,28 @@ static long allocate_on_first_node(void)
 static long do_direct_reclaim(struct thread *self)
 {
 	char path[TEXT_SIZE];
-	int swap_file = open(swap_path(path, ARG_SWAP_FILE), O_RDONLY);
+	int swap_file = checked_open(swap_path(path, ARG_SWAP_FILE), O_RDONLY);
 	int priority = self->priority, mglru = keeps_mglru || shared->settings.mglru;
 	long usual = read_number(VM "min_free_kbytes", ""), result;
 
 	/* Reclaim would take this page cache in place of the pages under test. */
-	sys(fadvise, swap_file, 0, 0, FADV_DONTNEED);
+	checked_sys(fadvise, swap_file, 0, 0, FADV_DONTNEED);
 	sys(close, swap_file);
 	/* This keeps kswapd from doing the work. Direct reclaim overrides it as a last resort. */
-	echo(CGROUP "memory.low", "max");
+	checked_echo(CGROUP "memory.low", "max");
 	/* A real-time thread would get the reserves. */
 	set_priority(self, 0);
 	drain_lru_batches();
 	refresh_lru_sizes();
 	/* With MGLRU, memory.low only delays kswapd, which must not get to the pages first. */
 	if (mglru)
-		sys(setpriority, 0, 0, HIGHEST_NICE);
+		checked_sys(setpriority, 0, 0, HIGHEST_NICE);
 	result = status(usual) ?: starve_first_node() ?: allocate_on_first_node();
 	if (mglru)
-		sys(setpriority, 0, 0, 0);
-	echo(VM "min_free_kbytes", "%d", (int)usual);
+		checked_sys(setpriority, 0, 0, 0);
+	checked_echo(VM "min_free_kbytes", "%d", (int)usual);
 	set_priority(self, priority);
-	echo(CGROUP "memory.low", "0");
+	checked_echo(CGROUP "memory.low", "0");
 	return result;
 }
 
@@ -392,19 +477,22 @@ static void be_hog(void *unused)
 {
 	int node = free_share(1, 0) < free_share(0, 0);
 	u64 nodes = 1 << node, part = HOG_PAGES * page_size, size = HOG_ROUNDS * part;
-	long start = sys(mmap, 0, size, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1);
+	long start =
+		checked_sys(mmap, 0, size, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1);
 
-	echo("/proc/self/oom_score_adj", "1000");
+	checked_echo("/proc/self/oom_score_adj", "1000");
 	/* Otherwise kswapd would do all the work. A real-time thread would get the reserves. */
-	sys(setpriority, 0, 0, HIGHEST_NICE);
-	sys(mbind, start, size, MPOL_BIND, &nodes, NODES + 1);
-	sys(madvise, start, size, MADV_NOHUGEPAGE);
+	checked_sys(setpriority, 0, 0, HIGHEST_NICE);
+	checked_sys(mbind, start, size, MPOL_BIND, &nodes, NODES + 1);
+	/* A kernel without THP refuses this advice. */
+	(void)sys(madvise, start, size, MADV_NOHUGEPAGE);
 	for (int round = 0; round < HOG_ROUNDS; round++) {
 		if (round && !shared->pressure_ended) {
 			refresh_lru_sizes();
-			set_minimum(free_share(node, -HOG_DEFICIT));
+			check(set_minimum(free_share(node, -HOG_DEFICIT)), "write to",
+			      VM "min_free_kbytes");
 		}
-		sys(madvise, start + round * part, part, MADV_POPULATE_WRITE);
+		checked_sys(madvise, start + round * part, part, MADV_POPULATE_WRITE);
 	}
 	sys(exit_group, unused);
 }
@@ -416,7 +504,7 @@ static long do_memory_hog(struct thread *self)
 {
 	long usual = read_number(VM "min_free_kbytes", "");
 	int wait_status = 0, timer;
-	long child;
+	long child, waited;
 
 	if (read_number("/proc/meminfo", "SwapFree:") < 4 * HOG_PAGES * (long)(page_size >> 10))
 		return -ENOSPC;
@@ -426,20 +514,22 @@ static long do_memory_hog(struct thread *self)
 	                         shared->buffers[is_racer(self)] + MAX_PAGE_SIZE, be_hog, NULL);
 	if (child < 0)
 		return child;
-	timer = signal_later(SIGALRM, 0, HOG_TIME);
-	while (sys(wait4, child, &wait_status) == -EINTR) {
+	timer = check(signal_later(SIGALRM, 0, HOG_TIME), "timer", "");
+	while ((waited = sys(wait4, child, &wait_status)) == -EINTR) {
 		shared->pressure_ended = 1;
-		echo(VM "min_free_kbytes", "%d", (int)usual);
+		checked_echo(VM "min_free_kbytes", "%d", (int)usual);
 	}
-	sys(timer_delete, timer);
-	echo(VM "min_free_kbytes", "%d", (int)usual);
+	checked_sys(timer_delete, timer);
+	checked_echo(VM "min_free_kbytes", "%d", (int)usual);
+	if (waited < 0)
+		return waited;
 	return !wait_status ? 0 : wait_status == SIGKILL ? -ENOMEM : -EIO;
 }
 
 /* The zero page belongs to all later programs too. */
 static long do_hwpoison(struct thread *self, u64 address)
 {
-	int pagemap = open("/proc/self/pagemap", O_RDONLY);
+	int pagemap = checked_open(PAGEMAP, O_RDONLY);
 	int fault = try_access(self, 0);
 	u64 frame = read_entry(pagemap, address / page_size) & PAGEMAP_PFN;
 
@@ -474,7 +564,8 @@ static long do_ksm(u64 address, u64 size)
 	long started = echo(KSM "run", "1");
 
 	sleep(0, 60 * MILLISECOND);
-	echo(KSM "run", "0");
+	if (!started)
+		checked_echo(KSM "run", "0");
 	return result ?: started;
 }
 
@@ -497,15 +588,14 @@ static long do_numa_scan(void)
 	long result = echo("/proc/sys/kernel/numa_balancing", "1");
 	struct timespec period;
 
-	sys(clock_getres, CLOCK_MONOTONIC_COARSE, &period);
+	checked_sys(clock_getres, CLOCK_MONOTONIC_COARSE, &period);
 	for (int i = 0; i < SCANS && !result; i++) {
 		long tick = ((now() + clock_offset) / period.nanoseconds + 1) * period.nanoseconds;
 
 		sleep(TIMER_ABSTIME, tick - TIMER_SLACK - MARGIN);
 		spin_until(tick - clock_offset + MARGIN);
 	}
-	echo("/proc/sys/kernel/numa_balancing", "0");
-	return result;
+	return result ?: echo("/proc/sys/kernel/numa_balancing", "0");
 }
 
 static long close_pipe(struct resources *own)
@@ -537,23 +627,26 @@ static long open_ring(struct resources *own)
 	own->queues = (void *)sys(mmap, 0, page_size, PROT_READ | PROT_WRITE, MAP_SHARED, ring);
 	own->submission = (void *)sys(mmap, 0, page_size, PROT_READ | PROT_WRITE, MAP_SHARED, ring,
 	                              IORING_OFF_SQES);
-	return sys(madvise, own->queues, page_size, MADV_DONTFORK)
+	return status((long)own->queues) ?: status((long)own->submission) ?: sys(madvise, own->queues, page_size, MADV_DONTFORK)
 	               ?: sys(madvise, own->submission, page_size, MADV_DONTFORK);
 }
 
 static long do_unpin(struct resources *own)
 {
-	if (own->ring)
-		sys(io_uring_register, own->ring, IORING_UNREGISTER_BUFFERS);
-	return 0;
+	if (!own->ring)
+		return 0;
+	/* ENXIO means that no page was pinned. */
+	return allow(ENXIO, sys(io_uring_register, own->ring, IORING_UNREGISTER_BUFFERS));
 }
 
 static long do_pin(struct thread *self, u64 address)
 {
 	struct resources *own = &self->process->own;
 	struct iovec page = { address, shared->unit };
+	long result = do_unpin(own);
 
-	do_unpin(own);
+	if (result)
+		return result;
 	/* io_uring does not dirty the pages that it writes. */
 	if (try_access(self, 0) != FAULT_NONE)
 		return -EFAULT;
@@ -632,7 +725,7 @@ static long do_userfaultfd(int uffd, const struct call *call, long address, long
 static long scan_pages(const struct call *call, struct page_scan scan)
 {
 	struct page_region regions[8];
-	int pagemap = open("/proc/self/pagemap", O_RDONLY);
+	int pagemap = open(PAGEMAP, O_RDONLY);
 	long found = status(pagemap), pages = 0;
 
 	scan.size = sizeof(scan);
@@ -670,7 +763,7 @@ static long scan_protected(const struct call *call)
 static __attribute__((noinline)) long read_protected(const struct call *call)
 {
 	u64 entries[256];
-	int pagemap = open("/proc/self/pagemap", O_RDONLY);
+	int pagemap = open(PAGEMAP, O_RDONLY);
 	int batch = shared->setup.hugetlb ? 1 : ARRAY_SIZE(entries);
 	long size = status(pagemap), pages = 0;
 
@@ -712,7 +805,10 @@ static void run_handler(void *argument)
 	int repeats = 0, completed = 0;
 
 	for (;;) {
-		if (sys(read, uffd, &message, sizeof(message)) <= 0)
+		long size = allow(EINTR, sys(read, uffd, &message, sizeof(message)));
+
+		require(size, "read of a userfaultfd");
+		if (!size)
 			continue;
 		if (message.event == UFFD_EVENT_FORK)
 			sys(close, (int)message.detail);
@@ -729,7 +825,7 @@ static void run_handler(void *argument)
 		                                        : ARG_HANDLER_UNREGISTER,
 		                  &message, page.address) < 0 ||
 		    shared->race_length)
-			sys(ioctl, uffd, UFFDIO_WAKE, &page);
+			check(sys(ioctl, uffd, UFFDIO_WAKE, &page), "UFFDIO_WAKE", "");
 	}
 }
 
@@ -760,14 +856,28 @@ static long close_userfaultfd(struct resources *own)
 	return sys(close, uffd);
 }
 
+/* The stack is too small for check(), so an errno becomes the exit code. */
 static void be_traced(void *call)
 {
 	/* setuid() makes our memory undumpable, and drops the capabilities for tracing. */
-	if (((struct call *)call)->of == ARG_OF_UNDUMPABLE)
-		sys(setuid, 1);
-	sys(ptrace, PTRACE_TRACEME);
-	sys(kill, sys(getpid, 0), SIGSTOP);
-	sys(exit_group, 0);
+	long result = ((struct call *)call)->of == ARG_OF_UNDUMPABLE ? sys(setuid, 1) : 0;
+
+	result = result ?: sys(ptrace, PTRACE_TRACEME) ?: sys(kill, sys(getpid, 0), SIGSTOP);
+	sys(exit_group, -result);
+}
+
+/* Returns 0 once the tracee has stopped. */
+static long await_tracee(struct thread *self)
+{
+	enum {
+		STOPPED = 0x7f
+	};
+	int wait_status = wait_for(self->tracee);
+
+	if ((u8)wait_status == STOPPED)
+		return 0;
+	self->tracee = 0;
+	return -(wait_status >> 8 ?: ESRCH);
 }
 
 /* Creates what a call needs. This is not part of the call: nothing races with it, and no failure is
@@ -809,7 +919,7 @@ static long prepare_call(struct thread *self)
 		/* The tracee shares our memory. */
 		self->tracee = spawn(CLONE_VM | CLONE_FILES | SIGCHLD, self->stack, be_traced,
 		                     &self->call);
-		return status(self->tracee) ?: status(sys(wait4, self->tracee));
+		return status(self->tracee) ?: await_tracee(self);
 	default:
 		return 0;
 	}
@@ -817,10 +927,8 @@ static long prepare_call(struct thread *self)
 
 static void finish_call(struct thread *self)
 {
-	if (self->tracee > 0) {
-		sys(kill, self->tracee, SIGKILL);
-		sys(wait4, self->tracee);
-	}
+	if (self->tracee > 0)
+		end_child(self->tracee);
 	self->tracee = 0;
 	if (self->call.type == CALL_HIBERNATE)
 		finish_hibernation();
@@ -861,7 +969,7 @@ static long make_call(struct thread *self)
 	case CALL_MUNLOCK:
 		return sys(munlock, pointer, size);
 	case CALL_VMLCK:
-		return read_number("/proc/self/status", "VmLck:") * 1024 / (long)page_size;
+		return read_pages("/proc/self/status", "VmLck:");
 	case CALL_FORK_IDLE:
 		return do_fork_idle(self);
 	case CALL_EXIT:
@@ -923,11 +1031,9 @@ static long make_call(struct thread *self)
 	case CALL_MIGRATE:
 		return do_migrate(call);
 	case CALL_INSPECT:
-		return status(do_inspect(call, pointer, size));
+		return do_inspect(call, pointer, size);
 	case CALL_RECLAIM:
-		if (shared->second_cgroup_was_made)
-			do_reclaim(others_reclaim_fd, size, call->wait * MICROSECOND);
-		return do_reclaim(reclaim_fd, size, call->wait * MICROSECOND);
+		return reclaim_in_cgroups(size, call->wait * MICROSECOND);
 	case CALL_CGROUP_MOVE:
 		return enter_second_cgroup();
 	case CALL_CGROUP_REMOVE:

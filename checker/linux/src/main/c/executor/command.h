@@ -28,7 +28,7 @@ static __attribute__((noinline)) void exec_command(int output)
 {
 	char text[COMMAND_SIZE], *words[COMMAND_SIZE + 1];
 	const char *environment[COMMAND_SIZE / 2];
-	long size = sys(read, open("/" COMMAND_FILE, O_RDONLY), text, sizeof(text));
+	long size = checked_sys(read, checked_open("/" COMMAND_FILE, O_RDONLY), text, sizeof(text));
 	u64 no_signals = 0;
 	int at = 0, variables = 0, count = 0;
 
@@ -41,14 +41,14 @@ static __attribute__((noinline)) void exec_command(int output)
 	for (; at < size; at += length_of(text + at) + 1)
 		words[count++] = text + at;
 	words[count] = NULL;
-	sys(dup3, open("/dev/null", O_RDONLY), 0);
-	sys(dup3, output, 1);
-	sys(dup3, output, 2);
-	sys(close_range, 3, ~0U);
-	sys(setsid, 0);
-	sys(chdir, "/work");
-	sys(rt_sigprocmask, SIG_SETMASK, &no_signals, NULL, sizeof(no_signals));
-	echo(CGROUP "cgroup.procs", "0");
+	checked_sys(dup3, checked_open("/dev/null", O_RDONLY), 0);
+	checked_sys(dup3, output, 1);
+	checked_sys(dup3, output, 2);
+	checked_sys(close_range, 3, ~0U);
+	checked_sys(setsid, 0);
+	checked_sys(chdir, "/work");
+	checked_sys(rt_sigprocmask, SIG_SETMASK, &no_signals, NULL, sizeof(no_signals));
+	checked_echo(CGROUP "cgroup.procs", "0");
 	print(2, "execve: error %d\n", (int)-sys(execve, words[0], words, environment));
 	sys(exit_group, 127);
 }
@@ -56,14 +56,14 @@ static __attribute__((noinline)) void exec_command(int output)
 /* Tests of the page cache need a disk. Each run gets a new file system. */
 static void mount_work_disk(void)
 {
-	int image = open("/" COMMAND_DISK, O_RDONLY), disk;
+	int image = checked_open("/" COMMAND_DISK, O_RDONLY), disk;
 
 	if (read_number("/sys/block/zram3/disksize", "") < 0) {
-		read_number("/sys/class/zram-control/hot_add", "");
-		echo("/sys/block/zram3/disksize", "%dM", COMMAND_DISK_MEGABYTES);
+		checked_number("/sys/class/zram-control/hot_add", "");
+		checked_echo("/sys/block/zram3/disksize", "%dM", COMMAND_DISK_MEGABYTES);
 	}
-	disk = open("/dev/zram3", O_WRONLY);
-	sys(sendfile, disk, image, NULL, COMMAND_DISK_MEGABYTES << 20);
+	disk = checked_open("/dev/zram3", O_WRONLY);
+	checked_sys(sendfile, disk, image, NULL, COMMAND_DISK_MEGABYTES << 20);
 	sys(close, disk);
 	sys(close, image);
 	mount("/dev/zram3", "/work", "ext4");
@@ -76,14 +76,14 @@ static void start_command(struct thread *self, struct command *command, long del
 	mount_work_disk();
 	sleep(0, delay);
 	/* The host reads the program's kernel log from the console. */
-	command->console_level = read_number(CONSOLE_LEVEL, "");
-	echo(CONSOLE_LEVEL, "8");
-	sys(pipe2, command->pipe);
-	sys(fcntl, command->pipe[0], F_SETFL, O_NONBLOCK);
+	command->console_level = checked_number(CONSOLE_LEVEL, "");
+	checked_echo(CONSOLE_LEVEL, "8");
+	checked_sys(pipe2, command->pipe);
+	checked_sys(fcntl, command->pipe[0], F_SETFL, O_NONBLOCK);
 	set_priority(self, SUPERVISOR_PRIORITY);
 	command->wait_status = -1;
 	command->deadline = now() + (long)COMMAND_SECONDS * SECOND;
-	command->pid = sys(clone, SIGCHLD);
+	command->pid = check(sys(clone, SIGCHLD), "fork", "");
 	if (!command->pid)
 		exec_command(command->pipe[1]);
 	sys(close, command->pipe[1]);
@@ -92,18 +92,16 @@ static void start_command(struct thread *self, struct command *command, long del
 /* Sends its output. Returns whether one of its processes is left. */
 static int poll_command(struct thread *self, struct command *command)
 {
-	struct timespec period = timespec(POLL_PERIOD);
-	u64 signals = INIT_SIGNALS;
 	int pid, wait_status;
 
-	sys(rt_sigtimedwait, &signals, NULL, &period, sizeof(signals));
-	while ((pid = sys(wait4, -1, &wait_status, WNOHANG)) > 0) {
+	await_signal(POLL_PERIOD);
+	while ((pid = wait_for_any(&wait_status, WNOHANG)) > 0) {
 		if (pid == command->pid)
 			command->wait_status = wait_status;
 	}
 	if (command->wait_status >= 0)
-		sys(kill, -1, SIGKILL);
-	send_contents(self, command->pipe[0]);
+		kill_all();
+	check(allow(EAGAIN, send_contents(self, command->pipe[0])), "read of", "a pipe");
 	return !pid;
 }
 
@@ -111,13 +109,13 @@ static int poll_command(struct thread *self, struct command *command)
 static void clean_up_command(struct thread *self, struct command *command)
 {
 	flush_console();
-	echo(CONSOLE_LEVEL, "%d", command->console_level);
+	checked_echo(CONSOLE_LEVEL, "%d", command->console_level);
 	set_priority(self, 0);
 	sys(close, command->pipe[0]);
-	sys(umount2, "/work", MNT_DETACH);
+	checked_sys(umount2, "/work", MNT_DETACH);
 	for (int i = 0; i < ARRAY_SIZE(temporary_directories); i++)
-		sys(umount2, temporary_directories[i], MNT_DETACH);
-	echo(VM "drop_caches", "3");
+		checked_sys(umount2, temporary_directories[i], MNT_DETACH);
+	checked_echo(VM "drop_caches", "3");
 	flush_console();
 }
 

@@ -57,8 +57,9 @@ static long prepare_coredump(int child)
 /* On the executor's own memory, and the tail of a wide mapping. */
 static void advise_outside_range(int advice)
 {
-	sys(madvise, SHARED_ADDRESS, sizeof(*shared), advice);
-	sys(madvise, address_of(shared->setup.pages), 2 * FAR_DISTANCE, advice);
+	checked_sys(madvise, SHARED_ADDRESS, sizeof(*shared), advice);
+	/* This range has holes. */
+	(void)sys(madvise, address_of(shared->setup.pages), 2 * FAR_DISTANCE, advice);
 }
 
 static const struct segment *segment_at(const struct core *core, u32 type, u64 address)
@@ -113,11 +114,12 @@ static long do_coredump(struct thread *self)
 	long fd, size, tagged = 0;
 
 	advise_outside_range(MADV_DONTDUMP);
-	sys(kill, self->tracee, SIGQUIT);
+	checked_sys(kill, self->tracee, SIGQUIT);
 	/* The tracee stays a zombie, so that its fail-nth can be read. */
-	sys(waitid, P_PID, self->tracee, NULL, WEXITED | WNOWAIT);
+	checked_sys(waitid, P_PID, self->tracee, NULL, WEXITED | WNOWAIT);
 	advise_outside_range(MADV_DODUMP);
 	fd = open(CORE_FILE, O_RDONLY);
+	/* Without a core file, each page reports an error. */
 	size = sys(lseek, fd, 0, SEEK_END);
 	core.bytes = (u8 *)sys(mmap, 0, size, PROT_READ, MAP_SHARED, fd);
 	core.size = status((long)core.bytes) ? 0 : size;
@@ -126,10 +128,18 @@ static long do_coredump(struct thread *self)
 		                         &self->message.access);
 		send(self, MESSAGE_ACCESS, sizeof(struct access));
 	}
-	sys(munmap, core.bytes, core.size);
+	if (core.size)
+		checked_sys(munmap, core.bytes, core.size);
 	sys(close, fd);
-	sys(unlinkat, AT_FDCWD, CORE_FILE);
+	if (fd >= 0)
+		checked_sys(unlinkat, AT_FDCWD, CORE_FILE);
 	return tagged;
+}
+
+/* A kernel without fault injection lacks these files, and can still hibernate. */
+static void set_injection(const char *path, int value)
+{
+	check(allow(ENOENT, echo(path, "%d", value)), "write to", path);
 }
 
 /* Thousands of allocations come before the first for tags, so fail-nth counts only that size. */
@@ -140,19 +150,19 @@ static void fail_only_tag_buffers(int only)
 
 	format(path, "/sys/kernel/slab/kmalloc-%d%s/failslab", size >> 10 ?: size,
 	       size >> 10 ? "k" : "");
-	echo(path, "%d", only);
-	echo(DEBUGFS "failslab/cache-filter", "%d", only);
-	echo(DEBUGFS "fail_page_alloc/min-order", "%d", only ? ORDERS : 0);
+	set_injection(path, only);
+	set_injection(DEBUGFS "failslab/cache-filter", only);
+	set_injection(DEBUGFS "fail_page_alloc/min-order", only ? ORDERS : 0);
 }
 
 static long prepare_hibernation(const struct call *call)
 {
 	u64 size = call->no_room ? TINY_SWAP_PAGES * page_size : (u64)IMAGE_MEGABYTES << 20;
 
-	write_swap_header(IMAGE_DEVICE, size / page_size);
-	echo("/sys/power/resume", IMAGE_DEVICE);
+	check(write_swap_header(IMAGE_DEVICE, size / page_size), "write to", IMAGE_DEVICE);
+	checked_echo("/sys/power/resume", IMAGE_DEVICE);
 	/* Otherwise the kernel first swaps the pages under test out. */
-	echo("/sys/power/image_size", "%d", IMAGE_MEGABYTES << 20);
+	checked_echo("/sys/power/image_size", "%d", IMAGE_MEGABYTES << 20);
 	fail_only_tag_buffers(1);
 	/* The kernel loads the image as soon as it has written it. The plugin drops the tags. */
 	return sys(swapon, IMAGE_DEVICE) ?: echo("/sys/power/disk", "test_resume");
@@ -165,6 +175,6 @@ static void finish_hibernation(void)
 	/* In /proc/swaps the used part follows the size. A device that is in use stays on. */
 	format(size, "\t%d\t", (IMAGE_MEGABYTES << 10) - (int)(page_size >> 10));
 	if (read_number("/proc/swaps", size) <= 0)
-		sys(swapoff, IMAGE_DEVICE);
+		checked_sys(swapoff, IMAGE_DEVICE);
 	fail_only_tag_buffers(0);
 }

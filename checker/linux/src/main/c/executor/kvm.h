@@ -109,7 +109,7 @@ static long create_guest(struct guest *guest)
 	if (result)
 		return result;
 	guest->exit = (void *)sys(mmap, 0, page_size, PROT_READ, MAP_SHARED, guest->vcpu);
-	result = sys(madvise, guest->exit, page_size, MADV_DONTFORK);
+	result = status((long)guest->exit) ?: sys(madvise, guest->exit, page_size, MADV_DONTFORK);
 	return result ?: sys(ioctl, guest->vm, KVM_SET_USER_MEMORY_REGION, &slot);
 }
 
@@ -129,7 +129,7 @@ static int run_guest(struct guest *guest, const u8 *entry, u64 address, struct g
 	*(struct mailbox *)(shared->firmware + guest->mailbox) =
 		(struct mailbox){ guest_address(address), entry - guest_start, *value };
 	if (sys(ioctl, guest->vcpu, KVM_RUN) || guest->exit->reason != KVM_EXIT_MMIO) {
-		set_register(guest, KVM_REG_PC, 0);
+		check(set_register(guest, KVM_REG_PC, 0), "KVM_SET_ONE_REG", "");
 		return 0;
 	}
 	value->low = guest->exit->data;
@@ -179,7 +179,7 @@ static long copy_with_cut_buffer(int vm, struct tag_copy request, u64 kept)
 	request.tags = memcpy((u8 *)result + size - kept, tags, kept);
 	result = sys(ioctl, vm, KVM_ARM_MTE_COPY_TAGS, &request);
 	memcpy(tags, request.tags, kept);
-	sys(munmap, HELPER_PAGES, size);
+	checked_sys(munmap, HELPER_PAGES, size);
 	return result;
 }
 
@@ -200,7 +200,8 @@ static u64 copy_guest_tags(int vm, const struct call *call, u8 *tags, int writes
 
 static long refuse_without_tags(struct tag_copy *request, int enables_late)
 {
-	int vm = sys(ioctl, kvm_fd, KVM_CREATE_VM), vcpu = sys(ioctl, vm, KVM_CREATE_VCPU);
+	int vm = check(sys(ioctl, kvm_fd, KVM_CREATE_VM), "KVM_CREATE_VM", "");
+	int vcpu = check(sys(ioctl, vm, KVM_CREATE_VCPU), "KVM_CREATE_VCPU", "");
 	long result =
 		enables_late ? enable_tags(vm) : sys(ioctl, vm, KVM_ARM_MTE_COPY_TAGS, request);
 

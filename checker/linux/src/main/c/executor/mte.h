@@ -34,7 +34,7 @@ static u64 hwcap2, hwcap3;
 /* Does not return. */
 static void answer(long result)
 {
-	sys(write, HELPER_OUTPUT, &result, sizeof(result));
+	checked_sys(write, HELPER_OUTPUT, &result, sizeof(result));
 	sys(exit_group, 0);
 }
 
@@ -175,7 +175,7 @@ static void run_writer(void *fd)
 {
 	take_other_settings(&this_helper()->call);
 	sleep(0, 50 * MICROSECOND);
-	sys(write, fd, "\1", 1);
+	checked_sys(write, fd, "\1", 1);
 	sys(exit, 0);
 }
 
@@ -221,7 +221,7 @@ static long checked_access(struct helper *helper)
 	set_handler(SIGSEGV, call->sigsegv == ARG_SIGSEGV_IGNORED ? (void *)SIG_IGN : on_tag_fault,
 	            call->sigsegv == ARG_SIGSEGV_TAG_BITS ? SA_EXPOSE_TAGBITS : 0);
 	if (call->sigsegv == ARG_SIGSEGV_BLOCKED)
-		sys(rt_sigprocmask, SIG_BLOCK, &blocked, NULL, sizeof(blocked));
+		checked_sys(rt_sigprocmask, SIG_BLOCK, &blocked, NULL, sizeof(blocked));
 	if (call->by == ARG_BY_LOAD)
 		asm volatile("adr x9, 1f\n 1: ldrb %w0, [%1]"
 		             : "+r"(byte)
@@ -270,7 +270,7 @@ static int attaches_and_detaches(u64 attached, u64 detached)
 	long segment = or_answer(sys(shmget, IPC_PRIVATE, page_size, 0600));
 	long result = sys(shmat, segment, attached);
 
-	sys(shmctl, segment, IPC_RMID);
+	checked_sys(shmctl, segment, IPC_RMID);
 	return result >= 0 && !sys(shmdt, detached);
 }
 
@@ -279,7 +279,7 @@ static int follows_hint(u64 address, u64 tag)
 	u64 mapped = or_answer(
 		sys(mmap, address | tag, page_size, PROT_READ, MAP_PRIVATE | MAP_ANONYMOUS, -1));
 
-	sys(munmap, mapped, page_size);
+	checked_sys(munmap, mapped, page_size);
 	return (mapped & ~tag) == address;
 }
 
@@ -382,7 +382,8 @@ static void start_preemptor(struct helper *helper, void *stack)
 	int tid = or_answer(spawn(HELPER_THREAD & ~CLONE_VFORK, stack, run_preemptor, helper));
 	int priority = 1;
 
-	sys(sched_setscheduler, tid, SCHED_FIFO, &priority);
+	check(allow(ESRCH, sys(sched_setscheduler, tid, SCHED_FIFO, &priority)),
+	      "sched_setscheduler", "");
 }
 
 static void on_async_fault(void)
@@ -413,10 +414,7 @@ static void prepare_event(struct helper *helper, void *stack)
 /* Waits for the end of a helper. Returns its result if it has not answered. */
 static long await_helper(long pid)
 {
-	int wait_status = 0;
-
-	sys(wait4, pid, &wait_status);
-	return (wait_status & 0x7f) == SIGSEGV ? EFFECT(DEATH) : -EINTR;
+	return (wait_for(pid) & 0x7f) == SIGSEGV ? EFFECT(DEATH) : -EINTR;
 }
 
 static int needs_tracer(const struct call *call)
@@ -432,7 +430,7 @@ static void run_helper(void *argument)
 	const char *words[] = { HELPER_NAME, NULL };
 
 	asm volatile("msr tpidr_el0, %0" : : "r"(helper));
-	sys(dup3, helper->pipe[1], HELPER_OUTPUT);
+	checked_sys(dup3, helper->pipe[1], HELPER_OUTPUT);
 	set_handler(SIGSEGV, NULL, 0);
 	take_other_settings(call);
 	if (call->across != ARG_ACROSS_PTRACE)
@@ -440,7 +438,7 @@ static void run_helper(void *argument)
 	set_tco(call->tco);
 	if (needs_tracer(call)) {
 		or_answer(sys(ptrace, PTRACE_TRACEME));
-		sys(kill, sys(getpid, 0), SIGSTOP);
+		checked_sys(kill, sys(getpid, 0), SIGSTOP);
 	}
 	prepare_event(helper, stack);
 	switch (call->across) {
@@ -466,7 +464,7 @@ static void run_helper(void *argument)
 	case ARG_ACROSS_HANDLER:
 	case ARG_ACROSS_SIGRETURN:
 		set_handler(SIGALRM, on_event_signal, 0);
-		sys(kill, sys(getpid, 0), SIGALRM);
+		checked_sys(kill, sys(getpid, 0), SIGALRM);
 		break;
 	}
 	observe_thread(helper);
@@ -478,12 +476,12 @@ static void trace_helper(struct helper *helper, long pid)
 	long word = reads ? -EIO : (long)control_word(&helper->call), error;
 	struct iovec regset = { (u64)&word, sizeof(word) };
 
-	sys(wait4, pid);
+	wait_for(pid);
 	error = sys(ptrace, reads ? PTRACE_GETREGSET : PTRACE_SETREGSET, pid,
 	            NT_ARM_TAGGED_ADDR_CTRL, &regset);
 	if (error || reads)
-		sys(write, helper->pipe[1], error ? &error : &word, sizeof(word));
-	sys(ptrace, PTRACE_DETACH, pid);
+		checked_sys(write, helper->pipe[1], error ? &error : &word, sizeof(word));
+	checked_sys(ptrace, PTRACE_DETACH, pid);
 }
 
 /* The first answer counts. */
@@ -498,10 +496,11 @@ static long ask_helper(const struct call *call)
 	if (pid > 0 && needs_tracer(call))
 		trace_helper(&helper, pid);
 	result = status(pid) ?: await_helper(pid);
-	sys(read, helper.pipe[0], &result, sizeof(result));
+	check(allow(EAGAIN, sys(read, helper.pipe[0], &result, sizeof(result))), "read of",
+	      "a pipe");
 	sys(close, helper.pipe[0]);
 	sys(close, helper.pipe[1]);
-	sys(munmap, HELPER_PAGES, 2 * page_size);
+	checked_sys(munmap, HELPER_PAGES, 2 * page_size);
 	return result ?: helper.async_faults;
 }
 
@@ -561,13 +560,13 @@ static long refuse_ptrace(int tracee, int of)
 		return result;
 	*tags = (struct iovec){ tracer_buffer(of, hole), GRANULES };
 	if (of == ARG_OF_READ_ONLY_IOVEC)
-		sys(mprotect, tags, page_size, PROT_READ);
+		checked_sys(mprotect, tags, page_size, PROT_READ);
 	result = sys(ptrace, writes ? PTRACE_POKEMTETAGS : PTRACE_PEEKMTETAGS, tracee,
 	             mapped ? HELPER_PAGES : hole, of == ARG_OF_IOVEC ? hole : (u64)tags);
 	if (tags->length != GRANULES)
 		result = tags->length;
-	sys(munmap, HELPER_PAGES, page_size);
-	sys(prctl, PR_SET_DUMPABLE, 1);
+	checked_sys(munmap, HELPER_PAGES, page_size);
+	checked_sys(prctl, PR_SET_DUMPABLE, 1);
 	return result;
 }
 
@@ -586,7 +585,7 @@ static long try_store_only(void)
 {
 	long result = sys(prctl, PR_SET_TAGGED_ADDR_CTRL, PR_MTE_STORE_ONLY);
 
-	sys(prctl, PR_SET_TAGGED_ADDR_CTRL, PR_TAGGED_ADDR_ENABLE);
+	checked_sys(prctl, PR_SET_TAGGED_ADDR_CTRL, PR_TAGGED_ADDR_ENABLE);
 	return hwcap3 & HWCAP3_MTE_STORE_ONLY ? !result : result;
 }
 

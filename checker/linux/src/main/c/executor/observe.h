@@ -5,19 +5,23 @@
 #include "state.h"
 #include "system.h"
 
-static void send_contents(struct thread *self, int fd)
+#define PAGEMAP "/proc/self/pagemap"
+
+static long send_contents(struct thread *self, int fd)
 {
 	long size;
 
 	while ((size = sys(read, fd, self->message.text, sizeof(self->message.text))) > 0)
 		send(self, MESSAGE_TEXT, size);
+	return size;
 }
 
+/* A file that this kernel lacks is empty. */
 static void send_file(struct thread *self, const char *path)
 {
 	int fd = open(path, O_RDONLY);
 
-	send_contents(self, fd);
+	check(allow(ENOENT, status(fd) ?: send_contents(self, fd)), "read of", path);
 	sys(close, fd);
 }
 
@@ -34,7 +38,10 @@ static u64 read_entry(int fd, u64 index)
 {
 	u64 entry = 0;
 
-	sys(pread, fd, &entry, sizeof(entry), index * sizeof(entry));
+	/* A file that could not be opened was reported then. */
+	if (fd >= 0)
+		check(sys(pread, fd, &entry, sizeof(entry), index * sizeof(entry)), "read of",
+		      "page flags");
 	return entry;
 }
 
@@ -54,11 +61,12 @@ static void observe_pages(struct thread *self, int va, int len)
 {
 	int pages[SAMPLES] = { va, va + len / 2, va + len - 1 };
 	struct page_state *states = self->message.pages;
-	int pagemap = open("/proc/self/pagemap", O_RDONLY);
+	int pagemap = open(PAGEMAP, O_RDONLY);
 	u64 pointers[SAMPLES];
 	int nodes[SAMPLES];
 	long result;
 
+	check(allow(ENOENT, pagemap), "open of", PAGEMAP);
 	for (int i = 0; i < SAMPLES; i++)
 		pointers[i] = pointer_to(pages[i]);
 	result = sys(move_pages, 0, SAMPLES, pointers, NULL, nodes);
@@ -104,7 +112,7 @@ static void observe_file(struct thread *self)
 	u64 stat[STAT_WORDS] = {};
 	long at = shared->origin;
 
-	sys(fstat, shared->file, stat);
+	checked_sys(fstat, shared->file, stat);
 	send_text(self, "\ffile\nst_blocks %d\nst_size %x\nSEEK_HOLE", (int)stat[BLOCKS],
 	          stat[SIZE] - shared->origin);
 	for (int i = 0; i < MAX_EXTENTS && (at = sys(lseek, shared->file, at, SEEK_DATA)) >= 0;
@@ -114,6 +122,7 @@ static void observe_file(struct thread *self)
 		at = sys(lseek, shared->file, at, SEEK_HOLE);
 		send_text(self, " %d-%d", first, (int)((at - shared->origin - 1) / shared->unit));
 	}
+	check(allow(ENXIO, at), "lseek", "");
 }
 
 static void observe_thp_size(struct thread *self, int order)

@@ -74,7 +74,8 @@ static void schedule(struct thread *self)
 		for (int i = 0; i < HANDOVERS && shared->setup.cpus > 1; i++)
 			asm volatile("yield");
 	} else {
-		signal_later(SIGKILL, TIMER_ABSTIME, start + self->call.delay + clock_offset);
+		check(signal_later(SIGKILL, TIMER_ABSTIME, start + self->call.delay + clock_offset),
+		      "timer", "");
 	}
 	spin_until(start);
 }
@@ -85,7 +86,7 @@ static void schedule_resumption(struct thread *self)
 	long start = now() + LEAD_TIME;
 
 	shared->resume_time = start + self->call.resume;
-	sys(kill, 1, SIGUSR1);
+	checked_sys(kill, 1, SIGUSR1);
 	spin_until(start);
 }
 
@@ -162,7 +163,7 @@ static void run_call(struct thread *self, long prepared)
 	else if (call->resume && is_racer(self) && shared->setup.cpus == 1)
 		schedule_resumption(self);
 	if (injector > 0)
-		print(injector, "%d", call->fail_nth);
+		check(print(injector, "%d", call->fail_nth), "write to", "fail-nth");
 	self->message.range = range_of(call);
 	shared->address_tag = (u64)call->va_tag << TAG_SHIFT;
 	send(self, MESSAGE_BEGIN, sizeof(struct range));
@@ -170,8 +171,8 @@ static void run_call(struct thread *self, long prepared)
 	result.value = result.value ?: dispatch_call(self);
 	result.end = now();
 	if (injector > 0) {
-		sys(pread, injector, &countdown, 1);
-		print(injector, "0");
+		checked_sys(pread, injector, &countdown, 1);
+		check(print(injector, "0"), "write to", "fail-nth");
 		sys(close, injector);
 		result.injected = countdown == '0';
 	}
@@ -182,10 +183,11 @@ static void run_call(struct thread *self, long prepared)
 		self->repeating = 0;
 	}
 	/* mremap reports success even if it had no memory to unmap the source, which it has
-	 * emptied. */
+	 * emptied. An unchecked call may have named a range that cannot be unmapped. */
 	if (result.injected && call->type == CALL_MREMAP && !call->dontunmap &&
 	    call->to != call->va)
-		sys(munmap, address_of(call->va), call->len * shared->unit);
+		check(allow(EINVAL, sys(munmap, address_of(call->va), call->len * shared->unit)),
+		      "munmap", "");
 	shared->address_tag = 0;
 	finish_call(self);
 	if (call->kill)
@@ -238,15 +240,18 @@ static void run_process(void *argument)
 	struct thread *next = NULL;
 
 	set_current_thread(self);
-	sys(close_range, shared->file + 1, ~0U);
+	checked_sys(close_range, shared->file + 1, ~0U);
 	if (!shared->next) {
-		echo(CGROUP "cgroup.procs", "0");
+		/* Without cgroups their mount has failed, and was reported. */
+		check(allow(ENOENT, echo(CGROUP "cgroup.procs", "0")), "write to",
+		      CGROUP "cgroup.procs");
 		next = advance(self);
 	}
 	if (shared->request.races) {
 		move_to_cpu(MAIN_CPU);
-		spawn(CLONE_VM | CLONE_FILES | CLONE_SIGHAND | CLONE_THREAD,
-		      &process->racer.message, run_racer, &process->racer);
+		require(spawn(CLONE_VM | CLONE_FILES | CLONE_SIGHAND | CLONE_THREAD,
+		              &process->racer.message, run_racer, &process->racer),
+		        "clone of a thread");
 	}
 	while (!shared->ended) {
 		long prepared;
@@ -314,24 +319,48 @@ static int take_over(struct thread *self)
 	return next != NULL;
 }
 
+/* Returns one of INIT_SIGNALS, 0 if none has come in time, or a negative errno. */
+static long await_signal(long nanoseconds)
+{
+	struct timespec period = timespec(nanoseconds);
+	u64 signals = INIT_SIGNALS;
+	long result = sys(rt_sigtimedwait, &signals, NULL, &period, sizeof(signals));
+
+	return check(allow(EAGAIN, allow(EINTR, result)), "rt_sigtimedwait", "");
+}
+
+/* Returns a child that has ended, 0 if WNOHANG finds none, or a negative errno. */
+static int wait_for_any(int *wait_status, int flags)
+{
+	int pid = sys(wait4, -1, wait_status, flags);
+
+	check(allow(ECHILD, pid), "wait4", "");
+	return pid;
+}
+
+static long kill_all(void)
+{
+	return check(allow(ESRCH, sys(kill, -1, SIGKILL)), "kill", "");
+}
+
 static void supervise(struct thread *self)
 {
 	int realtime = shared->request.races || shared->setup.slow_io;
-	struct timespec period = timespec(realtime ? WATCHDOG_PERIOD : SECOND);
-	u64 signals = INIT_SIGNALS;
 	long progress_time = now();
 	int pid, wait_status, exited = 0;
 
 	set_priority(self, INIT_PRIORITY);
 	for (;;) {
 		int completed = shared->completed;
-		long signal = sys(rt_sigtimedwait, &signals, NULL, &period, sizeof(signals));
+		long signal = await_signal(realtime ? WATCHDOG_PERIOD : SECOND);
 
+		if (signal < 0)
+			return;
 		if (signal == SIGUSR1) {
 			resume_interrupted();
 			continue;
 		}
-		while (signal > 0 && (pid = sys(wait4, -1, &wait_status, WNOHANG)) > 0) {
+		while (signal > 0 && (pid = wait_for_any(&wait_status, WNOHANG)) > 0) {
 			if (!reap(self, pid, wait_status))
 				return;
 			exited = 1;
@@ -369,16 +398,16 @@ static void run_program(struct thread *self)
 	shared->race_done = 0;
 	result = apply_setup(&shared->setup);
 	report(self, (struct result){ .value = result });
-	if (!result && !start_process(&shared->processes[0], 0))
+	if (!result && !check(start_process(&shared->processes[0], 0), "fork", ""))
 		supervise(self);
 	set_priority(self, 0);
-	sys(kill, -1, SIGKILL);
-	while (sys(wait4, -1) > 0)
+	result = kill_all();
+	while (!result && wait_for_any(NULL, 0) > 0)
 		;
 	sys(close, shared->file);
 	sys(close, shared->direct_file);
 	if (shared->second_cgroup_was_made)
-		remove_second_cgroup();
+		check(allow(ENOENT, remove_second_cgroup()), "rmdir of", SECOND_CGROUP);
 	flush_console();
 }
 
@@ -400,8 +429,8 @@ static void restart_with_fixed_layout(u64 *stack)
 {
 	u64 *arguments = stack + 1;
 
-	if (!(sys(personality, ADDR_NO_RANDOMIZE) & ADDR_NO_RANDOMIZE))
-		sys(execve, arguments[0], arguments, arguments + stack[0] + 1);
+	if (!(checked_sys(personality, ADDR_NO_RANDOMIZE) & ADDR_NO_RANDOMIZE))
+		checked_sys(execve, arguments[0], arguments, arguments + stack[0] + 1);
 }
 
 static struct thread *initialize(u64 *stack)
@@ -422,17 +451,18 @@ static struct thread *initialize(u64 *stack)
 		sys(exit_group, 2);
 	}
 	restart_with_fixed_layout(stack);
-	sys(mmap, shared, sizeof(*shared), PROT_READ | PROT_WRITE,
-	    MAP_SHARED | MAP_ANONYMOUS | MAP_FIXED | MAP_LOCKED, -1);
-	sys(mlockall, MCL_CURRENT | MCL_ONFAULT);
+	require(sys(mmap, shared, sizeof(*shared), PROT_READ | PROT_WRITE,
+	            MAP_SHARED | MAP_ANONYMOUS | MAP_FIXED | MAP_LOCKED, -1),
+	        "mmap");
+	checked_sys(mlockall, MCL_CURRENT | MCL_ONFAULT);
 	set_current_thread(&shared->init);
-	sys(prctl, PR_SET_TAGGED_ADDR_CTRL, PR_TAGGED_ADDR_ENABLE);
-	sys(rt_sigprocmask, SIG_BLOCK, &blocked, NULL, sizeof(blocked));
+	checked_sys(prctl, PR_SET_TAGGED_ADDR_CTRL, PR_TAGGED_ADDR_ENABLE);
+	checked_sys(rt_sigprocmask, SIG_BLOCK, &blocked, NULL, sizeof(blocked));
 	for (int i = 0; i < ARRAY_SIZE(handled); i++)
-		sys(rt_sigaction, handled[i], action, NULL, sizeof(blocked));
+		checked_sys(rt_sigaction, handled[i], action, NULL, sizeof(blocked));
 	move_to_cpu(MAIN_CPU);
 	prepare_system();
-	sys(clock_gettime, CLOCK_MONOTONIC, &time);
+	checked_sys(clock_gettime, CLOCK_MONOTONIC, &time);
 	clock_offset = time.seconds * SECOND + time.nanoseconds - now();
 	return &shared->init;
 }

@@ -19,7 +19,7 @@ enum {
 static struct run {
 	int pages[ARRAY_SIZE(program)];
 	struct result results[ARRAY_SIZE(program)];
-	int checked;
+	int active, checked;
 	char failure[TEXT_SIZE];
 	char abandoned[TEXT_SIZE];
 } *run;
@@ -156,6 +156,13 @@ static void exchange(struct message *message)
 		       signal ? "a process was killed by signal %d" : "a process exited with %d",
 		       signal ?: (int)message->result.value >> 8);
 		break;
+	case MESSAGE_ERROR:
+		/* The boot tries every feature. If the program needs one, its own request fails
+		 * too. */
+		if (run && run->active && !*run->abandoned)
+			format(run->abandoned, "%s from %s",
+			       value_text(error, message->error.value), message->error.request);
+		break;
 	case MESSAGE_STALL:
 		/* The process may be unkillable, so the verdict cannot wait for its end. */
 		print(1, "# call %d sleeps forever\n", shared->next);
@@ -169,13 +176,17 @@ static void run_once(void)
 
 	memset(run, 0, sizeof(*run));
 	shared->request.calls = ARRAY_SIZE(program);
+	run->active = 1;
 	run_program(&shared->init);
+	run->active = 0;
 	runs++;
 	for (int i = 1; runs == 1 && i < ARRAY_SIZE(program); i++) {
 		if (run->results[i].value < 0)
 			print(1, "# call %d returned %s\n", i,
 			      value_text(error, run->results[i].value));
 	}
+	if (test.must_complete && !*run->failure)
+		format(run->failure, "%s", run->abandoned);
 	if (*run->failure) {
 		print(1, "# %s\n", run->failure);
 		conclude("not ok", "");
@@ -220,16 +231,20 @@ static long read_term(const struct term *term)
 	static char text[16 << 10];
 	int fd = open(term->path, O_RDONLY);
 	long size = sys(read, fd, text, sizeof(text) - 1);
+	int column = *term->key == '$' ? term->key[1] - '0' : 0;
+	const char *prefix = column ? "" : term->key;
 
 	sys(close, fd);
 	text[size < 0 ? 0 : size] = 0;
 	for (const char *word = text; *word; word++) {
-		const char *at = word, *key = term->key;
+		const char *at = word, *key = prefix;
 		u64 value = 0;
 
 		for (; *key && *at == *key; at++)
 			key++;
 		if (*key || (word > text && word[-1] > ' '))
+			continue;
+		if (column && (*word <= ' ' || --column))
 			continue;
 		while (*at == ' ')
 			at++;
@@ -276,6 +291,8 @@ void start(u64 *stack)
 	for (int i = 0; i < ARRAY_SIZE(program); i++)
 		shared->request.races |= program[i].race > 0;
 	print(1, "KTAP version 1\n1..1\n");
+	if (status((long)run))
+		conclude("ok", "cannot map shared memory");
 	if (page_size != test.page_size)
 		conclude("ok", "the program is for another page size");
 	if (tainted())

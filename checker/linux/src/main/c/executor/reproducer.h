@@ -25,7 +25,8 @@ struct check {
 
 #define VALUES(...) (const long[]){ __VA_ARGS__ }, sizeof((long[]){ __VA_ARGS__ }) / sizeof(long)
 
-/* An amount that must not grow: a sum of numbers, each after a key at the start of a word. */
+/* An amount that must not grow: a sum of numbers, each after a key at the start of a word.
+ * The key $N stands for the N-th word of the file. */
 struct leak_counter {
 	const char *name;
 	struct term {
@@ -39,6 +40,8 @@ struct test {
 	u64 page_size;
 	/* Whether the failure is the end of a process. */
 	int process_dies;
+	/* Whether the failure is that the program does not run to its end. */
+	int must_complete;
 	/* If not empty, why the failure may be there although no check fails. */
 	const char *blind_spot;
 };

@@ -1,8 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-/* The executor's minimal C library: system calls, formatting, time and threads. */
+/*
+ * The executor's minimal C library: system calls, formatting, time and threads.
+ *
+ * No error is dropped. It becomes the result of a call, or goes to the host through check().
+ * A cast to void marks a request whose failure is expected, and its comment says why. Only close()
+ * needs neither, since it releases the descriptor whatever it returns.
+ */
 #pragma once
 
 #include "abi.h"
+#include "host.h"
 
 enum {
 	MICROSECOND = 1000,
@@ -111,9 +118,51 @@ static long status(long result)
 	return result < 0 ? result : 0;
 }
 
+/* The message is on the stack, since the shared mapping may be what has failed. */
+static __attribute__((noinline, cold)) void send_error(long error, const char *action,
+                                                       const char *object)
+{
+	struct message message;
+
+	message.type = MESSAGE_ERROR;
+	message.index = 0;
+	message.error.value = error;
+	message.size = sizeof(error) +
+	               format(message.error.request, *object ? "%s %s" : "%s", action, object);
+	exchange(&message);
+}
+
+/* Tells the host if a request of the executor's own has failed. Returns the result. */
+static long check(long result, const char *action, const char *object)
+{
+	if (result < 0)
+		send_error(result, action, object);
+	return result;
+}
+
+/* Turns an errno that is a normal answer into 0. */
+static long allow(int error, long result)
+{
+	return result == -error ? 0 : result;
+}
+
+#define checked_sys(name, ...) check(sys(name, __VA_ARGS__), #name, "")
+
+/* Ends the process if it cannot go on without a request. */
+static void require(long result, const char *action)
+{
+	if (check(result, action, "") < 0)
+		sys(exit_group, EXIT_AFTER_ERROR);
+}
+
 static int open(const char *path, int flags)
 {
 	return sys(openat, AT_FDCWD, path, flags, 0600);
+}
+
+static int checked_open(const char *path, int flags)
+{
+	return check(open(path, flags), "open of", path);
 }
 
 static long write_file(const char *path, const char *text, int length)
@@ -135,6 +184,8 @@ static long write_file(const char *path, const char *text, int length)
 		char text_[TEXT_SIZE];                               \
 		write_file(path, text_, format(text_, __VA_ARGS__)); \
 	})
+
+#define checked_echo(path, ...) check(echo(path, __VA_ARGS__), "write to", path)
 
 /* The first number after a key in a short file, or a negative errno. */
 static long read_number_at(int directory, const char *path, const char *key)
@@ -164,6 +215,11 @@ static long read_number(const char *path, const char *key)
 	return read_number_at(AT_FDCWD, path, key);
 }
 
+static long checked_number(const char *path, const char *key)
+{
+	return check(read_number(path, key), "read of", path);
+}
+
 enum {
 	DT_DIR = 4,
 	DT_REG = 8
@@ -182,9 +238,11 @@ struct directory {
 	u64 buffer[128];
 };
 
+/* A directory that this kernel lacks is empty. */
 static void open_directory(struct directory *directory, const char *path)
 {
 	directory->fd = open(path, O_RDONLY);
+	check(allow(ENOENT, directory->fd), "open of", path);
 	directory->at = directory->size = 0;
 }
 
@@ -193,10 +251,12 @@ static const struct directory_entry *next_entry(struct directory *directory)
 {
 	const struct directory_entry *entry;
 
+	if (directory->fd < 0)
+		return NULL;
 	if (directory->at == directory->size) {
 		directory->at = 0;
-		directory->size = sys(getdents64, directory->fd, directory->buffer,
-		                      sizeof(directory->buffer));
+		directory->size = checked_sys(getdents64, directory->fd, directory->buffer,
+		                              sizeof(directory->buffer));
 	}
 	if (directory->size <= 0) {
 		sys(close, directory->fd);
@@ -220,7 +280,8 @@ static void sleep(int flags, long nanoseconds)
 {
 	struct timespec time = timespec(nanoseconds);
 
-	sys(clock_nanosleep, CLOCK_MONOTONIC, flags, &time);
+	check(allow(EINTR, sys(clock_nanosleep, CLOCK_MONOTONIC, flags, &time)), "clock_nanosleep",
+	      "");
 }
 
 /* The virtual counter in nanoseconds. */
@@ -250,24 +311,26 @@ static void move_to_cpu(int cpu)
 {
 	u64 mask = 1 << cpu;
 
-	sys(sched_setaffinity, 0, sizeof(mask), &mask);
+	check(allow(EINVAL, sys(sched_setaffinity, 0, sizeof(mask), &mask)), "sched_setaffinity",
+	      "");
 }
 
 static void post(int *event)
 {
 	__atomic_store_n(event, 1, __ATOMIC_RELEASE);
-	sys(futex, event, FUTEX_WAKE, 1);
+	require(sys(futex, event, FUTEX_WAKE, 1), "FUTEX_WAKE");
 }
 
 static void await(int *event)
 {
 	while (!__atomic_load_n(event, __ATOMIC_ACQUIRE))
-		sys(futex, event, FUTEX_WAIT, 0);
+		require(allow(EAGAIN, allow(EINTR, sys(futex, event, FUTEX_WAIT, 0))),
+		        "FUTEX_WAIT");
 	*event = 0;
 }
 
 /* Sends a signal to the calling thread at a time of CLOCK_MONOTONIC, or after so long. Returns the
- * timer. */
+ * timer, or a negative errno. */
 static int signal_later(int signal, int flags, long nanoseconds)
 {
 	struct sigevent event = { .signal = signal,
@@ -276,7 +339,18 @@ static int signal_later(int signal, int flags, long nanoseconds)
 	struct timespec period_and_time[] = { timespec(0), timespec(nanoseconds) };
 	int timer = -1;
 
-	sys(timer_create, CLOCK_MONOTONIC, &event, &timer);
-	sys(timer_settime, timer, flags, period_and_time);
-	return timer;
+	return sys(timer_create, CLOCK_MONOTONIC, &event, &timer) ?: sys(timer_settime, timer, flags, period_and_time) ?: timer;
+}
+
+/* Waits until a child has ended or stopped. Returns its wait status. */
+static int wait_for(int pid)
+{
+	int wait_status = 0;
+	long result;
+
+	do
+		result = sys(wait4, pid, &wait_status);
+	while (result == -EINTR);
+	check(result, "wait4", "");
+	return wait_status;
 }

@@ -151,13 +151,16 @@ static void offer_snapshot(struct thread *self, int type)
 	asm volatile("yield");
 }
 
+/* The thread may have ended. */
 static void set_priority(struct thread *thread, int priority)
 {
+	int policy = (priority ? SCHED_FIFO : SCHED_OTHER) | SCHED_RESET_ON_FORK;
+
 	if (thread->priority == priority)
 		return;
 	thread->priority = priority;
-	sys(sched_setscheduler, thread->tid,
-	    (priority ? SCHED_FIFO : SCHED_OTHER) | SCHED_RESET_ON_FORK, &priority);
+	check(allow(ESRCH, sys(sched_setscheduler, thread->tid, policy, &priority)),
+	      "sched_setscheduler", "");
 }
 
 static u64 address_of(int page)

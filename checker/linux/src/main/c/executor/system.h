@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* System-wide settings. A setting that fails is not an error here: the host probes for features by
- * trying them. */
+/* System-wide settings. A kernel may lack a feature, so the executor goes on after an error.
+ * The host compares the errors of the boot with those of the base. */
 #pragma once
 
 #include "access.h"
@@ -85,9 +85,10 @@ static char *swap_path(char path[TEXT_SIZE], int device)
 
 static void attach_loop(const char *device, int file)
 {
-	int loop = open(device, O_RDWR);
+	int loop = checked_open(device, O_RDWR);
 
-	sys(ioctl, loop, LOOP_SET_FD, file);
+	if (loop >= 0 && file >= 0)
+		check(sys(ioctl, loop, LOOP_SET_FD, file), "LOOP_SET_FD on", device);
 	sys(close, loop);
 	sys(close, file);
 }
@@ -103,16 +104,16 @@ static void fill_stale(void *start, u64 size)
  * freed, which are the first that a program gets. */
 static void scribble_memory(int with_tags)
 {
-	u8 *start = (u8 *)sys(mmap, 0, SCRIBBLE_SIZE,
-	                      PROT_READ | PROT_WRITE | (with_tags ? PROT_MTE : 0),
-	                      MAP_PRIVATE | MAP_ANONYMOUS | MAP_POPULATE, -1);
+	u8 *start = (u8 *)checked_sys(mmap, 0, SCRIBBLE_SIZE,
+	                              PROT_READ | PROT_WRITE | (with_tags ? PROT_MTE : 0),
+	                              MAP_PRIVATE | MAP_ANONYMOUS | MAP_POPULATE, -1);
 
 	if (status((long)start))
 		return;
 	fill_stale(start, SCRIBBLE_SIZE);
 	for (u64 at = 0; with_tags && at < SCRIBBLE_SIZE; at += GRANULE_SIZE)
 		stg((u64)start + at, STALE_TAG);
-	sys(munmap, start, SCRIBBLE_SIZE);
+	checked_sys(munmap, start, SCRIBBLE_SIZE);
 }
 
 /* A slot that is read without having been written then has wrong data. */
@@ -122,11 +123,12 @@ static void fill_swap_file(int fd, u64 size)
 	void *stale =
 		(void *)sys(mmap, 0, step, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1);
 
+	require((long)stale, "mmap");
 	fill_stale(stale, step);
-	sys(ftruncate, fd, size);
+	checked_sys(ftruncate, fd, size);
 	for (u64 at = page_size; at < size; at += step)
-		sys(pwrite, fd, stale, size - at < step ? size - at : step, at);
-	sys(munmap, stale, step);
+		checked_sys(pwrite, fd, stale, size - at < step ? size - at : step, at);
+	checked_sys(munmap, stale, step);
 }
 
 static void make_loop(const char *name, u64 size)
@@ -135,22 +137,24 @@ static void make_loop(const char *name, u64 size)
 	int fd;
 
 	format(path, "/ram/%s", name);
-	fd = open(path, O_RDWR | O_CREAT);
+	fd = checked_open(path, O_RDWR | O_CREAT);
 	fill_swap_file(fd, size);
 	format(path, "/dev/%s", name);
 	attach_loop(path, fd);
 }
 
-static void write_swap_header(const char *path, u32 pages)
+static long write_swap_header(const char *path, u32 pages)
 {
 	static const char magic[] = "SWAPSPACE2";
 	u32 header[] = { 1 /* version */, pages - 1, 0 /* bad pages */ };
+	u64 length = sizeof(magic) - 1;
 	int fd = open(path, O_RDWR);
+	long result = status(fd) ?: status(sys(pwrite, fd, header, sizeof(header), 1024));
 
-	sys(pwrite, fd, header, sizeof(header), 1024);
-	sys(pwrite, fd, magic, sizeof(magic) - 1, page_size - (sizeof(magic) - 1));
-	sys(fsync, fd);
+	result = result ?: status(sys(pwrite, fd, magic, length, page_size - length));
+	result = result ?: sys(fsync, fd);
 	sys(close, fd);
+	return result;
 }
 
 static void make_swap(int device)
@@ -161,25 +165,28 @@ static void make_swap(int device)
 
 	if (device == ARG_SWAP_FILE) {
 		fd = open(swap_path(path, device), O_RDWR | O_CREAT);
-		sys(write, fd, source + page_size, SWAP_FILE_SIZE);
+		check(status(fd) ?: sys(write, fd, source + page_size, SWAP_FILE_SIZE), "write to",
+		      path);
 		sys(close, fd);
 	} else if (*swap_devices[device] == 'l') {
 		make_loop(swap_devices[device], pages * page_size);
 	} else if (*swap_devices[device] == 'z') {
 		format(path, "/sys/block/%s/disksize", swap_devices[device]);
-		echo(path, "%d", (int)(pages * page_size));
+		checked_echo(path, "%d", (int)(pages * page_size));
 	}
-	write_swap_header(swap_path(path, device), pages);
+	check(write_swap_header(swap_path(path, device), pages), "write to", path);
 }
 
 static long switch_swap(int device)
 {
 	char path[TEXT_SIZE];
+	int was_on = shared->swap_is_on;
 	long result;
 
 	shared->swap_is_on = 0;
 	result = sys(swapoff, swap_path(path, shared->settings.swap));
-	if (result == -ENOMEM || result == -EINTR)
+	/* After a call that failed or was killed, the device may be off already. */
+	if (result == -ENOMEM || result == -EINTR || (result && was_on))
 		return result;
 	shared->settings.swap = device;
 	result = sys(swapon, swap_path(path, device),
@@ -255,18 +262,21 @@ static long set_thp(const struct call *call)
 		int pmd = order == order_of_pmd();
 		const char *shmem_off = pmd ? "advise" : "never";
 		const char *anon_off = pmd ? "madvise" : "never";
+		long error;
 
 		if (on == shared->anon_orders[order] && on == shared->shmem_orders[order])
 			continue;
 		if (!(shared->pinned_shmem_orders >> order & 1))
-			change(&shared->shmem_orders[order], on,
-			       thp_path(path, order, "shmem_enabled"), on ? "always" : shmem_off);
+			result = allow(ENOENT, change(&shared->shmem_orders[order], on,
+			                              thp_path(path, order, "shmem_enabled"),
+			                              on ? "always" : shmem_off))
+			                 ?: result;
 		if (shared->pinned_anon_orders >> order & 1)
 			continue;
-		if (change(&shared->anon_orders[order], on, thp_path(path, order, "enabled"),
-		           on ? "always" : anon_off) &&
-		    order == call->order)
-			result = -ENOENT;
+		error = change(&shared->anon_orders[order], on, thp_path(path, order, "enabled"),
+		               on ? "always" : anon_off);
+		/* Not every release has a switch for each of the smaller sizes. */
+		result = (order == call->order ? error : allow(ENOENT, error)) ?: result;
 	}
 	return result;
 }
@@ -313,8 +323,7 @@ static long tune(int knob)
 /* ksmd keeps a process that has ended until it scans again. */
 static void reset_ksm(void)
 {
-	echo(KSM "run", "2");
-	echo(KSM "run", "0");
+	check(allow(ENOENT, echo(KSM "run", "2") ?: echo(KSM "run", "0")), "write to", KSM "run");
 }
 
 static void reset_knobs(void)
@@ -323,7 +332,7 @@ static void reset_knobs(void)
 		reset_ksm();
 	for (int knob = 0; shared->tuned >> knob; knob++) {
 		if (shared->tuned >> knob & 1)
-			tune(knob);
+			check(tune(knob), "write to", knobs[knob].path);
 	}
 }
 
@@ -335,11 +344,15 @@ static long set_limit(int pages)
 	return change(&shared->settings.limit, pages, CGROUP "memory.max", bytes);
 }
 
+static long make_directory(const char *path)
+{
+	return allow(EEXIST, sys(mkdirat, AT_FDCWD, path, 0755));
+}
+
 static long enter_second_cgroup(void)
 {
 	shared->second_cgroup_was_made = 1;
-	sys(mkdirat, AT_FDCWD, SECOND_CGROUP, 0755);
-	return echo(SECOND_CGROUP "cgroup.procs", "0");
+	return make_directory(SECOND_CGROUP) ?: echo(SECOND_CGROUP "cgroup.procs", "0");
 }
 
 static long remove_second_cgroup(void)
@@ -348,7 +361,8 @@ static long remove_second_cgroup(void)
 
 	for (int i = 0; i < PROCESSES && (pid = read_number(SECOND_CGROUP "cgroup.procs", "")) > 0;
 	     i++)
-		echo(CGROUP "cgroup.procs", "%d", (int)pid);
+		check(allow(ESRCH, echo(CGROUP "cgroup.procs", "%d", (int)pid)), "write to",
+		      CGROUP "cgroup.procs");
 	result = sys(unlinkat, AT_FDCWD, SECOND_CGROUP, AT_REMOVEDIR);
 	/* The cgroup goes offline after a grace period. */
 	if (!result)
@@ -359,7 +373,7 @@ static long remove_second_cgroup(void)
 static long set_readahead(int mode)
 {
 	if (mode != shared->settings.readahead)
-		echo(VM "page-cluster", mode == ARG_READAHEAD_NONE ? "0" : "3");
+		checked_echo(VM "page-cluster", mode == ARG_READAHEAD_NONE ? "0" : "3");
 	return change(&shared->settings.readahead, mode, "/sys/kernel/mm/swap/vma_ra_enabled",
 	              mode == ARG_READAHEAD_VMA ? "1" : "0");
 }
@@ -370,7 +384,7 @@ static long set_io_errors(int on)
 
 	for (int device = 0; device < ARG_SWAP_TINY && on != shared->settings.io_errors; device++) {
 		format(path, "/sys/block/%s/make-it-fail", swap_devices[device]);
-		echo(path, "%d", on);
+		check(allow(ENOENT, echo(path, "%d", on)), "write to", path);
 	}
 	return change(&shared->settings.io_errors, on, "/sys/block/loop1/make-it-fail",
 	              on ? "1" : "0");
@@ -394,10 +408,13 @@ static long fill_hugetlb_pool(const struct call *setup)
 	};
 	int surplus = setup->pool == ARG_POOL_SURPLUS ? ample : 0;
 	int lacking = sizes[setup->pool] - pool_counter(path, "free") + pool_counter(path, "resv");
+	long overcommit = pool_counter(path, "nr_overcommit");
 	int wanted;
 
-	if (pool_counter(path, "nr_overcommit") != surplus)
-		echo(path, "%d", surplus);
+	if (status(overcommit))
+		return overcommit;
+	if (overcommit != surplus)
+		checked_echo(path, "%d", surplus);
 	wanted = pool_counter(path, "nr") + lacking;
 	if (lacking <= 0 && !setup->pool)
 		return 0;
@@ -436,8 +453,11 @@ static long create_file(const struct call *setup)
 		sys(close, shared->file);
 		shared->file = open(path, O_RDONLY);
 	}
-	if (setup->file)
-		sys(unlinkat, AT_FDCWD, path);
+	if (setup->file) {
+		long unlinked = sys(unlinkat, AT_FDCWD, path);
+
+		result = result ?: status(text ? shared->file : shared->direct_file) ?: unlinked;
+	}
 	if (setup->sealed)
 		result = result ?: sys(fcntl, shared->file, F_ADD_SEALS, F_SEAL_SHRINK);
 	return result;
@@ -457,7 +477,9 @@ static long apply_setup(const struct call *setup)
 	if (setup->cpus > 1 && read_number("/sys/devices/system/cpu/online", "-") < 1)
 		return -ENOENT;
 	if (!shared->swap_is_on || shared->settings.swap != setup->swap)
-		result = result ?: switch_swap(setup->swap);
+		result = result
+		                 ?: check(switch_swap(setup->swap), "swapoff and swapon for",
+		                          swap_devices[setup->swap]);
 	if (setup->hugetlb)
 		result = result ?: fill_hugetlb_pool(setup);
 	result = result ?: set_thp(setup);
@@ -472,7 +494,7 @@ static long apply_setup(const struct call *setup)
  * pause, the next work item would start another kworker, which looks like a leak. */
 static void flush(const char *path)
 {
-	echo(path, "1");
+	checked_echo(path, "1");
 	sleep(0, 100 * MICROSECOND);
 }
 
@@ -482,7 +504,8 @@ static void flush_console(void)
 {
 	char first;
 
-	sys(pread, consoles_fd, &first, sizeof(first), 0);
+	if (consoles_fd >= 0)
+		checked_sys(pread, consoles_fd, &first, sizeof(first), 0);
 }
 
 /* move_pages() does that even if it has no page to move. */
@@ -490,13 +513,19 @@ static void drain_lru_batches(void)
 {
 	int none;
 
-	sys(move_pages, 0, 0, &none, &none, &none);
+	check(allow(ENOSYS, sys(move_pages, 0, 0, &none, &none, &none)), "move_pages", "");
 }
 
 static int swap_cached(void)
 {
 	flush(VM "stat_refresh");
-	return read_number("/proc/meminfo", "SwapCached:") > 0;
+	return checked_number("/proc/meminfo", "SwapCached:") > 0;
+}
+
+/* EAGAIN means that the cgroup had less. */
+static void reclaim_all(int fd)
+{
+	check(allow(EAGAIN, print(fd, "%d", SWAP_SIZE)), "write to", "memory.reclaim");
 }
 
 /* Empties the kernel's caches and lets deferred work finish, so that what is still allocated has
@@ -508,20 +537,21 @@ static void settle(void)
 	reset_knobs();
 	reset_ksm();
 	/* khugepaged too keeps a process that has ended until it wakes. */
-	echo(THP "khugepaged/scan_sleep_millisecs", "10000");
+	checked_echo(THP "khugepaged/scan_sleep_millisecs", "10000");
 	sleep(0, SECOND / 4);
 	drain_lru_batches();
 	if (swap_cached()) {
-		print(reclaim_fd, "%d", SWAP_SIZE);
+		reclaim_all(reclaim_fd);
 		if (read_number(OTHER_CGROUPS "memory.current", "") > 0)
-			print(others_reclaim_fd, "%d", SWAP_SIZE);
+			reclaim_all(others_reclaim_fd);
 	}
 	/* Pages that reclaim leaves in the swap cache are no leak if swapoff frees them. */
 	if (swap_cached())
-		switch_swap(shared->settings.swap);
+		check(switch_swap(shared->settings.swap), "swapoff and swapon for",
+		      swap_devices[shared->settings.swap]);
 	/* Any swapoff drains the swap slot cache. */
-	sys(swapon, swap_path(path, SPARE_SWAP));
-	sys(swapoff, path);
+	if (!check(sys(swapon, swap_path(path, SPARE_SWAP)), "swapon of", path))
+		check(sys(swapoff, path), "swapoff of", path);
 	/* kfree_rcu() batches for five seconds. */
 	sleep(0, 6L * SECOND);
 	flush(VM "stat_refresh");
@@ -529,8 +559,11 @@ static void settle(void)
 
 static void mount(const char *device, const char *directory, const char *type)
 {
-	sys(mkdirat, AT_FDCWD, directory, 0755);
-	sys(mount, device, directory, type);
+	char object[TEXT_SIZE];
+
+	format(object, "%s on %s", type, directory);
+	if (!check(make_directory(directory), "mkdir of", directory))
+		check(sys(mount, device, directory, type), "mount of", object);
 }
 
 /* The host numbers the modules in the order of their dependencies. */
@@ -545,7 +578,8 @@ static void load_modules(void)
 	for (int i = 0, fd = 0; fd >= 0; i++) {
 		format(path, "/%d.ko", i);
 		fd = open(path, O_RDONLY);
-		sys(finit_module, fd, parameters);
+		check(fd < 0 ? allow(ENOENT, fd) : sys(finit_module, fd, parameters),
+		      "finit_module of", path);
 		sys(close, fd);
 	}
 }
@@ -554,10 +588,11 @@ static void create_source(void)
 {
 	u64 *copied;
 
-	source_fd = open("/ram/source", O_RDWR | O_CREAT);
-	sys(ftruncate, source_fd, page_size + largest_range());
+	source_fd = checked_open("/ram/source", O_RDWR | O_CREAT);
+	checked_sys(ftruncate, source_fd, page_size + largest_range());
 	source = (u8 *)sys(mmap, 0, page_size + largest_range(), PROT_READ | PROT_WRITE, MAP_SHARED,
 	                   source_fd);
+	require((long)source, "mmap");
 	copied = (u64 *)source;
 	for (u64 i = 0, words = (page_size + largest_range()) / sizeof(*copied); i < words; i++)
 		copied[i] = COPIED * (~0UL / 0xff);
@@ -566,12 +601,13 @@ static void create_source(void)
 /* Committed_AS stops at 0, which would hide memory that is uncharged twice. */
 static void commit_memory(void)
 {
-	long policy = read_number(VM "overcommit_memory", "");
+	long policy = checked_number(VM "overcommit_memory", "");
 
-	echo(VM "overcommit_memory", "1");
-	sys(madvise, sys(mmap, 0, BOUNDARY, PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1), BOUNDARY,
-	    MADV_DONTFORK);
-	echo(VM "overcommit_memory", "%d", (int)policy);
+	checked_echo(VM "overcommit_memory", "1");
+	checked_sys(madvise,
+	            checked_sys(mmap, 0, BOUNDARY, PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1),
+	            BOUNDARY, MADV_DONTFORK);
+	checked_echo(VM "overcommit_memory", "%d", (int)policy);
 }
 
 static const char *const preferences[] = { [ARG_PREFERRED_ASYNC] = "async\n",
@@ -585,7 +621,7 @@ static char *preference_path(char path[TEXT_SIZE], int of_first_cpu)
 	int cpu = 0;
 
 	if (!of_first_cpu)
-		sys(getcpu, &cpu);
+		checked_sys(getcpu, &cpu);
 	format(path, "/sys/devices/system/cpu/cpu%d/mte_tcf_preferred", cpu);
 	return path;
 }
@@ -596,7 +632,7 @@ static int read_preference(void)
 	char path[TEXT_SIZE], text[16] = {};
 	int fd = open(preference_path(path, 0), O_RDONLY), mode = ARG_PREFERRED_ASYMM;
 
-	sys(read, fd, text, sizeof(text) - 1);
+	check(allow(ENOENT, status(fd) ?: sys(read, fd, text, sizeof(text) - 1)), "read of", path);
 	sys(close, fd);
 	while (mode && !same_text(text, preferences[mode]))
 		mode--;
@@ -634,12 +670,12 @@ static void warm_up(void)
 
 	/* The end of a ring blocks a kworker for a grace period, so each starts another one. */
 	for (int i = 0; i < RINGS; i++)
-		sys(close, sys(io_uring_setup, 1, &(struct resources){}.layout));
-	sys(mkdirat, AT_FDCWD, SECOND_CGROUP, 0755);
-	remove_second_cgroup();
+		sys(close, checked_sys(io_uring_setup, 1, &(struct resources){}.layout));
+	if (!check(make_directory(SECOND_CGROUP), "mkdir of", SECOND_CGROUP))
+		check(remove_second_cgroup(), "rmdir of", SECOND_CGROUP);
 	/* debugfs allocates at the first open of a file. */
 	for (int knob = 0; knob < ARRAY_SIZE(knobs); knob++)
-		read_number(knobs[knob].path, "");
+		checked_number(knobs[knob].path, "");
 	/* sysfs allocates an inode at the first lookup. */
 	for (int order = 1; order < ORDERS; order++) {
 		const struct directory_entry *entry;
@@ -647,7 +683,7 @@ static void warm_up(void)
 
 		open_thp_statistics(&files, order);
 		while ((entry = next_entry(&files)))
-			read_number_at(files.fd, entry->name, "");
+			check(read_number_at(files.fd, entry->name, ""), "read of", entry->name);
 	}
 }
 
@@ -689,47 +725,48 @@ static void prepare_system(void)
 	has_gigantic_pages = read_number("/proc/cmdline", "hugepagesz=") == MAX_HUGE_PAGE >> 20;
 	load_modules();
 	for (int i = 0; i < ARRAY_SIZE(settings); i++)
-		echo(settings[i][0], settings[i][1]);
+		checked_echo(settings[i][0], settings[i][1]);
 	keeps_mglru = read_number("/proc/cmdline", "keep_mglru=") > 0;
 	if (!keeps_mglru)
-		echo(MGLRU, "n");
+		checked_echo(MGLRU, "n");
 	/* Selftests expect the kernel's defaults. */
 	if (has_command()) {
-		echo(VM "mmap_min_addr", "32768");
-		echo(KSM "sleep_millisecs", "20");
-		echo(KSM "pages_to_scan", "100");
+		checked_echo(VM "mmap_min_addr", "32768");
+		checked_echo(KSM "sleep_millisecs", "20");
+		checked_echo(KSM "pages_to_scan", "100");
 	}
 	commit_memory();
-	read_number("/sys/class/zram-control/hot_add", "");
-	read_number("/sys/class/zram-control/hot_add", "");
+	checked_number("/sys/class/zram-control/hot_add", "");
+	checked_number("/sys/class/zram-control/hot_add", "");
 	make_loop("loop5", SWAP_FILE_SIZE);
-	echo("/sys/block/zram2/backing_dev", "/dev/loop5");
-	attach_loop("/dev/loop4", open("/large-blocks.img", O_RDWR));
-	attach_loop("/dev/loop3", open("/disk.img", O_RDWR));
+	checked_echo("/sys/block/zram2/backing_dev", "/dev/loop5");
+	attach_loop("/dev/loop4", checked_open("/large-blocks.img", O_RDWR));
+	attach_loop("/dev/loop3", checked_open("/disk.img", O_RDWR));
 	/* Swap on a rotating disk has an allocator of its own. */
-	echo("/sys/block/loop3/queue/rotational", "1");
-	sys(mkdirat, AT_FDCWD, CGROUP, 0755);
-	sys(mkdirat, AT_FDCWD, OTHER_CGROUPS, 0755);
-	echo(OTHER_CGROUPS "cgroup.subtree_control", "+memory");
+	checked_echo("/sys/block/loop3/queue/rotational", "1");
+	check(make_directory(CGROUP), "mkdir of", CGROUP);
+	check(make_directory(OTHER_CGROUPS), "mkdir of", OTHER_CGROUPS);
+	checked_echo(OTHER_CGROUPS "cgroup.subtree_control", "+memory");
 	boot_preference = read_preference();
 	apply_user_settings(&shared->init);
 	mount("/dev/loop3", "/disk", "ext4");
 	mount("/dev/loop4", "/large-blocks", "ext4");
 	create_source();
-	scratch_fd = open(DISK "scratch", O_RDWR | O_CREAT | O_DIRECT);
-	sys(pwrite, scratch_fd, shared->buffers, 2 * page_size);
+	scratch_fd = checked_open(DISK "scratch", O_RDWR | O_CREAT | O_DIRECT);
+	if (scratch_fd >= 0)
+		checked_sys(pwrite, scratch_fd, shared->buffers, 2 * page_size);
 	warm_up();
 	for (int device = 0; device < ARRAY_SIZE(swap_devices); device++)
 		make_swap(device);
-	reclaim_fd = open(CGROUP "memory.reclaim", O_WRONLY);
-	others_reclaim_fd = open(OTHER_CGROUPS "memory.reclaim", O_WRONLY);
-	split_fd = open(DEBUGFS "split_huge_pages", O_WRONLY);
+	reclaim_fd = checked_open(CGROUP "memory.reclaim", O_WRONLY);
+	others_reclaim_fd = checked_open(OTHER_CGROUPS "memory.reclaim", O_WRONLY);
+	split_fd = checked_open(DEBUGFS "split_huge_pages", O_WRONLY);
 	write_firmware();
-	consoles_fd = open("/sys/class/tty/console/active", O_RDONLY);
-	kvm_fd = open("/dev/kvm", O_RDWR);
-	udmabuf_fd = open("/dev/udmabuf", O_RDWR);
-	page_flags_fd = open("/proc/kpageflags", O_RDONLY);
-	page_count_fd = open("/proc/kpagecount", O_RDONLY);
-	device_fd = open("/dev/mem", O_RDWR);
+	consoles_fd = checked_open("/sys/class/tty/console/active", O_RDONLY);
+	kvm_fd = checked_open("/dev/kvm", O_RDWR);
+	udmabuf_fd = checked_open("/dev/udmabuf", O_RDWR);
+	page_flags_fd = checked_open("/proc/kpageflags", O_RDONLY);
+	page_count_fd = checked_open("/proc/kpagecount", O_RDONLY);
+	device_fd = checked_open("/dev/mem", O_RDWR);
 	device_address = read_number("/proc/cmdline", "device_megabyte=") << 20;
 }

@@ -54,7 +54,7 @@ public final class Compatibility {
                 return new Violation(difference, "accepts a tagged address, which the base refuses" + refusal)
                         .inCall(i);
             }
-            if (difference != null && !(call.type() == CallType.MIGRATE && difference.found() >= 0)) {
+            if (difference != null && !reportsPolicy(call, difference)) {
                 Program soFar = program.first(i + 1);
                 boolean allowed = difference.kind() == Kind.WRONG_RESULT
                         ? allowsResult(soFar, call, difference)
@@ -77,6 +77,25 @@ public final class Compatibility {
             case WRONG_FAULT -> difference.found() == Fault.NONE.ordinal();
             default -> false;
         };
+    }
+
+    /** Whether two results differ only in how many pages the kernel has chosen to move or to keep. */
+    private static boolean reportsPolicy(Call call, Mismatch result) {
+        boolean countsPages =
+                call.type() == CallType.INSPECT && result.allowed().get(0) >= 0;
+        return result.found() >= 0 && (call.type() == CallType.MIGRATE || countsPages && !isShortRead(call, result));
+    }
+
+    /** Whether a call reads pagemap. That file has an entry for every page, mapped or not, and the call returns their number. */
+    public static boolean readsPagemap(Call call) {
+        return call.type() == CallType.INSPECT && call.is(Arg.WALK, "pagemap");
+    }
+
+    /** Whether a read of pagemap has returned fewer entries than on the base. */
+    public static boolean isShortRead(Call call, Mismatch result) {
+        return readsPagemap(call)
+                && result.found() >= 0
+                && result.found() < result.allowed().get(0);
     }
 
     /** Some walks return an error when they find no page, and which pages exist is the kernel's choice. */
@@ -128,7 +147,7 @@ public final class Compatibility {
     /** userfaultfd shows whether a page of zeros exists, and whether a folio can be split. */
     private static boolean allowsResult(Program program, Call call, Mismatch result) {
         if (result.allowed().get(0) < 0 || result.found() >= 0) {
-            return true;
+            return !isShortRead(call, result);
         }
         List<String> errors = switch (call.type()) {
             case UFFD_COPY, UFFD_ZERO, UFFD_POISON -> List.of("EEXIST", "EAGAIN");
@@ -223,6 +242,9 @@ public final class Compatibility {
     }
 
     private static String message(Call call, Mismatch value) {
+        if (isShortRead(call, value)) {
+            return "read " + value.found() + " entries, and " + value.allowed().get(0) + " on the base";
+        }
         String page = "page " + (call.va() + call.get(Arg.OFF) + value.page());
         return switch (value.kind()) {
             case WRONG_RESULT -> "returned " + Errno.text(value.found()) + ", and succeeds on the base";

@@ -1,11 +1,13 @@
 package dev.pagetwin.checker.linux.oracle;
 
 import dev.pagetwin.checker.linux.guest.calls.Promise;
+import dev.pagetwin.checker.linux.guest.vm.Protocol;
 import dev.pagetwin.checker.linux.guest.vm.Signals;
 import dev.pagetwin.checker.linux.guest.vm.Trace;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Errno;
 import dev.pagetwin.spec.syscall.Observation;
 import dev.pagetwin.spec.syscall.Oracle;
 import dev.pagetwin.spec.syscall.Program;
@@ -71,7 +73,9 @@ final class CallJudge {
         Trace.Completion setup = trace.completion(0);
         if (setup == null || setup.seen().result() != 0) {
             boolean needsRam = program.setup().get(Arg.HUGETLB) == Arg.HUGETLB.max() && !program.uses(Arg.RAM);
-            return abandoned("the kernel refused the setup" + (needsRam ? "; it needs ram=gigantic" : ""));
+            String error =
+                    setup == null ? "" : " with " + Errno.text(setup.seen().result());
+            return abandoned("the kernel refused the setup" + error + (needsRam ? "; it needs ram=gigantic" : ""));
         }
         List<Step> steps = program.steps();
         for (Step step : steps.subList(passed.steps(), steps.size())) {
@@ -79,6 +83,9 @@ final class CallJudge {
             if (end != null) {
                 return end;
             }
+        }
+        if (!trace.errors().isEmpty()) {
+            return abandonedByExecutor();
         }
         if (trace.end() == Trace.End.PAUSED) {
             prefixes.put(trace, passed);
@@ -187,6 +194,11 @@ final class CallJudge {
     }
 
     private Outcome unfinished() {
+        boolean diedOtherwise =
+                trace.end() == Trace.End.DIED && trace.waitStatus() != Protocol.EXIT_AFTER_ERROR << Byte.SIZE;
+        if (!trace.errors().isEmpty() && !diedOtherwise) {
+            return abandonedByExecutor();
+        }
         if (trace.end() != Trace.End.DIED) {
             return abandoned("the program did not run to its end");
         }
@@ -200,6 +212,11 @@ final class CallJudge {
 
     private Outcome failed(Failure failure) {
         return new Outcome(program, trace, passed.calls(), List.of(failure), null);
+    }
+
+    /** After an error of the executor, the calls may not have done what the program says. */
+    private Outcome abandonedByExecutor() {
+        return abandoned(trace.errors().get(0).toString());
     }
 
     private Outcome abandoned(String reason) {

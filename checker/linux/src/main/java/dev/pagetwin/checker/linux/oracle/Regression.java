@@ -33,7 +33,9 @@ public final class Regression {
             boolean unexpectedError = completion.seen().result() < 0 && !call.has(Arg.ERROR);
             boolean uncheckedAccess =
                     program.setup().has(Arg.UNCHECKED) && call.type().access();
-            if (unexpectedError || uncheckedAccess || call.tagsAddress()) {
+            boolean shortRead =
+                    Compatibility.readsPagemap(call) && completion.seen().result() < call.len();
+            if (unexpectedError || shortRead || uncheckedAccess || call.tagsAddress()) {
                 return true;
             }
         }
@@ -75,6 +77,9 @@ public final class Regression {
     }
 
     private static String title(Call call, Violation.Mismatch value) {
+        if (Compatibility.isShortRead(call, value)) {
+            return "short read of pagemap";
+        }
         if (Compatibility.dropsRefusal(call, value)) {
             return "dropped refusal of a tagged address in " + call.type().text();
         }

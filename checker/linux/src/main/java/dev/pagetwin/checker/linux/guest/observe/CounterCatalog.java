@@ -19,6 +19,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 final class CounterCatalog {
     static final int SMALLEST_PAGE_SIZE = 4096;
     static final String THP = "/sys/kernel/mm/transparent_hugepage/";
+    static final String ZRAM = "/sys/block/zram";
+
+    /** The zram devices that programs swap to. The last one has a backing device. */
+    private static final int ZRAM_DEVICES = 3;
 
     private static final String OBJECTS = " objects";
     private static final String SLABS = "/sys/kernel/slab/";
@@ -142,7 +146,7 @@ final class CounterCatalog {
     private static long sum(LeakCounter counter, CounterFiles files) {
         long sum = 0;
         for (Term term : counter.terms()) {
-            sum += term.factor() * files.entries(term.path()).getOrDefault(term.key(), 0L);
+            sum += term.factor() * files.value(term);
         }
         return sum;
     }
@@ -199,6 +203,24 @@ final class CounterCatalog {
             }
         }
         counters.add(typed("ksm_zero_pages in ksm", new Term(1, "/sys/kernel/mm/ksm/ksm_zero_pages", "")));
+        counters.addAll(swapDeviceCounters());
+        return counters;
+    }
+
+    /** What the swap devices count themselves. The columns are in Documentation/admin-guide/blockdev/zram.rst and proc_swaps(5). */
+    private static List<LeakCounter> swapDeviceCounters() {
+        List<LeakCounter> counters = new ArrayList<>();
+        counters.add(typed("Used in swaps", Term.inColumn("/proc/swaps", 9)));
+        for (int device = 0; device < ZRAM_DEVICES; device++) {
+            String path = ZRAM + device + "/mm_stat";
+            String suffix = " in zram" + device + "/mm_stat";
+            counters.add(typed("orig_data_size" + suffix, Term.inColumn(path, 1)));
+            counters.add(typed("compr_data_size" + suffix, Term.inColumn(path, 2)));
+            counters.add(typed("mem_used_total" + suffix, Term.inColumn(path, 3)));
+            counters.add(typed("same_pages" + suffix, Term.inColumn(path, 6)));
+            counters.add(typed("huge_pages" + suffix, Term.inColumn(path, 8)));
+        }
+        counters.add(typed("bd_count in zram2/bd_stat", Term.inColumn(ZRAM + "2/bd_stat", 1)));
         return counters;
     }
 

@@ -25,6 +25,7 @@ final class CounterFiles {
     private final UnaryOperator<String> reader;
     private final String console;
     private final Map<String, Map<String, Long>> entriesByPath = new HashMap<>();
+    private final Map<String, String[]> wordsByPath = new HashMap<>();
 
     /**
      * @param reader returns the text of the file with a path, which is empty if there is no such file
@@ -38,6 +39,17 @@ final class CounterFiles {
     /** Returns a file's numbers in their order, by {@link LeakCounter.Term#key}. */
     Map<String, Long> entries(String path) {
         return entriesByPath.computeIfAbsent(path, this::parse);
+    }
+
+    /** Returns the number that a term names, without its factor; 0 if the file lacks it. */
+    long value(LeakCounter.Term term) {
+        if (!term.isColumn()) {
+            return entries(term.path()).getOrDefault(term.key(), 0L);
+        }
+        String[] words = wordsByPath.computeIfAbsent(
+                term.path(), path -> reader.apply(path).strip().split("\\s+"));
+        int column = Integer.parseInt(term.key().substring(1));
+        return column <= words.length ? number(words[column - 1]) : 0;
     }
 
     private Map<String, Long> parse(String path) {

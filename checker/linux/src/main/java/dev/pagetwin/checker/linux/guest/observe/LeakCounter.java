@@ -52,9 +52,19 @@ public record LeakCounter(String quantity, Type type, Direction direction, List<
     /**
      * A number in a file of the guest, times a factor.
      *
-     * @param key the text before the number, with its delimiter; empty for the first number of the file
+     * @param key the text before the number, with its delimiter; empty for the first number of the file; {@code $N} for its N-th word, up to the ninth
      */
     public record Term(int factor, String path, String key) {
+        /** The term for a file whose numbers have no names. {@code column} counts its words from 1. */
+        static Term inColumn(String path, int column) {
+            return new Term(1, path, "$" + column);
+        }
+
+        /** Whether the key is the position of a word. */
+        public boolean isColumn() {
+            return key.startsWith("$");
+        }
+
         Term negated() {
             return new Term(-factor, path, key);
         }
@@ -113,6 +123,10 @@ public record LeakCounter(String quantity, Type type, Direction direction, List<
         }
         // Disks and loop devices fill the page cache for as long as there is memory.
         if (quantity.equals("nr_file_pages in vmstat") && (program.uses(Arg.FILE) || program.uses(Arg.SWAP))) {
+            return false;
+        }
+        // zram keeps the page of a freed slot if another thread holds the slot's lock, until the slot is used again.
+        if (path.startsWith(CounterCatalog.ZRAM) && direction == Direction.UP && program.uses(Arg.RACE)) {
             return false;
         }
         // A hugetlb program has no THP, but released kernels count some of its pages as THPs of their size.

@@ -44,6 +44,9 @@ public final class Protocol {
     /** How many pages {@code observe} reports: the first, a middle and the last one of its range. */
     public static final int SAMPLES = 3;
 
+    /** The exit code of a process that cannot go on after an {@link ExecutorError}. */
+    public static final int EXIT_AFTER_ERROR = 125;
+
     /** A pseudo path. Reading it makes the plugin count the kernel's own page tables. */
     public static final String KERNEL_PAGE_TABLES = "/plugin/kernel_page_tables";
 
@@ -95,6 +98,7 @@ public final class Protocol {
             struct setting { char path[SETTING_PATH_SIZE], line[SETTING_LINE_SIZE]; };
             struct access { u8 fault, data[GRANULES], tags[GRANULES]; };
             struct result { long value, start, end, injected; };
+            struct error { long value; char request[SETTING_LINE_SIZE]; };
             struct range { u64 address, size; };
             struct block { u32 first, count; };
             struct point { u32 delay, mark, context; };
@@ -118,6 +122,7 @@ public final class Protocol {
             \t\tstruct call call;
             \t\tstruct access access;
             \t\tstruct result result;
+            \t\tstruct error error;
             \t\tstruct range range;
             \t\tstruct page_state pages[SAMPLES];
             \t\tchar text[1008];
@@ -182,7 +187,9 @@ public final class Protocol {
         /** A {@link Hooks.Entry}: a word that is 0 in another thread, and the addresses of the stack. */
         ENTRY,
         /** The guest waits for gdb. */
-        STOPPED
+        STOPPED,
+        /** An {@link ExecutorError}. */
+        ERROR
     }
 
     /** The types of {@code struct event}. The event of a TLBI or a DSB has the instruction in {@code was}, and its operand in {@code now}. */
@@ -251,6 +258,7 @@ public final class Protocol {
                         "MAX_ENTRIES = " + Hooks.MAX_ENTRIES,
                         "NO_TIME = " + Footprint.NO_TIME,
                         "NO_CALL = " + NO_CALL,
+                        "EXIT_AFTER_ERROR = " + EXIT_AFTER_ERROR,
                         "SNAPSHOTS = " + Snapshot.values().length,
                         "NODES = " + NODES,
                         "END_OF_CONSOLE = " + END_OF_CONSOLE,

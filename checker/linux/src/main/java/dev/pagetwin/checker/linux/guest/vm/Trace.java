@@ -7,8 +7,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.LongStream;
@@ -85,6 +87,7 @@ public final class Trace {
     private final SortedMap<Integer, GuestState> states = new TreeMap<>();
     private final SortedMap<Long, Hooks.Logged> log = new TreeMap<>();
     private final List<Hooks.Entry> entries = new ArrayList<>();
+    private final Set<ExecutorError> errors = new LinkedHashSet<>();
     private final MmuTrace mmu = new MmuTrace();
     private @Nullable Trace earlier;
     private @Nullable BitSet coverage;
@@ -113,6 +116,7 @@ public final class Trace {
         texts.putAll(earlier.texts);
         reached.addAll(earlier.reached);
         refusedSettings.putAll(earlier.refusedSettings);
+        errors.addAll(earlier.errors);
         instructions = earlier.instructions;
         earlierInstructions = instructions;
         earlierReached = reached.size();
@@ -295,6 +299,11 @@ public final class Trace {
         return instructions - earlierInstructions;
     }
 
+    /** The executor's own requests that have failed, in order and without repetitions. */
+    public List<ExecutorError> errors() {
+        return List.copyOf(errors);
+    }
+
     public long waitStatus() {
         return waitStatus;
     }
@@ -334,6 +343,7 @@ public final class Trace {
             case INTERRUPT -> interrupts.put(call, (int) payload.getLong());
             case FOOTPRINT -> footprints.put(call, Footprint.decode(payload));
             case REFUSED_SETTING -> refusedSettings.put(call, payload.getLong());
+            case ERROR -> addError(payload);
             case WORK -> instructions += payload.getLong();
             case PAGE_STATES -> pageStates.merge(call, longs(payload), Trace::concat);
             case COST ->
@@ -387,6 +397,12 @@ public final class Trace {
         long endTime = payload.getLong();
         boolean injected = payload.getLong() != 0;
         completions.put(call, new Completion(seen, startTime, endTime, injected));
+    }
+
+    private void addError(ByteBuffer payload) {
+        long result = payload.getLong();
+        String request = StandardCharsets.ISO_8859_1.decode(payload).toString();
+        errors.add(new ExecutorError(request.replaceAll("[^ -~]", "?"), result));
     }
 
     private void addLogRecord(int call, ByteBuffer payload) {

@@ -37,7 +37,8 @@ record Mapping(Call setup, Call mmap, List<Integer> windows) {
                 mmap = mmap.with(arg, pair[1]);
             }
         }
-        int pages = folioPages(kernel, setup);
+        // A long range has the same size with every page size, so that it fits into the guest.
+        int pages = mmap.len() > 1 ? mmap.len() * SMALLEST_PAGE_SIZE / kernel.pageSize() : folioPages(kernel, setup);
         List<Integer> windows = windows(setup, mmap, pages);
         return new Mapping(
                 setup.with(Arg.PAGES, Math.min(Arg.PAGES.max(), windows.get(windows.size() - 1) + pages))

@@ -65,10 +65,11 @@ final class ParentCheck {
     private static List<LeakCounter.Term> readableTerms(Failure failure, int pageSize) throws NoShortForm {
         List<LeakCounter.Term> terms = LeakCounter.named(failure.subject(), pageSize).stream()
                 .flatMap(counter -> counter.terms().stream())
+                .filter(term -> !term.isColumn())
                 .filter(term -> term.path().matches("/(proc|sys/devices|sys/kernel/mm|sys/kernel/slab)/.*"))
                 .toList();
         if (terms.isEmpty()) {
-            throw new NoShortForm("it needs the counters of a memory cgroup");
+            throw new NoShortForm("it needs the counters of a memory cgroup or a swap device");
         }
         return terms;
     }

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.linux.guest.vm;
 
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.Compatibility;
 import dev.pagetwin.spec.syscall.Content;
 import dev.pagetwin.spec.syscall.Content.Field;
 import dev.pagetwin.spec.syscall.Memory;
@@ -38,8 +39,9 @@ final class CorrectAnswers {
             pages.add(new Access(Fault.NONE, judged ? content(memory, call, i) : Content.ZERO));
         }
         // The calls of userfaultfd return the pages that they have filled.
-        Observation seen =
-                new Observation(call.type().mayReturnError() && !call.type().invisible() ? call.len() : 0, pages);
+        boolean returnsPages =
+                call.type().mayReturnError() && !call.type().invisible() || Compatibility.readsPagemap(call);
+        Observation seen = new Observation(returnsPages ? call.len() : 0, pages);
         // A page may need another fault and another value.
         for (int repairs = 2 * call.len() + 1; judged; repairs--) {
             try {
