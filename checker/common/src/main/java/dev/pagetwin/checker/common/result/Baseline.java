@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
@@ -26,16 +26,17 @@ public record Baseline(Set<String> signatures, boolean recording) {
      * @throws BadInput if the file cannot be read, or has a conflict marker
      */
     public static Baseline read(Path file) {
-        return read(file, signature -> {});
+        return read(file, UnaryOperator.identity());
     }
 
     /**
      * Reads a baseline and checks each signature, or starts recording if the file does not exist.
      *
-     * @param check throws {@link IllegalArgumentException} with what it found and what it expected
+     * @param check returns the signature as a run would spell it, or throws {@link IllegalArgumentException} with
+     *     what it found and what it expected
      * @throws BadInput if the file cannot be read, or has a conflict marker or a signature that fails the check
      */
-    public static Baseline read(Path file, Consumer<String> check) {
+    public static Baseline read(Path file, UnaryOperator<String> check) {
         if (!Files.exists(file)) {
             return new Baseline(Set.of(), /* recording= */ true);
         }
@@ -52,11 +53,10 @@ public record Baseline(Set<String> signatures, boolean recording) {
                         where + "found the conflict marker '" + Output.oneLine(line) + "', expected a known failure");
             }
             try {
-                check.accept(line);
+                signatures.add(check.apply(line));
             } catch (IllegalArgumentException e) {
                 throw new BadInput(where + e.getMessage());
             }
-            signatures.add(line);
         }
         return new Baseline(signatures, /* recording= */ false);
     }

@@ -134,9 +134,7 @@ final class Crashes {
         if (kind != Failure.Kind.REPORT) {
             return first(kind == Failure.Kind.WARNING ? FUNCTION : PC, text);
         }
-        // A title must not vary, so it lacks the source line and ends before the first process, address or number.
-        return line.replaceFirst("^\\S+:\\d+: ", "")
-                .replaceFirst("( in process| mm:|\\+0x| \\(|[ =:]+(0x)?\\d| \\p{XDigit}{8}).*", "");
+        return Headlines.subject(line);
     }
 
     private static String first(Pattern function, String text) {

@@ -43,6 +43,9 @@ public record Failure(
         this(kind, subject, call, message, detail, mismatch, amount, List.of());
     }
 
+    /** What makes two failures the same, for shrinking, grouping and comparing kernels. It has no task, CPU or address. */
+    public record Identity(Kind kind, String subject) {}
+
     /** The oracle that noticed. */
     public enum Source {
         OBSERVATION,
@@ -153,9 +156,12 @@ public record Failure(
         return subject.isEmpty() ? kind.text : kind.prefix() + subject;
     }
 
-    /** The one definition of "the same failure", for shrinking, grouping and comparing kernels. */
+    public Identity identity() {
+        return new Identity(kind, subject);
+    }
+
     public boolean sameAs(Failure other) {
-        return kind == other.kind && subject.equals(other.subject);
+        return identity().equals(other.identity());
     }
 
     /**

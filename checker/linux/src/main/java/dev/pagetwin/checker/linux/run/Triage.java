@@ -37,7 +37,7 @@ final class Triage implements Scheduler.Listener {
     private final Bugs bugs;
     private final TriageAllowance allowance;
     private final Map<Finding, String> foundBy = new HashMap<>();
-    private final Map<String, Finding> ofBase = new LinkedHashMap<>();
+    private final Map<Failure.Identity, Finding> ofBase = new LinkedHashMap<>();
     private Extension extension = new Extension();
     private LongSupplier reused = () -> 0;
     private long lastReused;
@@ -176,7 +176,7 @@ final class Triage implements Scheduler.Listener {
 
     void failsOnBase(Finding finding) {
         run.judge().failsOnBase(finding);
-        ofBase.putIfAbsent(finding.failure().title(), finding);
+        ofBase.putIfAbsent(finding.failure().identity(), finding);
     }
 
     /** Failures of the base that the kernel under test has not shown on the same program; one for each title. */

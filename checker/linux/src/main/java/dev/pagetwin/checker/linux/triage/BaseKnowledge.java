@@ -8,10 +8,10 @@ import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.oracle.finding.Signature;
 import dev.pagetwin.spec.syscall.Call;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** What is known of the kernel without the patch: the bugs in the baseline, those that it has shown, and its features. */
@@ -19,8 +19,8 @@ final class BaseKnowledge {
     private final List<Signature> baseline;
     private final Set<Signature> confirmed = new HashSet<>();
 
-    /** The shortest program with which the base has failed, by the title of the failure. */
-    private final Map<String, Finding> examples = new TreeMap<>();
+    /** The shortest program with which the base has failed, for each failure. */
+    private final Map<Failure.Identity, Finding> examples = new LinkedHashMap<>();
 
     private @Nullable Capabilities features;
 
@@ -55,16 +55,16 @@ final class BaseKnowledge {
 
     /** Records a program with which the base has failed. */
     void addExample(Finding finding) {
-        Finding old = examples.get(finding.failure().title());
+        Finding old = examples.get(finding.failure().identity());
         if (old == null
                 || finding.program().calls().size() < old.program().calls().size()) {
-            examples.put(finding.failure().title(), finding);
+            examples.put(finding.failure().identity(), finding);
         }
     }
 
     /** The calls of a program with which the base has this failure; empty if none is known. */
     List<Call> exampleCalls(Failure failure) {
-        Finding example = examples.get(failure.title());
+        Finding example = examples.get(failure.identity());
         return example == null ? List.of() : example.program().calls();
     }
 
@@ -90,7 +90,7 @@ final class BaseKnowledge {
     boolean resembles(Finding finding) {
         Signature signature = finding.signature();
         return covers(finding)
-                || examples.containsKey(finding.failure().title())
+                || examples.containsKey(finding.failure().identity())
                 || baseline.stream()
                         .anyMatch(known ->
                                 known.title().equals(signature.title()) && missingTraits(known, signature) <= 1);

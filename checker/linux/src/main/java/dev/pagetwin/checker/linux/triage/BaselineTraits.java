@@ -2,6 +2,7 @@ package dev.pagetwin.checker.linux.triage;
 
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.text.Suggestion;
+import dev.pagetwin.checker.linux.oracle.Headlines;
 import dev.pagetwin.checker.linux.oracle.finding.Signature;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
@@ -26,9 +27,15 @@ public final class BaselineTraits {
     /**
      * Checks one line of a baseline.
      *
+     * @return the signature, without the task and CPU that the title of a crash may have
      * @throws IllegalArgumentException if the line has a trait that no program can have
      */
-    public static void check(String line) {
+    public static String check(String line) {
+        checkTraits(line);
+        return Headlines.withoutTask(line);
+    }
+
+    private static void checkTraits(String line) {
         Matcher signature = WITH_TRAITS.matcher(line);
         if (!signature.matches()) {
             return;

@@ -2,9 +2,14 @@ package dev.pagetwin.checker.linux.oracle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.common.result.Baseline;
+import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.linux.guest.vm.Trace;
 import dev.pagetwin.checker.linux.guest.vm.Traces;
+import dev.pagetwin.checker.linux.triage.BaselineTraits;
+import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -116,5 +121,23 @@ class CrashesTest {
         String lock = "ffff000000001234 (%s){+.+.}-{2:2}, at: demo+0x8/0x20\n";
         String console = "WARNING: possible demo\n" + lock.formatted(wanted) + lock.formatted(held);
         assertThat(find(Traces.printed(console)).title()).isEqualTo("WARNING: possible demo at &a->lock and b_mutex");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            BUG: scheduling while atomic: init/47/0x00000002 | BUG: scheduling while atomic
+            BUG: scheduling while atomic: kworker/u4:1/9/0x00000002 | BUG: scheduling while atomic
+            BUG: spinlock recursion on CPU#1, init/47 | BUG: spinlock recursion
+            BUG: soft lockup - CPU#1 stuck | BUG: soft lockup
+            BUG: using demo() in preemptible [00000001] code: my test/47 | BUG: using demo() in preemptible code
+            BUG: workqueue leaked demo: kworker/0:1[9] | BUG: workqueue leaked demo
+            WARNING: init/47 still has locks held! | WARNING: a task still has locks held!
+            """)
+    void aTitleHasNoTaskAndABaselineWithOneStillMatches(String line, String title, @TempDir Path directory) {
+        assertThat(find(Traces.printed(line + "\n")).title()).isEqualTo(title);
+        Output.write(directory.resolve("baseline"), line + "\n" + title + "\n");
+        assertThat(Baseline.read(directory.resolve("baseline"), BaselineTraits::check)
+                        .signatures())
+                .containsExactly(title);
     }
 }

@@ -41,6 +41,7 @@ class BaselineTraitsTest {
     void theCommittedBaselinesAreValid() {
         assertThat(Directories.files(Counterexamples.directory().resolve("known")))
                 .isNotEmpty()
-                .allSatisfy(file -> Baseline.read(file, BaselineTraits::check));
+                .allSatisfy(file ->
+                        assertThat(Baseline.read(file, BaselineTraits::check)).isEqualTo(Baseline.read(file)));
     }
 }

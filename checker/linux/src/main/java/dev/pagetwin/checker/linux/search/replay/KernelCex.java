@@ -4,6 +4,7 @@ import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.linux.guest.vm.Setting;
 import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.oracle.Headlines;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.spec.syscall.Arg;
@@ -52,6 +53,11 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
      */
     public List<Setting> settings() {
         return Setting.parse(ReplayLine.values(replay, "--set"));
+    }
+
+    /** Returns this counterexample without the absolute paths of its author's machine, for sending it to others. */
+    public KernelCex portable() {
+        return new KernelCex(kernel, pageSize, ReplayLine.portable(replay), finding);
     }
 
     /** For each program the setup, and the calls with their numbers. */
@@ -209,7 +215,7 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
 
         Failure failure(Program program) {
             Failure.Source source = constant(Failure.Source.values(), field("oracle"));
-            Failure titled = Failure.titled(source, field("failure"));
+            Failure titled = Failure.titled(source, Headlines.withoutTask(field("failure")));
             int call = number("call", program.calls().size());
             String message = field("message");
             int amount = source == Failure.Source.LEAK ? number("amount", 999_999_999) : 0;

@@ -54,6 +54,21 @@ final class ReplayLine {
         return String.join(" ", command);
     }
 
+    /** Returns a command that {@link #rebuild} made, with a placeholder for each absolute path on the host. */
+    static String portable(String command) {
+        List<String> words = new ArrayList<>(
+                WORD.matcher(command).results().map(MatchResult::group).toList());
+        for (int i = 1; i < words.size(); i++) {
+            String option = words.get(i - 1);
+            String placeholder = PLACEHOLDERS.get(option);
+            // The path of a setting is in the guest.
+            if (placeholder != null && !option.equals("--set") && words.get(i).matches("'?/.*")) {
+                words.set(i, placeholder);
+            }
+        }
+        return String.join(" ", words);
+    }
+
     /** The arguments of an option in a command that {@link #rebuild} made. */
     static List<String> values(String command, String option) {
         List<String> words =

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.linux.search.replay;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -31,5 +32,11 @@ class ReplayLineTest {
             """)
     void dropsAllOtherOptions(String line, String options) {
         assertThat(ReplayLine.rebuild(line)).isEqualTo("pagetwin replay " + options);
+    }
+
+    @Test
+    void aPortableCommandHasNoAbsolutePathOfTheHost() {
+        assertThat(ReplayLine.portable("pagetwin replay --linux '/my tree' --patch a.patch --set /sys/a=1 a.cex"))
+                .isEqualTo("pagetwin replay --linux TREE --patch a.patch --set /sys/a=1 a.cex");
     }
 }
