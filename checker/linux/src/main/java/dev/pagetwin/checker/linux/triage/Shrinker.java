@@ -130,6 +130,7 @@ public final class Shrinker {
             dropEarlier();
             shrinkEarlier();
         } while (size() < before);
+        resetSettings();
         // A cache that is still filling passes for a leak in a few runs.
         for (Finding candidate : failing) {
             Finding confirmed = stalls() ? candidate : candidate.repeatedOn(runner);
@@ -155,9 +156,10 @@ public final class Shrinker {
 
     /** Runs a candidate, and adopts it if it still fails. Returns whether it was adopted. */
     private boolean attempt(List<Program> before, Program edited) {
-        if (isOutOfBudget()) {
-            return false;
-        }
+        return !isOutOfBudget() && attemptAtAnyCost(before, edited);
+    }
+
+    private boolean attemptAtAnyCost(List<Program> before, Program edited) {
         Finding candidate = new Finding(before, edited.defined(), failure);
         boolean unchanged = before.equals(earlier) && candidate.program().equals(program);
         if (unchanged || !canRun(candidate) || !tried.add(candidate.programs())) {
@@ -167,11 +169,12 @@ public final class Shrinker {
     }
 
     private boolean isOutOfBudget() {
-        long spent = runner.cost() - costAtStart;
-        if (stop.requested() || spent > (stalls() ? BUDGET_IF_STALL : BUDGET)) {
-            return true;
-        }
-        return spent > BUDGET_IF_KNOWN && known.test(new Finding(earlier, program, failure));
+        return isAbandoned() || runner.cost() - costAtStart > (stalls() ? BUDGET_IF_STALL : BUDGET);
+    }
+
+    private boolean isAbandoned() {
+        return stop.requested()
+                || runner.cost() - costAtStart > BUDGET_IF_KNOWN && known.test(new Finding(earlier, program, failure));
     }
 
     private boolean canRun(Finding candidate) {
@@ -375,6 +378,32 @@ public final class Shrinker {
                 attempt(mapped(call -> reset(call, arg)));
             }
         }
+    }
+
+    /**
+     * Resets the settings of all setups: together, and then one by one. These few runs are made even when the budget is spent, since
+     * one needless setting can rule out a short C reproducer.
+     */
+    private void resetSettings() {
+        List<Arg> settings =
+                CallType.SETUP.args().stream().filter(arg -> arg != Arg.PAGES).toList();
+        attemptWithout(settings);
+        settings.forEach(setting -> attemptWithout(List.of(setting)));
+    }
+
+    private void attemptWithout(List<Arg> settings) {
+        if (!isAbandoned()) {
+            attemptAtAnyCost(
+                    earlier.stream().map(before -> without(settings, before)).toList(), without(settings, program));
+        }
+    }
+
+    private static Program without(List<Arg> settings, Program original) {
+        Call setup = original.setup();
+        for (Arg setting : settings) {
+            setup = setup.with(setting, setting.min());
+        }
+        return setup.equals(original.setup()) ? original : new Program(setup, original.calls()).defined();
     }
 
     /** Moves {@code PROT_MTE} from mprotect to mmap. */

@@ -13,6 +13,7 @@ import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.search.FakeSearch;
 import dev.pagetwin.checker.linux.search.replay.KernelCex;
 import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -111,7 +112,7 @@ class ShrinkerTest {
 
     @Test
     void keepsTheBootSettingsOfTheEarlierPrograms() {
-        String kernel = "warning f on fork after mlock";
+        String kernel = "warning f on fork after setup cpus=2, mlock";
         Program locks = new Program(LOCKS.setup().with(Arg.CPUS, 2), LOCKS.calls());
         Program forks = new Program(FORKS.setup().with(Arg.CPUS, 2), FORKS.calls());
         assertThat(shrunk(kernel, after(kernel, List.of(locks), forks)).programs())
@@ -124,5 +125,25 @@ class ShrinkerTest {
         String kernel = "cache 4 pages on mmap; leak pages on munmap";
         assertThat(shrunk(kernel, finding(kernel, PROGRAM)).program().toString())
                 .contains("munmap");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"setup", "setup mglru=yes"})
+    void resetsTheSetupOfAStallThatHasSpentTheBudget(String needed) {
+        String kernel = "stall 250000000 f on " + needed + ", munlock";
+        Program program =
+                new Program(Call.parse("setup pages=8 mglru=yes swap=loop kmem=yes zswap=yes"), PROGRAM.calls());
+        assertThat(shrunk(kernel, finding(kernel, program)).program().setup().with(Arg.PAGES, 1))
+                .isEqualTo(Call.parse(needed));
+    }
+
+    @Test
+    void resetsTheSetupsOfEarlierPrograms() {
+        String kernel = "warning f on fork after mlock";
+        Program locks = new Program(Call.parse("setup pages=2 cpus=2 zswap=yes"), LOCKS.calls());
+        Program forks = new Program(FORKS.setup().with(Arg.CPUS, 2), FORKS.calls());
+        assertThat(shrunk(kernel, after(kernel, List.of(locks), forks)).programs())
+                .hasSize(2)
+                .noneMatch(program -> program.uses(Arg.CPUS) || program.uses(Arg.ZSWAP));
     }
 }

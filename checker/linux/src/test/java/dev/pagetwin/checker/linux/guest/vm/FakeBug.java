@@ -46,6 +46,7 @@ public record FakeBug(
         SIGBUS,
         WARNING,
         PANIC,
+        /** The call never returns, and is ended after so many instructions. */
         STALL,
         /** A warning in deferred work, once it has struck so many times. */
         LATE_WARNING,

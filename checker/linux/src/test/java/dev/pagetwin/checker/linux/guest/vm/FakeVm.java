@@ -224,6 +224,7 @@ public final class FakeVm implements Vm {
     private Answer stop(Answer answer, FakeBug bug) {
         state = new State(state.strikes, state.armed, true);
         if (bug.effect() == Effect.STALL) {
+            answer.send(Protocol.Message.WORK, 0, bug.amount());
             answer.send(frame(bug));
             return answer.ending(Protocol.Message.STALL);
         }
