@@ -121,6 +121,7 @@ public final class KernelCexPage {
                 Stream.of(PageField.Group.values()).map(PageField.Group::title).toList());
         model.put("width", PageField.Group.values().length + (table.hasBase() ? 2 : 1));
         model.put("differingCall", table.firstDifference());
+        model.put("gap", table.gap());
         model.put("notes", table.notes());
     }
 

@@ -13,6 +13,7 @@ import dev.pagetwin.checker.linux.series.patch.Culprit;
 import dev.pagetwin.checker.linux.series.patch.Series;
 import dev.pagetwin.checker.linux.triage.cex.KernelCexText;
 import dev.pagetwin.checker.linux.triage.repro.Reproducers;
+import dev.pagetwin.checker.linux.triage.timeline.StateTable;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -34,6 +35,7 @@ public record PatchReport(Series series, RunContext context) {
     public TestResult explain(
             TestResult test,
             KernelCex cex,
+            StateTable pages,
             Supplier<Reproducers.Reproducer> program,
             CoverageReport ran,
             Culprit culprit) {
@@ -45,10 +47,9 @@ public record PatchReport(Series series, RunContext context) {
         if (file != null) {
             Path report = file.resolveSibling(test.name() + ".txt");
             Path reproducer = file.resolveSibling(test.name() + ".c");
-            List<String> body = new ArrayList<>(KernelCexText.lines(cex));
+            List<String> body = new ArrayList<>(KernelCexText.forMail(cex, pages.differenceLines()));
             body.addAll(List.of("", "C reproducer:", "  " + reproducer.getFileName()));
-            body.addAll(List.of("", "The .cex file follows. pagetwin replay also takes this whole mail instead.", ""));
-            cex.print().lines().forEach(body::add);
+
             Reproducers.Reproducer chosen = program.get();
             if (context.tryWrite(() -> {
                 Output.write(report, text(lines, body));
@@ -79,12 +80,17 @@ public record PatchReport(Series series, RunContext context) {
 
     private String text(List<String> blame, List<String> body) {
         return Stream.of(
-                        wrap("pagetwin found a failure with " + series.description()
+                        wrap("pagetwin found a failure with " + seriesName()
                                 + " applied. The base kernel does not fail this way."),
                         blame,
                         body)
                 .map(paragraph -> String.join("\n", paragraph) + "\n")
                 .collect(Collectors.joining("\n"));
+    }
+
+    /** Names the series without the directories of its author's machine. */
+    private String seriesName() {
+        return series.description().replaceFirst("^/(.*/)?(?=.)", "");
     }
 
     private static TestResult withLines(TestResult test, List<String> lines) {

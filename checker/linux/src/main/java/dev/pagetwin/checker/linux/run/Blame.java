@@ -108,16 +108,28 @@ final class Blame {
                 session.vm(kernels.patched()),
                 base.vm(),
                 session.context().stop());
-        CoverageReport ran = pair.coverage().lines(instructionsOf(finding));
+        CoverageReport ran = changedCodeOf(finding, base);
         TestResult withPage = new FailurePages(run).withPage(test, finding, cex);
         return report.explain(
-                withPage, cex, () -> reproducers.of(cex, run.runner()), ran, bisection.ofFailure(finding));
+                withPage,
+                cex,
+                new FailurePages(run).table(finding),
+                () -> reproducers.of(cex, run.runner()),
+                ran,
+                bisection.ofFailure(finding));
     }
 
-    private BitSet instructionsOf(Finding finding) {
+    /** The changed lines that a failing program runs. Only the base can run a deleted one. */
+    private CoverageReport changedCodeOf(Finding finding, BaseKernel base) {
+        CoverageReport added = pair.coverage().lines(instructionsOf(finding, pair.patched()));
+        return base.deletedLines().isEmpty()
+                ? added
+                : base.deletedLines().addTo(added, instructionsOf(finding, base.runner()));
+    }
+
+    private static BitSet instructionsOf(Finding finding, Runner runner) {
         try {
-            return pair.patched()
-                    .run(finding.earlier(), finding.program(), false)
+            return runner.run(finding.earlier(), finding.program(), false)
                     .trace()
                     .coverage();
         } catch (GuestException | Runner.Crash e) {

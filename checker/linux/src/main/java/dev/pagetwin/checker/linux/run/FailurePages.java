@@ -70,7 +70,8 @@ record FailurePages(KernelRun run) {
         return test.withHtml(() -> KernelCexPage.html(cex, patch, table));
     }
 
-    private StateTable table(Finding finding) {
+    /** The pages of a failure that is not withheld, which are read only once. */
+    StateTable table(Finding finding) {
         return run.tables().computeIfAbsent(finding, unused -> read(finding, /* savedAfter= */ 0));
     }
 

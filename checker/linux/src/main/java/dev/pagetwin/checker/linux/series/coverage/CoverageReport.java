@@ -110,7 +110,7 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
     /** Where changed code ran. Empty if none did. */
     public String functionsThatRan() {
         Collection<List<ChangedLine>> linesByFunction =
-                group(ChangedLine::ran, line -> line.path() + ":" + line.function());
+                group(ChangedLine::ran, line -> line.file() + ":" + line.function());
         Collection<List<ChangedLine>> functions = functions(ChangedLine::ran);
         if (linesByFunction.size() <= FEW_FUNCTIONS || functions.isEmpty()) {
             return linesByFunction.stream()

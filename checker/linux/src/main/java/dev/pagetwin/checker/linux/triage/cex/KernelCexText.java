@@ -62,14 +62,39 @@ public final class KernelCexText {
         lines.addAll(wrap(failure.kind() == Failure.Kind.CHANGE ? "" : "FAIL: ", failure.text()));
         failure.rationale().forEach(line -> lines.addAll(wrap("      ", line)));
         failure.fullDetail().lines().forEach(line -> lines.addAll(wrap("      ", line)));
-        lines.addAll(List.of("", "Legend:"));
-        legend(program).forEach((term, meaning) -> lines.addAll(wrap(pad("  " + term + " ", 16), meaning)));
-        if (failure.sensitive()) {
-            lines.add("");
-            lines.addAll(wrap("", SENSITIVE));
-        }
+        lines.addAll(legendLines(program));
+        lines.addAll(advice(failure));
         lines.addAll(List.of("", "Replay:", "  " + Output.oneLine(cex.replay())));
         return lines;
+    }
+
+    /**
+     * Formats a counterexample for a mail that {@link KernelMail} can read again. The calls and the stack appear only as the file has them.
+     *
+     * @param pages the lines on the pages that differ between base and patch
+     */
+    public static List<String> forMail(KernelCex cex, List<String> pages) {
+        List<String> lines = new ArrayList<>(wrap("", title(cex)));
+        cex.finding().failure().rationale().forEach(line -> lines.addAll(wrap("  ", line)));
+        lines.addAll(List.of("", "The .cex file follows. pagetwin replay also takes this whole mail instead.", ""));
+        cex.portable().print().lines().forEach(lines::add);
+        lines.add("");
+        lines.addAll(pages);
+        lines.addAll(legendLines(cex.finding().program()));
+        lines.addAll(advice(cex.finding().failure()));
+        return lines;
+    }
+
+    private static List<String> legendLines(Program program) {
+        List<String> lines = new ArrayList<>(List.of("", "Legend:"));
+        legend(program).forEach((term, meaning) -> lines.addAll(wrap(pad("  " + term + " ", 16), meaning)));
+        return lines;
+    }
+
+    private static List<String> advice(Failure failure) {
+        return failure.sensitive()
+                ? Stream.concat(Stream.of(""), wrap("", SENSITIVE).stream()).toList()
+                : List.of();
     }
 
     /** The calls and arguments that a program uses, with their meanings. */

@@ -25,11 +25,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param steps by the number of a step's last call; a step that was not read is missing. A step has rows for the pages
  *     that it has changed. The last one has rows for all pages in use.
  * @param partial whether the program has more pages or calls than are read
+ * @param gap a sentence that says from which call on a kernel could not be read; empty if each was read to the end
  * @param notes sentences on what was not read, and why
  */
 public record StateTable(
-        SortedMap<Integer, List<PageRow>> steps, boolean hasBase, boolean partial, List<String> notes) {
+        SortedMap<Integer, List<PageRow>> steps, boolean hasBase, boolean partial, String gap, List<String> notes) {
     private static final int WIDTH = 78;
+
+    /** The most rows that {@link #differenceLines} lists. */
+    private static final int MAX_DIFFERENCES = 8;
 
     /**
      * Pages of one process that are alike but for their frames and slots. The readings are those of the first.
@@ -45,9 +49,19 @@ public record StateTable(
     /** What the pages of a row have in common. */
     private record Likeness(int mm, Map<PageField, String> base, Map<PageField, String> tested) {}
 
+    /** The fields in which a row differs after a call, in words for each kernel. */
+    private record Difference(int call, String pages, String base, String patch) {
+        List<String> lines(String heading) {
+            List<String> lines = new ArrayList<>(Wrap.words(heading, "after call " + call + ", in " + pages, WIDTH));
+            lines.addAll(Wrap.words("  base:  ", base, WIDTH));
+            lines.addAll(Wrap.words("  patch: ", patch, WIDTH));
+            return lines;
+        }
+    }
+
     /** A table without pages. The sentence says why. */
     public static StateTable unread(String why) {
-        return new StateTable(new TreeMap<>(), /* hasBase= */ false, /* partial= */ true, List.of(why));
+        return new StateTable(new TreeMap<>(), /* hasBase= */ false, /* partial= */ true, "", List.of(why));
     }
 
     /**
@@ -81,7 +95,19 @@ public record StateTable(
         }
         List<String> notes = new ArrayList<>(plan.notes());
         notes.addAll(base == null ? ofTested.notes() : attributed(ofBase.notes(), ofTested.notes()));
-        return new StateTable(steps, base != null, plan.partial(), notes);
+        String gap = base == null
+                ? gap("kernel", ofTested, plan)
+                : (gap("patched kernel", ofTested, plan) + " " + gap("base", ofBase, plan)).strip();
+        return new StateTable(steps, base != null, plan.partial(), gap, notes);
+    }
+
+    private static String gap(String kernel, Timeline timeline, ReadingPlan plan) {
+        for (Pause pause : plan.pauses()) {
+            if (!timeline.steps().containsKey(pause.last())) {
+                return "The " + kernel + " could not be read from call " + pause.first() + " on.";
+            }
+        }
+        return "";
     }
 
     /** The pages that a step has changed, and with {@code allInUse} also the others that are not vacant. */
@@ -135,21 +161,50 @@ public record StateTable(
 
     /** A heading and a line for each kernel, about the first pages that differ. Empty if none do. */
     public List<String> firstDifferenceLines() {
-        int call = firstDifference();
-        for (PageRow row : steps.getOrDefault(call, List.of())) {
-            List<PageField> fields = row.base().differences(row.tested());
-            if (!fields.isEmpty()) {
-                List<String> lines = new ArrayList<>(
-                        Wrap.words("First difference: ", "after call " + call + ", in " + row.pages(), WIDTH));
-                lines.addAll(Wrap.words("  base:  ", describe(row.base(), row.tested(), fields), WIDTH));
-                lines.addAll(Wrap.words("  patch: ", describe(row.tested(), row.base(), fields), WIDTH));
-                if (partial) {
-                    lines.add("  Not every page was read after every call, so there may be an earlier one.");
-                }
-                return lines;
-            }
+        List<Difference> differences = differences();
+        if (differences.isEmpty()) {
+            return List.of();
         }
-        return List.of();
+        List<String> lines = differences.get(0).lines("First difference: ");
+        if (partial) {
+            lines.add("  Not every page was read after every call, so there may be an earlier one.");
+        }
+        return lines;
+    }
+
+    /** The first difference, the other rows that differ, and what could not be compared. */
+    public List<String> differenceLines() {
+        List<Difference> differences = differences();
+        List<String> lines = new ArrayList<>(firstDifferenceLines());
+        differences.stream().limit(MAX_DIFFERENCES).skip(1).forEach(later -> lines.addAll(later.lines("Also: ")));
+        if (differences.size() > MAX_DIFFERENCES) {
+            lines.add("And " + (differences.size() - MAX_DIFFERENCES) + " more, which replay --html shows.");
+        }
+        if (steps.isEmpty()) {
+            notes.forEach(note -> lines.addAll(Wrap.words("", note, WIDTH)));
+        } else if (!gap.isEmpty()) {
+            lines.addAll(Wrap.words("", gap, WIDTH));
+        } else if (differences.isEmpty()) {
+            lines.add("Base and patch do not differ in what was read of their pages.");
+        }
+        return lines;
+    }
+
+    /** The rows that differ, each at the first call after which it differs in that way. */
+    private List<Difference> differences() {
+        Map<List<String>, Difference> differences = new LinkedHashMap<>();
+        steps.forEach((call, rows) -> {
+            for (PageRow row : rows) {
+                List<PageField> fields = row.base().differences(row.tested());
+                if (!fields.isEmpty()) {
+                    String base = describe(row.base(), row.tested(), fields);
+                    String patch = describe(row.tested(), row.base(), fields);
+                    differences.putIfAbsent(
+                            List.of(row.pages(), base, patch), new Difference(call, row.pages(), base, patch));
+                }
+            }
+        });
+        return List.copyOf(differences.values());
     }
 
     /** Describes the differing fields of a page, such as {@code PTE writable; folio without dirty}. */

@@ -42,6 +42,8 @@ class DeletedLinesTest {
         assertThat(report.gaps())
                 .extracting(Gap::text)
                 .containsExactly("deleted a.c:6 in entry(); the last condition that ran is a.c:5: if (a)");
+        assertThat(report.functionsThatRan())
+                .isEqualTo("a.c:5 in entry(), ".repeat(added) + "deleted a.c:5 in entry()");
         assertThat(report.lcov()).contains("DA:" + (4 + added) + ",0");
         assertThat(deleted.missed(base.ran("hot"))).isEqualTo(base.ran("rare"));
         assertThat(deleted.addTo(around, base.ran("hot", "rare")).lines()).allMatch(ChangedLine::ran);

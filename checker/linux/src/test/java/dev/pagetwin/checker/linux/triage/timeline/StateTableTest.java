@@ -126,6 +126,24 @@ class StateTableTest {
         assertThat(table.steps().get(4).get(0).base().words()).containsValue("anon");
         assertThat(table.steps().get(4).get(0).tested()).isEqualTo(PageReading.UNREAD);
         assertThat(table.notes()).containsExactly("Patch: No page was read from call 4 on: the kernel panicked.");
+        String gap = "The patched kernel could not be read from call 4 on.";
+        assertThat(table.differenceLines()).containsExactly(gap);
+        KernelCex cex = new KernelCex("fake", FakeVm.PAGE_SIZE, "", failingAtLastCall(SWAPOFF));
+        assertThat(KernelCexPage.html(cex, "", table)).contains(gap).doesNotContain("do not differ");
+        assertThat(KernelCexPage.html(cex, "", table(SWAPOFF, ""))).contains("do not differ");
+    }
+
+    @Test
+    void eachDifferingRowIsListedOnce() {
+        assertThat(table(SWAPOFF, "unsaved-tags on madvise.pageout; lost-data on swapoff, read")
+                        .differenceLines())
+                .containsExactly(
+                        "First difference: after call 3, in mm=A va=0",
+                        "  base:  saved-tags",
+                        "  patch: no saved tags",
+                        "Also: after call 4, in mm=A va=0",
+                        "  base:  data=7,0...",
+                        "  patch: data=0...");
     }
 
     @Test
