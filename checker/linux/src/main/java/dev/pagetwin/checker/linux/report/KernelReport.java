@@ -204,6 +204,7 @@ public record KernelReport(
                 .filter(note -> note.topic() == topic && (note.brief() || !brief))
                 .map(Note::text)
                 .distinct()
+                .flatMap(text -> topic == Topic.TRIAGE ? text.lines() : Stream.of(text))
                 .toList();
         if (topic == Topic.OUTPUT) {
             return texts.stream().flatMap(String::lines).toList();

@@ -98,7 +98,9 @@ public final class KernelSummary {
         if (search != null) {
             detail(Topic.SEARCHED, name + ": " + search.extent());
         }
-        further.notes.stream().filter(note -> note.topic() == Topic.KNOWN).forEach(notes::add);
+        further.notes.stream()
+                .filter(note -> note.topic() == Topic.KNOWN || note.topic() == Topic.TRIAGE)
+                .forEach(notes::add);
         review(further.searches.group(CounterGroup.REVIEW).keySet());
         // An empty list of changes does not show that anything was compared.
         if (!furtherChanges.isEmpty()) {

@@ -39,6 +39,8 @@ public enum Topic {
     MODEL,
     TESTED,
     SHRUNK,
+    /** The attempts of triage. A text has several lines. */
+    TRIAGE,
     LEFT_OUT,
     BUILD,
     TOOLS,

@@ -23,7 +23,7 @@ final class InterimFiles implements Bugs.Listener {
 
     @Override
     public Runnable save(Finding finding) {
-        write(failures, finding, "-unshrunk", unshrunk);
+        write(failures.unjudged(), finding, "-unshrunk", unshrunk);
         return () -> unshrunk.removeIf(InterimFiles::delete);
     }
 

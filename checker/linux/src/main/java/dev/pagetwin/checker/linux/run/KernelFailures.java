@@ -72,6 +72,11 @@ record KernelFailures(KernelTarget target, Capabilities kernel, RunContext conte
         return new KernelFailures(target, kernel, context, exposureOf(bug));
     }
 
+    /** The rules for a failure that is not judged yet. Its program may crash the base, however harmless the failure is. */
+    KernelFailures unjudged() {
+        return target.base() == null ? this : new KernelFailures(target, kernel, context, Exposure.BUG_OF_BASE);
+    }
+
     private Exposure exposureOf(Bug bug) {
         if (bug.harmsBase()) {
             return Exposure.BUG_OF_BASE;

@@ -15,6 +15,7 @@ import dev.pagetwin.checker.linux.oracle.finding.Signature;
 import dev.pagetwin.checker.linux.report.KernelSummary;
 import dev.pagetwin.checker.linux.report.Redaction;
 import dev.pagetwin.checker.linux.report.Topic;
+import dev.pagetwin.checker.linux.report.TriageLog;
 import dev.pagetwin.checker.linux.search.state.State;
 import dev.pagetwin.checker.linux.triage.Bug;
 import dev.pagetwin.checker.linux.triage.Judge;
@@ -175,12 +176,12 @@ record KernelRun(
     void report(Bug bug, String strategy) {
         if (bug.known() || reported.stream().noneMatch(seen -> seen.covers(bug))) {
             TestResult test = new FailurePages(this).explain(failures().found(bug), bug);
+            boolean withheld = failures().of(bug).withheld(bug.finding());
+            if (!bug.attempts().isEmpty()) {
+                summary.detail(Topic.TRIAGE, TriageLog.text(test.name(), bug.attempts(), withheld));
+            }
             // Even the strategy says something about the trigger of a security bug.
-            add(
-                    bug,
-                    failures().of(bug).withheld(bug.finding())
-                            ? test
-                            : test.withDetail(test.detail().stripTrailing() + "\nFound by: " + strategy));
+            add(bug, withheld ? test : test.withDetail(test.detail().stripTrailing() + "\nFound by: " + strategy));
         }
     }
 

@@ -48,7 +48,11 @@ final class RaceStacks {
         Failure failure = finding.failure().withRaceStacks(detail);
         Finding explained = new Finding(finding.earlier(), finding.program(), failure);
         return new Bug(
-                bug.signature(), new Judgement.New(explained, bug.isBaseCleared()), bug.count(), bug.harmsBase());
+                bug.signature(),
+                new Judgement.New(explained, bug.isBaseCleared()),
+                bug.count(),
+                bug.harmsBase(),
+                bug.attempts());
     }
 
     /** The first calls of a program's last races, counted from 1. */

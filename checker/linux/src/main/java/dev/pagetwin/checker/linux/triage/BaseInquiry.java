@@ -11,6 +11,8 @@ import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.oracle.finding.Noise;
 import dev.pagetwin.checker.linux.oracle.finding.Signature;
 import dev.pagetwin.checker.linux.oracle.finding.Timing;
+import dev.pagetwin.checker.linux.triage.Attempt.Answer;
+import dev.pagetwin.checker.linux.triage.Attempt.Question;
 import dev.pagetwin.checker.linux.triage.Judgement.Known;
 import dev.pagetwin.checker.linux.triage.Judgement.New;
 import dev.pagetwin.checker.linux.triage.Judgement.Reason;
@@ -41,6 +43,12 @@ final class BaseInquiry {
     /** The same limit for any other failure. The search may not have met a bug of the base yet. */
     private static final int SHORT_NEARBY_BUDGET = 12_000;
 
+    /** The limit for each sweep that must finish before a failure is shown. It only bounds programs whose calls are very slow. */
+    private static final int CLEARING_BUDGET = 500_000;
+
+    /** The work on nearby programs grows with the square of the calls. No budget would clear a longer program. */
+    private static final int MAX_CLEARED_CALLS = 24;
+
     private static final Set<Failure.Kind> CORRUPTIONS = EnumSet.of(
             Failure.Kind.LOST_DATA, Failure.Kind.LOST_TAGS, Failure.Kind.WRONG_DATA, Failure.Kind.WRONG_TAGS);
 
@@ -57,6 +65,11 @@ final class BaseInquiry {
     /** How often the leak counters are read in a run of a variant. */
     private final int readings;
 
+    private final List<Attempt.OnBase> attempts = new ArrayList<>();
+
+    /** Whether another timing of the programs has shown a possible security bug of the base. */
+    private boolean timingHarmsBase;
+
     BaseInquiry(Runner tested, Runner base, Capabilities kernel, BaseKnowledge known, Stop stop, Finding finding) {
         this.tested = tested;
         this.base = base;
@@ -69,8 +82,8 @@ final class BaseInquiry {
     }
 
     /** Asks the questions in order, the cheap ones first, until one has an answer. */
-    Judgement judge() {
-        return lateCrash()
+    TriageResult judge() {
+        Judgement judgement = lateCrash()
                 .or(this::otherFailure)
                 .or(this::otherSlabCache)
                 .or(this::otherTiming)
@@ -78,6 +91,7 @@ final class BaseInquiry {
                 .or(this::otherSettings)
                 .or(this::laterFailure)
                 .orElseGet(this::nearbyPrograms);
+        return new TriageResult(judgement, List.<Attempt>copyOf(attempts));
     }
 
     /** A crash may come only while a leak check repeats the calls. The base then gets as many runs. */
@@ -87,24 +101,27 @@ final class BaseInquiry {
             return Optional.empty();
         }
         Failure onBase = cut.runOn(base, Runner.LEAK_READINGS).failure();
-        if (onBase != null && onBase.sameAs(failure) && onBase.crashed()) {
+        boolean crashes = onBase != null && onBase.sameAs(failure) && onBase.crashed();
+        boolean leaks = onBase != null && onBase.kind() == Failure.Kind.LEAK;
+        log(Question.MORE_REPETITIONS, crashes || leaks ? Answer.FAILS : Answer.NOT_SHOWN);
+        if (crashes) {
             return confirmedOnBase(Rule.SAME_ON_BASE);
         }
-        if (onBase != null && onBase.kind() == Failure.Kind.LEAK) {
-            return unconfirmed(Reason.BASE_FAILS_OTHERWISE);
-        }
-        return Optional.empty();
+        return leaks ? unconfirmed(Reason.BASE_FAILS_OTHERWISE) : Optional.empty();
     }
 
     /** The base may fail on the same programs in another way. */
     private Optional<Judgement> otherFailure() {
         Failure onBase = baseFailureExceptLeak(cut);
         if (onBase == null) {
+            log(Question.OTHER_FAILURE, Answer.NOT_SHOWN);
             return Optional.empty();
         }
         if (known.lacksACall(base, finding)) {
+            log(Question.OTHER_FAILURE, Answer.LACKS_A_CALL);
             return Optional.of(new New(finding));
         }
+        log(Question.OTHER_FAILURE, Answer.FAILS);
         if (onBase.crashed() || explains(onBase, finding.failure())) {
             known.confirm(Signature.of(onBase));
             return Optional.of(new Known(finding, Rule.BASE_FAILS_TOO));
@@ -123,9 +140,11 @@ final class BaseInquiry {
         for (Failure onBase : cut.runOn(base, Runner.LEAK_READINGS).allFailures()) {
             boolean moved = isSlabLeak(onBase) && withPatch.stream().noneMatch(onBase::sameAs);
             if (moved && onBase.amount() >= finding.failure().amount()) {
+                log(Question.OTHER_SLAB_CACHE, Answer.FAILS);
                 return confirmedOnBase(Rule.BASE_FAILS_TOO);
             }
         }
+        log(Question.OTHER_SLAB_CACHE, Answer.NOT_SHOWN);
         return Optional.empty();
     }
 
@@ -137,7 +156,8 @@ final class BaseInquiry {
     }
 
     private Optional<Judgement> otherTiming() {
-        Finding retimed = firstOnBase(Timing.variants(base, cut), variant -> showsAgain(base, variant));
+        int budget = deservesClearing() ? CLEARING_BUDGET : Timing.BUDGET;
+        Finding retimed = sweep(Question.OTHER_TIMING, budget, Timing.variants(base, cut, budget), this::showsRetimed);
         if (retimed == null) {
             return Optional.empty();
         }
@@ -145,6 +165,12 @@ final class BaseInquiry {
             return unconfirmed(Reason.MORE_ERROR_PATHS);
         }
         return Optional.of(new Known(finding, Rule.OTHER_TIMING));
+    }
+
+    private boolean showsRetimed(Finding variant) {
+        List<Failure> failures = variant.runOn(base, readings).allFailures();
+        timingHarmsBase |= failures.stream().anyMatch(found -> found.sensitive() && found.kind() != Failure.Kind.LEAK);
+        return includes(failures, variant.failure());
     }
 
     /** Counts the allocations whose failure causes the leak. One that the base has must not hide another. */
@@ -162,11 +188,9 @@ final class BaseInquiry {
             // The added program could fill a cache, which a few readings cannot tell from a leak.
             return Optional.empty();
         }
-        long limit = base.cost() + Timing.BUDGET;
-        Stream<Finding> variants = Disturbance.SWEEP.stream()
-                .map(disturbance -> disturbance.applyTo(cut))
-                .takeWhile(variant -> base.cost() < limit);
-        Finding disturbed = firstOnBase(variants, variant -> variant.failsAlikeOn(base, readings));
+        Stream<Finding> variants = Disturbance.SWEEP.stream().map(disturbance -> disturbance.applyTo(cut));
+        Finding disturbed = sweepWithin(
+                Question.OTHER_FRAMES, Timing.BUDGET, variants, variant -> variant.failsAlikeOn(base, readings));
         return disturbed == null ? Optional.empty() : confirmedOnBase(Rule.OTHER_FRAMES);
     }
 
@@ -178,7 +202,11 @@ final class BaseInquiry {
                 .map(setup -> new Program(setup, cut.program().calls()))
                 .filter(program -> kernel.lacks(program) == null && program.equals(program.defined()))
                 .map(cut::with);
-        Finding other = firstOnBase(variants, variant -> variant.failsAlikeOn(base) && patchAddsNoLeak(variant));
+        Finding other = sweep(
+                Question.OTHER_SETTINGS,
+                Integer.MAX_VALUE,
+                variants,
+                variant -> variant.failsAlikeOn(base) && patchAddsNoLeak(variant));
         return other == null ? Optional.empty() : confirmedOnBase(Rule.OTHER_SETTINGS);
     }
 
@@ -199,7 +227,11 @@ final class BaseInquiry {
 
     /** The base may show a known bug only in the calls after the failure. */
     private Optional<Judgement> laterFailure() {
-        boolean failsLater = known.covers(finding) && !cut.equals(finding) && baseFailureExceptLeak(finding) != null;
+        if (!known.covers(finding) || cut.equals(finding)) {
+            return Optional.empty();
+        }
+        boolean failsLater = baseFailureExceptLeak(finding) != null;
+        log(Question.LATER_CALLS, failsLater ? Answer.FAILS : Answer.NOT_SHOWN);
         return failsLater ? unconfirmed(Reason.BASE_FAILS_LATER) : Optional.empty();
     }
 
@@ -209,24 +241,67 @@ final class BaseInquiry {
             // The call runs in a thread and on a page of its own, so no other call can change its result.
             return new New(finding);
         }
-        boolean resembles = known.resembles(finding);
-        long limit = base.cost() + (resembles ? NEARBY_BUDGET : SHORT_NEARBY_BUDGET);
-        Stream<Program> programs = NearbyPrograms.of(cut.program(), known.exampleCalls(finding.failure()), kernel);
-        Noise.Decision<Program> decision = Noise.decide(
-                programs,
-                program -> base.cost() < limit ? Noise.Sighting.of(hasBugOfBase(program)) : Noise.Sighting.UNKNOWN,
-                stop);
-        if (decision.cause() == Noise.Cause.BASE) {
+        if (sweepWithin(Question.NEARBY_PROGRAMS, nearbyBudget(), nearby(), variant -> hasBugOfBase(variant.program()))
+                != null) {
             return new Unconfirmed(finding, Reason.BASE_FAILS_NEARBY);
         }
         // Nearby programs keep the delays and the fail-nth of the patched kernel, which may miss on the base.
-        boolean ruledOut = decision.isReal() && !Timing.matters(cut);
+        boolean ruledOut = finished(Question.NEARBY_PROGRAMS) && !Timing.matters(cut);
         if (!ruledOut
                 && known.isConfirmed(finding)
                 && finding.failure().source().inKernel()) {
             return new Unconfirmed(finding, Reason.NEW_PATH_TO_KNOWN_CRASH);
         }
-        return new New(finding, ruledOut || !resembles || !finding.failure().sensitive());
+        boolean retimes = Timing.matters(cut) && deservesClearing() && isCleared();
+        if (retimes
+                && sweepWithin(Question.NEARBY_TIMING, CLEARING_BUDGET, nearby(), this::hasBugOfBaseRetimed) != null) {
+            return new Unconfirmed(finding, Reason.BASE_FAILS_NEARBY);
+        }
+        return new New(finding, isCleared());
+    }
+
+    private Stream<Finding> nearby() {
+        return NearbyPrograms.of(cut.program(), known.exampleCalls(finding.failure()), kernel)
+                .map(cut::with);
+    }
+
+    private int nearbyBudget() {
+        if (deservesClearing()) {
+            return CLEARING_BUDGET;
+        }
+        return known.resembles(finding) ? NEARBY_BUDGET : SHORT_NEARBY_BUDGET;
+    }
+
+    /** Whether the failure stays private unless the sweeps finish, and is short enough for that. */
+    private boolean deservesClearing() {
+        return finding.failure().sensitive()
+                && known.resembles(finding)
+                && cut.program().calls().size() <= MAX_CLEARED_CALLS;
+    }
+
+    /** Whether the sweeps so far leave no reason to keep the failure private. */
+    private boolean isCleared() {
+        if (!finding.failure().sensitive()) {
+            return true;
+        }
+        // Only the last program is retimed together with its nearby programs.
+        boolean timingSwept = !Timing.matters(cut)
+                || deservesClearing()
+                        && cut.earlier().isEmpty()
+                        && finished(Question.OTHER_TIMING)
+                        && finished(Question.NEARBY_TIMING);
+        return !timingHarmsBase && (!known.resembles(finding) || timingSwept && finished(Question.NEARBY_PROGRAMS));
+    }
+
+    private boolean finished(Question question) {
+        return attempts.stream()
+                .noneMatch(attempt -> attempt.question() == question && attempt.answer() == Answer.UNFINISHED);
+    }
+
+    /** A nearby program that fails with the recorded timing has been judged already: it shows another bug. */
+    private boolean hasBugOfBaseRetimed(Finding nearby) {
+        return Timing.nearest(base, nearby).stream().anyMatch(retimed -> hasBugOfBase(retimed.program()))
+                && !failsWith(base, nearby.program());
     }
 
     private boolean hasBugOfBase(Program nearby) {
@@ -297,11 +372,28 @@ final class BaseInquiry {
         return variant.in(variant.runOn(runner, readings)) != null;
     }
 
-    /** The first variant in which the base shows the bug, or null. */
-    private @Nullable Finding firstOnBase(Stream<Finding> variants, Predicate<Finding> shows) {
+    /** Like {@link #sweep}, for variants that do not end by themselves when the budget is spent. */
+    private @Nullable Finding sweepWithin(
+            Question question, int budget, Stream<Finding> variants, Predicate<Finding> shows) {
+        long limit = base.cost() + budget;
+        return sweep(question, budget, variants.takeWhile(variant -> base.cost() < limit), shows);
+    }
+
+    /** Returns the first variant in which the base shows the bug, or null. A sweep that spends its budget is logged as unfinished. */
+    private @Nullable Finding sweep(Question question, int budget, Stream<Finding> variants, Predicate<Finding> shows) {
+        long limit = base.cost() + budget;
         Noise.Decision<Finding> decision =
                 Noise.decide(variants, variant -> Noise.Sighting.of(shows.test(variant)), stop);
+        if (decision.isReal() && base.cost() >= limit) {
+            attempts.add(new Attempt.OnBase(question, decision.answered(), Answer.UNFINISHED));
+        } else if (decision.answered() > 0 || !decision.isReal()) {
+            attempts.add(Attempt.OnBase.of(question, decision));
+        }
         return decision.witness();
+    }
+
+    private void log(Question question, Answer answer) {
+        attempts.add(new Attempt.OnBase(question, 0, answer));
     }
 
     private @Nullable Failure baseFailureExceptLeak(Finding programs) {
@@ -311,8 +403,10 @@ final class BaseInquiry {
 
     /** Whether a kernel has the failure in a variant. A leak of another size is another leak. */
     private boolean showsAgain(Runner runner, Finding variant) {
-        Failure expected = variant.failure();
-        List<Failure> failures = variant.runOn(runner, readings).allFailures();
+        return includes(variant.runOn(runner, readings).allFailures(), variant.failure());
+    }
+
+    private boolean includes(List<Failure> failures, Failure expected) {
         if (isLeak()) {
             return failures.stream().anyMatch(found -> found.sameAs(expected) && found.amount() == expected.amount());
         }

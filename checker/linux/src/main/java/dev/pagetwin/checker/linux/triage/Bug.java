@@ -2,6 +2,7 @@ package dev.pagetwin.checker.linux.triage;
 
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.oracle.finding.Signature;
+import java.util.List;
 
 /**
  * The failures that one signature covers.
@@ -9,8 +10,14 @@ import dev.pagetwin.checker.linux.oracle.finding.Signature;
  * @param judgement the judgement of the first failure
  * @param count how many failures it covers
  * @param harmsBase whether the program of the first failure may show a security bug of the base, whatever it shows with the patch
+ * @param attempts what triage has tried for the first failure
  */
-public record Bug(Signature signature, Judgement judgement, int count, boolean harmsBase) {
+public record Bug(Signature signature, Judgement judgement, int count, boolean harmsBase, List<Attempt> attempts) {
+    /** A bug without a log of its triage. */
+    public Bug(Signature signature, Judgement judgement, int count, boolean harmsBase) {
+        this(signature, judgement, count, harmsBase, List.of());
+    }
+
     public Finding finding() {
         return judgement.finding();
     }
@@ -46,6 +53,6 @@ public record Bug(Signature signature, Judgement judgement, int count, boolean h
     }
 
     public Bug seenAgain(int times) {
-        return new Bug(signature, judgement, count + times, harmsBase);
+        return new Bug(signature, judgement, count + times, harmsBase, attempts);
     }
 }

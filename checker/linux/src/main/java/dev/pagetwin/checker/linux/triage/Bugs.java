@@ -74,7 +74,7 @@ public final class Bugs {
         Judgement.Known known = judge.alreadyKnown(raw);
         if (known != null) {
             // The finding's program is not shrunk, so its traits mean nothing.
-            return merged(Signature.of(raw.failure()), known);
+            return merged(Signature.of(raw.failure()), new TriageResult(known, List.of()));
         }
         List<Bug> alike = bugs.stream()
                 .filter(bug -> bug.isNew() && bug.finding().failure().sameAs(raw.failure()))
@@ -84,8 +84,8 @@ public final class Bugs {
             return seenAgain(alike.get(0));
         }
         Runnable discard = listener.save(raw);
-        Judgement judgement = judge.judge(raw, /* shrink= */ true);
-        Bug bug = merged(judgement.finding().signature(), judgement);
+        TriageResult result = judge.triage(raw, /* shrink= */ true);
+        Bug bug = merged(result.judgement().finding().signature(), result);
         if (bug.known() || bug.count() > 1) {
             discard.run();
         }
@@ -104,13 +104,14 @@ public final class Bugs {
                 && doubted.add(raw.signature());
     }
 
-    private Bug merged(Signature signature, Judgement judgement) {
+    private Bug merged(Signature signature, TriageResult result) {
+        Judgement judgement = result.judgement();
         for (Bug old : bugs) {
             if (old.covers(signature, judgement)) {
                 return seenAgain(old);
             }
         }
-        Bug bug = new Bug(signature, judgement, 1, judge.harmsBase(judgement.finding()));
+        Bug bug = new Bug(signature, judgement, 1, judge.harmsBase(judgement.finding()), result.attempts());
         bugs.add(bug);
         listener.found(bug);
         return bug;

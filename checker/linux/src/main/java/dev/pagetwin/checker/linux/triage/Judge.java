@@ -10,11 +10,14 @@ import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.oracle.finding.Signature;
 import dev.pagetwin.checker.linux.oracle.finding.Timing;
+import dev.pagetwin.checker.linux.triage.Attempt.Answer;
+import dev.pagetwin.checker.linux.triage.Attempt.Question;
 import dev.pagetwin.checker.linux.triage.Judgement.Known;
 import dev.pagetwin.checker.linux.triage.Judgement.New;
 import dev.pagetwin.checker.linux.triage.Judgement.Reason;
 import dev.pagetwin.checker.linux.triage.Judgement.Rule;
 import dev.pagetwin.checker.linux.triage.Judgement.Unconfirmed;
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -41,10 +44,10 @@ public final class Judge {
     private final Stop stop;
 
     /** The result of each {@link BaseInquiry}. Many failures shrink to one program. */
-    private final Map<Finding, Judgement> inquiries = new HashMap<>();
+    private final Map<Finding, TriageResult> inquiries = new HashMap<>();
 
-    /** The titles of the slab caches that hold a bounded pool. Another program can still leak from them. */
-    private final Set<String> boundedCaches = new HashSet<>();
+    /** The leaks of the slab caches that hold a bounded pool. Another program can still leak from them. */
+    private final Set<Failure.Identity> boundedCaches = new HashSet<>();
 
     private Consumer<String> watcher = activity -> {};
 
@@ -109,7 +112,7 @@ public final class Judge {
 
     /** A first look, which does not shrink. Null if {@link #judge} has to decide. */
     public @Nullable Known alreadyKnown(Finding raw) {
-        if (boundedCaches.contains(raw.failure().title()) && growth(raw) != CacheGrowth.CONTINUES) {
+        if (boundedCaches.contains(raw.failure().identity()) && growth(raw) != CacheGrowth.CONTINUES) {
             return new Known(raw, Rule.BOUNDED_CACHE);
         }
         Runner unpatched = base;
@@ -128,26 +131,38 @@ public final class Judge {
 
     /** Confirms a failure, shrinks it if asked to, and compares the two kernels on the result. */
     public Judgement judge(Finding raw, boolean shrink) {
+        return triage(raw, shrink).judgement();
+    }
+
+    /** Like {@link #judge}, with what was tried. */
+    TriageResult triage(Finding raw, boolean shrink) {
+        List<Attempt> log = new ArrayList<>();
+        Judgement judgement = decide(raw, shrink, log);
+        return new TriageResult(judgement, log);
+    }
+
+    private Judgement decide(Finding raw, boolean shrink, List<Attempt> log) {
         Runner unpatched = base;
         if (raw.failure().kind() == Failure.Kind.REGRESSION && unpatched != null) {
-            return new Regressions(tested, unpatched, kernel, stop).judge(raw, shrink);
+            return new Regressions(tested, unpatched, kernel, stop).judge(raw, shrink, log);
         }
         Finding found = repeated(raw);
+        log.add(new Attempt.Repeat(found != null));
         if (found == null) {
             return known.covers(raw)
                     ? new Known(raw, unpatched == null ? Rule.BASELINE : Rule.KNOWN_AND_UNREPEATABLE)
                     : new Unconfirmed(raw, Reason.DOES_NOT_REPEAT);
         }
-        Judgement judgement = blame(found, shrink);
+        Judgement judgement = blame(found, shrink, log);
         // A leak in a race or on an error path stops too, once the repetitions miss it. A cache must fill without them.
         Finding untimed = Timing.removed(judgement.finding());
         if (judgement instanceof New && fillsBoundedCache(untimed)) {
-            boundedCaches.add(found.failure().title());
+            boundedCaches.add(found.failure().identity());
             if (found.equals(untimed) || growth(found) != CacheGrowth.CONTINUES) {
                 return new Known(judgement.finding(), Rule.BOUNDED_CACHE);
             }
             // The smaller program only fills the cache, from which the whole one leaks.
-            judgement = blame(found, /* shrink= */ false);
+            judgement = blame(found, /* shrink= */ false, log);
         }
         // Work that was cut short may have stopped before it showed the bug to be a known one.
         return judgement instanceof New && stop.requested()
@@ -161,9 +176,9 @@ public final class Judge {
         return alone != null || raw.earlier().isEmpty() ? alone : raw.repeatedOn(tested);
     }
 
-    private Judgement blame(Finding found, boolean shrink) {
+    private Judgement blame(Finding found, boolean shrink, List<Attempt> log) {
         Runner unpatched = base;
-        return unpatched == null ? againstBaseline(found, shrink) : againstBase(unpatched, found, shrink);
+        return unpatched == null ? againstBaseline(found, shrink, log) : againstBase(unpatched, found, shrink, log);
     }
 
     private boolean fillsBoundedCache(Finding finding) {
@@ -185,24 +200,24 @@ public final class Judge {
                 .orElse(CacheGrowth.UNKNOWN);
     }
 
-    private Judgement againstBaseline(Finding found, boolean shrink) {
-        Finding shrunk = shrink ? shrink(found, unused -> true, known::isListed) : found;
+    private Judgement againstBaseline(Finding found, boolean shrink, List<Attempt> log) {
+        Finding shrunk = shrink ? shrink(found, unused -> true, known::isListed, log) : found;
         return known.isListed(shrunk) ? new Known(shrunk, Rule.BASELINE) : new New(shrunk);
     }
 
-    private Judgement againstBase(Runner unpatched, Finding found, boolean shrink) {
-        if (found.failsAlikeOn(unpatched)) {
+    private Judgement againstBase(Runner unpatched, Finding found, boolean shrink, List<Attempt> log) {
+        if (failsAlike(unpatched, found, Question.SAME_PROGRAM, log)) {
             return sameOnBase(found);
         }
         Finding crash = found.crashOnlyOn(tested, unpatched);
         if (crash != null) {
-            return judge(crash, shrink);
+            return decide(crash, shrink, log);
         }
         if (!shrink) {
-            return inquire(unpatched, found);
+            return inquire(unpatched, found, log);
         }
-        Finding shrunk = shrink(found, unused -> true, unused -> false);
-        if (shrunk.failsAlikeOn(unpatched)) {
+        Finding shrunk = shrink(found, unused -> true, unused -> false, log);
+        if (failsAlike(unpatched, shrunk, Question.SHRUNK_PROGRAM, log)) {
             if (shrunk.failure().source().inKernel() && !runsPatch(unpatched, shrunk)) {
                 // The crash needs none of the calls that run the patch. On the base, these only hide it.
                 return sameOnBase(shrunk);
@@ -210,12 +225,18 @@ public final class Judge {
             // Shrinking has slipped into a bug of the base. Asking the base at each step is slower, but cannot.
             known.confirm(shrunk.signature());
             known.addExample(shrunk);
-            shrunk = shrink(found, next -> !next.failsAlikeOn(unpatched), unused -> false);
+            shrunk = shrink(found, next -> !next.failsAlikeOn(unpatched), unused -> false, log);
         }
-        return inquire(unpatched, shrunk);
+        return inquire(unpatched, shrunk, log);
     }
 
-    private Finding shrink(Finding start, Predicate<Finding> wanted, Predicate<Finding> looksKnown) {
+    private static boolean failsAlike(Runner unpatched, Finding finding, Question question, List<Attempt> log) {
+        boolean fails = finding.failsAlikeOn(unpatched);
+        log.add(new Attempt.OnBase(question, 0, fails ? Answer.FAILS : Answer.NOT_SHOWN));
+        return fails;
+    }
+
+    private Finding shrink(Finding start, Predicate<Finding> wanted, Predicate<Finding> looksKnown, List<Attempt> log) {
         showShrinking(start);
         Predicate<Finding> watched = smaller -> {
             boolean accepted = wanted.test(smaller);
@@ -224,14 +245,16 @@ public final class Judge {
             }
             return accepted;
         };
-        return Shrinker.shrink(tested, kernel, stop, start, watched, looksKnown);
+        Finding shrunk = Shrinker.shrink(tested, kernel, stop, start, watched, looksKnown);
+        log.add(Attempt.Shrink.of(start, shrunk));
+        return shrunk;
     }
 
     private void showShrinking(Finding smallest) {
         watcher.accept("shrinking, " + Phrases.count(smallest.program().calls().size(), "call") + " left");
     }
 
-    private Judgement inquire(Runner unpatched, Finding finding) {
+    private Judgement inquire(Runner unpatched, Finding finding, List<Attempt> log) {
         watcher.accept("trying it on the base");
         if (stop.requested()) {
             return new Unconfirmed(finding, Reason.INTERRUPTED);
@@ -240,8 +263,10 @@ public final class Judge {
             known.confirm(Signature.of(finding.failure()));
             return new Known(finding, Rule.NO_CHANGED_CODE);
         }
-        return inquiries.computeIfAbsent(
+        TriageResult result = inquiries.computeIfAbsent(
                 finding, key -> new BaseInquiry(tested, unpatched, kernel, known, stop, finding).judge());
+        log.addAll(result.attempts());
+        return result.judgement();
     }
 
     /** Whether the programs run an added line, or on the base a deleted one. */

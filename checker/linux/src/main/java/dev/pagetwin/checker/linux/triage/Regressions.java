@@ -26,13 +26,15 @@ public record Regressions(Runner tested, Runner base, Capabilities kernel, Stop 
         return Finding.regression(tested, base, earlier, program);
     }
 
-    Judgement judge(Finding raw, boolean shrink) {
-        Judgement judgement = confirm(raw);
+    Judgement judge(Finding raw, boolean shrink, List<Attempt> log) {
+        Judgement judgement = confirm(raw, log);
         if (!shrink || !(judgement instanceof Judgement.New)) {
             return judgement;
         }
         // Shrinking may slip into a difference that timing explains.
-        Judgement shrunk = confirm(Shrinker.shrink(tested, kernel, stop, judgement.finding(), this::reproduce));
+        Finding smallest = Shrinker.shrink(tested, kernel, stop, judgement.finding(), this::reproduce);
+        log.add(Attempt.Shrink.of(judgement.finding(), smallest));
+        Judgement shrunk = confirm(smallest, log);
         return shrunk instanceof Judgement.New ? shrunk : judgement;
     }
 
@@ -41,7 +43,7 @@ public record Regressions(Runner tested, Runner base, Capabilities kernel, Stop 
         return found != null && found.failure().sameAs(finding.failure()) ? found : null;
     }
 
-    private Judgement confirm(Finding finding) {
+    private Judgement confirm(Finding finding, List<Attempt> log) {
         List<Finding> repeats = new ArrayList<>();
         Predicate<Finding> repeatsWithPatch = variant -> {
             Finding repeated = reproduce(variant);
@@ -51,8 +53,12 @@ public record Regressions(Runner tested, Runner base, Capabilities kernel, Stop 
             return repeated != null;
         };
         Stream<Finding> variants = Disturbance.SWEEP.stream().map(disturbance -> disturbance.applyTo(finding));
-        return switch (Noise.decide(variants, this::onBase, repeatsWithPatch, REPEATS, stop)
-                .cause()) {
+        Noise.Decision<Finding> decision = Noise.decide(variants, this::onBase, repeatsWithPatch, REPEATS, stop);
+        log.add(Attempt.OnBase.of(Attempt.Question.OTHER_FRAMES, decision));
+        if (decision.isReal() || decision.cause() == Noise.Cause.CHANCE) {
+            log.add(new Attempt.Repeat(decision.isReal()));
+        }
+        return switch (decision.cause()) {
             case PATCH -> new Judgement.New(Objects.requireNonNullElse(reproduce(finding), repeats.get(0)));
             case BASE -> new Judgement.Known(finding, Judgement.Rule.OTHER_FRAMES);
             case CHANCE -> new Judgement.Unconfirmed(finding, Judgement.Reason.DEPENDS_ON_TIMING);

@@ -22,9 +22,7 @@ public sealed interface FailureEvidence extends Evidence {
             if (bug.harmsBase()) {
                 return "; the base has another bug on this program";
             }
-            return bug.isBaseCleared()
-                    ? ""
-                    : "; the base or a release has a bug with this title, and not all nearby programs and timings could be tried";
+            return bug.isBaseCleared() ? "" : "; a related bug of the base could not be ruled out";
         }
 
         @Override

@@ -158,6 +158,17 @@ class PatchVerdictTest {
                 .doesNotContain("security");
     }
 
+    @Test
+    void theInterimFilesOfAFailureArePrivateUntilTheBaseIsCleared() {
+        InterimFiles files = new InterimFiles(failures());
+        files.save(new Finding(Program.parse("setup; mmap; load"), Failure.of(Failure.Kind.LOST_DATA, 2, "made up")));
+        assertThat(files.end(/* whole= */ false)).hasSize(1);
+        files.found(new Bug(crash().signature(), new Judgement.New(crash(), /* baseCleared= */ false), 1, false));
+        assertThat(temp.resolve("out")).doesNotExist();
+        files.found(new Bug(crash().signature(), new Judgement.New(crash()), 1, false));
+        assertThat(temp.resolve("out")).isNotEmptyDirectory();
+    }
+
     private static Finding crash() {
         return new Finding(
                 Program.parse("setup\nmmap"), new Failure(Failure.Kind.WARNING, "example", 1, "made up", "", null, 0));

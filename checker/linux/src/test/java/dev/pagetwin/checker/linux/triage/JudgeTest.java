@@ -12,6 +12,7 @@ import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.oracle.finding.Signature;
+import dev.pagetwin.checker.linux.report.TriageLog;
 import dev.pagetwin.checker.linux.triage.Judgement.Known;
 import dev.pagetwin.checker.linux.triage.Judgement.New;
 import dev.pagetwin.checker.linux.triage.Judgement.Reason;
@@ -24,6 +25,7 @@ import dev.pagetwin.spec.syscall.Program;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -466,19 +468,78 @@ class JudgeTest {
     }
 
     @Test
-    void aRaceWithATitleThatTheBaseHasShownFailsPrivately() {
+    void aRaceWithATitleThatTheBaseHasShownIsClearedByTheSweeps() {
         String base = "wrong-data on fork, read";
         String patched = "wrong-data on madvise.pageout race=1, read";
         Judge judge = judge(patched, base, Stop.NEVER);
         judge.failsOnBase(finding(base, Program.parse("setup; mmap; fork child=B; read")));
         Judgement judgement = judge.judge(finding(patched, PROGRAM), /* shrink= */ true);
+        assertThat(judgement).isEqualTo(new New(judgement.finding(), /* baseCleared= */ true));
+    }
+
+    @Test
+    void aRaceWithAListedTitleIsClearedAndTheLogSaysHow() {
+        String patched = "wrong-data on madvise.pageout race=1, read";
+        TriageResult result =
+                judge(patched, "", Stop.NEVER, "wrong data").triage(finding(patched, PROGRAM), /* shrink= */ true);
+        assertThat(result.judgement()).isEqualTo(new New(result.judgement().finding(), /* baseCleared= */ true));
+        assertThat(TriageLog.text("race", result.attempts(), /* withheld= */ false)
+                        .replaceAll("\\([\\d,]+ ", "(N "))
+                .isEqualTo("""
+                race:
+                - from the initial state: fails again
+                - base, the same program: not found
+                - shrinking: from 9 calls to 4
+                - base, the shrunk program: not found
+                - base, another symptom: not found
+                - base, other delays and fail-nth (N variants): not found
+                - base, other times and page frames (N variants): not found
+                - base, other swap and reclaim settings (N variants): not found
+                - base, nearby programs (N variants): not found
+                - base, nearby programs, retimed (N variants): not found""");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"madvise.pageout race=1", "munmap fail-nth=3"})
+    void aBugOfTheBaseThatNeedsAnotherCallAndAnotherTimingIsNotBlamed(String timed) {
+        assertThat(reason(judgement("warning f on " + timed, "shift 1; warning f on fork, " + timed, "WARNING in f")))
+                .isEqualTo(Reason.BASE_FAILS_NEARBY);
+    }
+
+    @Test
+    void aRaceStaysPrivateIfAnotherDelayCrashesTheBase() {
+        Judgement judgement =
+                judgement("wrong-data on madvise.pageout race=1, read", "shift 1; panic f on madvise.pageout race=1");
         assertThat(judgement).isEqualTo(new New(judgement.finding(), /* baseCleared= */ false));
     }
 
     @Test
-    void aRaceWithAListedTitleFailsPrivately() {
-        Judgement judgement = judgement("wrong-data on madvise.pageout race=1, read", "", "wrong data");
-        assertThat(judgement).isEqualTo(new New(judgement.finding(), /* baseCleared= */ false));
+    void aRaceStaysPrivateIfASweepSpendsItsBudget() {
+        String patched = "wrong-data on madvise.pageout race=1, read";
+        String slowWhenRetimed = Stream.of("fork", "mlock", "munlock", "store", "stg", "mprotect")
+                .map(added ->
+                        "stall 2000000000 f on %1$s, madvise.pageout race=1; stall 2000000000 f on madvise.pageout race=1, %1$s"
+                                .formatted(added))
+                .collect(Collectors.joining("; ", "shift 1; ", ""));
+        TriageResult result = judge(patched, slowWhenRetimed, Stop.NEVER, "wrong data")
+                .triage(finding(patched, PROGRAM), /* shrink= */ true);
+        assertThat(result.judgement()).isEqualTo(new New(result.judgement().finding(), /* baseCleared= */ false));
+        assertThat(TriageLog.text("race", result.attempts(), /* withheld= */ false))
+                .containsPattern("retimed .*unfinished");
+    }
+
+    /** The program of a crash is not cut after the failing call, so only the order of the calls tells the two bugs apart. */
+    @ParameterizedTest
+    @CsvSource({"mlock, Known", "munmap, New"})
+    void aCrashOfTheBaseWithAnotherTimingExcusesNoEarlierOne(String crashingCall, String expected) {
+        String patched = "panic f on mmap fail-nth=1, munlock";
+        String base = "panic g on mmap fail-nth=2, " + crashingCall;
+        Finding raw = finding(patched, Program.parse("setup; mmap fail-nth=1; mlock; munlock; munmap"));
+        assertThat(judge(patched, base, Stop.NEVER)
+                        .judge(raw, /* shrink= */ false)
+                        .getClass()
+                        .getSimpleName())
+                .isEqualTo(expected);
     }
 
     @Test

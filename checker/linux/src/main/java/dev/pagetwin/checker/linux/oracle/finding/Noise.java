@@ -46,9 +46,10 @@ public final class Noise {
      * The result of {@link #decide}.
      *
      * @param witness the variant in which the base has shown the difference; null unless the cause is {@link Cause#BASE}
+     * @param answered the number of variants for which the base has given an answer
      */
     public record Decision<V extends Object>(
-            Cause cause, @Nullable V witness) {
+            Cause cause, @Nullable V witness, int answered) {
         public boolean isReal() {
             return cause == Cause.PATCH;
         }
@@ -71,9 +72,9 @@ public final class Noise {
                 .findFirst()
                 .orElse(Sighting.ABSENT);
         return switch (sighting) {
-            case SHOWN -> new Decision<V>(Cause.BASE, tried.get(tried.size() - 1));
-            case UNKNOWN -> new Decision<V>(Cause.UNKNOWN, null);
-            case ABSENT -> new Decision<V>(repeat(tried, onPatched, repeats, stop), null);
+            case SHOWN -> new Decision<V>(Cause.BASE, tried.get(tried.size() - 1), tried.size());
+            case UNKNOWN -> new Decision<V>(Cause.UNKNOWN, null, tried.size() - 1);
+            case ABSENT -> new Decision<V>(repeat(tried, onPatched, repeats, stop), null, tried.size());
         };
     }
 

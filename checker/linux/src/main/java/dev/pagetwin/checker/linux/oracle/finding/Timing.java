@@ -65,7 +65,7 @@ public final class Timing {
                 wanted.isEmpty() || !exact.trace().code().within(wanted).isEmpty();
         long variants = 0;
         if (!collect(finding, exact, found) && !exact.crashed() && reachesCode) {
-            long misses = variants(runner, finding)
+            long misses = variants(runner, finding, BUDGET)
                     .takeWhile(variant -> !collect(variant, variant.runOn(runner, Runner.LEAK_READINGS), found))
                     .count();
             variants = contains(found, finding.failure()) ? misses + 1 : misses;
@@ -118,10 +118,10 @@ public final class Timing {
 
     /**
      * The variants with another fail-nth or delay: in one call at a time from the last, and then in all together. The stream is lazy,
-     * and ends when its consumer has spent the {@link #BUDGET} for each of the two on this runner.
+     * and ends when its consumer has spent the budget, in calls, for each of the two on this runner.
      */
-    public static Stream<Finding> variants(Runner runner, Finding finding) {
-        long limit = runner.cost() + BUDGET;
+    public static Stream<Finding> variants(Runner runner, Finding finding, int budget) {
+        long limit = runner.cost() + budget;
         List<Supplier<Stream<Finding>>> groups = new ArrayList<>();
         for (int program = finding.earlier().size(); program >= 0; program--) {
             Finding part = finding.through(program);
@@ -130,8 +130,39 @@ public final class Timing {
                 groups.add(() -> ofOneCall(runner, part, index, limit).map(finding::startingWith));
             }
         }
-        groups.add(() -> together(finding).takeWhile(variant -> runner.cost() < limit + BUDGET));
+        groups.add(() -> together(finding).takeWhile(variant -> runner.cost() < limit + budget));
         return groups.stream().flatMap(Supplier::get);
+    }
+
+    /**
+     * The few variants that follow a small shift in the last program: the next fail-nth on either side, and the next moment on either
+     * side of a delay at which the call drops a lock on this kernel.
+     */
+    public static List<Finding> nearest(Runner runner, Finding finding) {
+        List<Finding> variants = new ArrayList<>();
+        for (int index = 0; index < finding.program().calls().size(); index++) {
+            Call call = finding.program().calls().get(index);
+            if (call.has(Arg.FAIL_NTH)) {
+                int[] allocations = IntStream.rangeClosed(1, Arg.FAIL_NTH.max()).toArray();
+                withEach(finding, index, Arg.FAIL_NTH, neighbours(call.get(Arg.FAIL_NTH), allocations))
+                        .forEach(variants::add);
+            }
+            if (call.has(Arg.DELAY) && call.type() != CallType.SLEEP) {
+                int[] points = profile(runner, finding, index).points(index + 1).stream()
+                        .mapToInt(Trace.Point::delay)
+                        .filter(delay -> delay >= 0 && delay <= Arg.DELAY.max())
+                        .toArray();
+                withEach(finding, index, Arg.DELAY, neighbours(call.get(Arg.DELAY), points))
+                        .forEach(variants::add);
+            }
+        }
+        return variants;
+    }
+
+    private static IntStream neighbours(int recorded, int[] values) {
+        return IntStream.concat(
+                IntStream.of(values).filter(value -> value < recorded).max().stream(),
+                IntStream.of(values).filter(value -> value > recorded).min().stream());
     }
 
     private static Stream<Finding> ofOneCall(Runner runner, Finding finding, int index, long costLimit) {
@@ -214,10 +245,7 @@ public final class Timing {
         if (call.type() == CallType.SLEEP) {
             return Stream.empty();
         }
-        Program undisturbed =
-                finding.program().with(index, unused -> call.with(Arg.RACE, 0).with(Arg.KILL, 0));
-        Trace trace = runner.run(finding.earlier(), undisturbed.defined(), /* profile= */ true)
-                .trace();
+        Trace trace = profile(runner, finding, index);
         Trace.Completion alone = trace.completion(index + 1);
         int recorded = call.get(Arg.DELAY);
         long duration = Math.max(2L * recorded, alone == null ? 0 : alone.end() - alone.start());
@@ -228,6 +256,14 @@ public final class Timing {
                 .flatMapToInt(Function.identity())
                 .filter(delay -> delay >= 0 && delay <= Arg.DELAY.max());
         return withEach(finding, index, Arg.DELAY, delays.distinct());
+    }
+
+    /** Records the timing of a run in which nothing disturbs one call. */
+    private static Trace profile(Runner runner, Finding finding, int index) {
+        Program undisturbed =
+                finding.program().with(index, call -> call.with(Arg.RACE, 0).with(Arg.KILL, 0));
+        return runner.run(finding.earlier(), undisturbed.defined(), /* profile= */ true)
+                .trace();
     }
 
     private static IntStream around(int time) {

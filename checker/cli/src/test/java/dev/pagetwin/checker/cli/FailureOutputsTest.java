@@ -1,0 +1,126 @@
+package dev.pagetwin.checker.cli;
+
+import static dev.pagetwin.checker.cli.FakeLinux.patch;
+import static dev.pagetwin.checker.cli.FakeLinux.seed;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.result.ExitCode;
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.linux.guest.vm.FakeVm;
+import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.oracle.finding.Finding;
+import dev.pagetwin.checker.linux.search.replay.KernelCex;
+import dev.pagetwin.spec.syscall.Program;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.TreeMap;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What the outputs of {@code check --linux} show of one failure, and what they keep private. */
+@Tag("slow")
+class FailureOutputsTest {
+    private static FakeLinux linux;
+    private static Path tree;
+
+    @TempDir
+    private Path directory;
+
+    @BeforeAll
+    static void createTree(@TempDir Path root) throws IOException {
+        linux = new FakeLinux(root, "frames 256 on mmap; warning old_bug on madvise.cold race=1");
+        tree = root.resolve("linux");
+    }
+
+    @AfterAll
+    static void stop() throws IOException {
+        linux.close();
+    }
+
+    /** Checks a series with one program, and returns every output by its name. */
+    private Map<String, String> outputs(String series, String program, String format) throws IOException {
+        Finding recorded = new Finding(Program.parse(program), Failure.of(Failure.Kind.WRONG_DATA, 1, "none"));
+        Output.write(directory.resolve("old/a.cex"), new KernelCex("0.0", FakeVm.PAGE_SIZE, "none", recorded).print());
+        Output.write(directory.resolve("series.mbox"), series);
+        Path out = Files.createDirectories(directory.resolve("new"));
+        CliRun result = linux.run(
+                directory,
+                "check",
+                "--patch=series.mbox",
+                "--counterexamples=old",
+                "--strategy=replay",
+                "--fail-fast",
+                "--out=new",
+                "--html=new/html",
+                "--sarif=" + out.resolve("sarif"),
+                "--junit-xml=" + out.resolve("junit"),
+                "--ktap=" + out.resolve("ktap"),
+                format);
+        assertThat(result.code()).as("%s", result).isEqualTo(ExitCode.FAIL);
+        Map<String, String> outputs = new TreeMap<>(Map.of("terminal", result.out() + result.err()));
+        for (Path file : Directories.files(out)) {
+            // The HTML report has the diff, and a fake bug spells out its calls.
+            outputs.put(
+                    out.relativize(file).toString().replaceFirst("[\\w-]+-\\p{XDigit}{8}", "failure"),
+                    Files.readString(file).replaceAll("seed\\(.*?\\);", ""));
+        }
+        return outputs;
+    }
+
+    /** The known bugs of releases have the title of this race. */
+    private Map<String, String> outputsOfRace(String call, String format) throws IOException {
+        return outputs(
+                patch("mm: race", "mmap", seed("wrong-data on " + call + " delay=777, read")),
+                "setup; mmap; " + call + " race=1 delay=777; load; read",
+                format);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"--verbose", "--json"})
+    void aRaceThatHasNotClearedTheBaseIsInNoOutput(String format) throws IOException {
+        assertThat(outputsOfRace("madvise.cold", format))
+                .containsOnlyKeys("terminal", "pagetwin-report.txt", "html/index.html", "sarif", "junit", "ktap")
+                .allSatisfy((name, text) -> assertThat(text)
+                        .as(name)
+                        .contains("wrong data")
+                        .doesNotContain("madvise.cold", "delay", "shrinking:", "Found by", "at call"));
+    }
+
+    @Test
+    void aRaceThatHasClearedTheBaseIsShownWithItsTriage() throws IOException {
+        Map<String, String> outputs = outputsOfRace("munlock", "--threads=1");
+        assertThat(outputs.get("terminal")).contains("delay=777").doesNotContain("shrinking:");
+        assertThat(outputs.get("failure.txt")).contains("delay=777");
+        assertThat(outputs.get("pagetwin-report.txt")).contains("- shrinking:", "- base, nearby programs, retimed");
+    }
+
+    @Test
+    void theMailSaysEachThingOnceAndNamesADeletedLine() throws IOException {
+        String deletion = patch("mm: return less", "munmap", "")
+                .replaceFirst("(?s)@@.*", "@@ -5,3 +5,2 @@\n \tunlock(mm);\n-\treturn 0;\n }\n");
+        String bug = seed("lost-data on munlock, read; warning new_bug on mmap, store, munlock, munmap");
+        String mail = outputs(
+                        patch("mm: warn", "mmap", bug) + deletion,
+                        "setup; mmap; store data=1; munlock; munmap",
+                        "--threads=1")
+                .get("failure.txt");
+        assertThat(mail.replaceAll("\\s+", " "))
+                .containsOnlyOnce("munlock mm=A")
+                .containsOnlyOnce("First difference: after call 3")
+                .containsOnlyOnce("patch: data=0")
+                .contains("deleted mm/munmap.c:6 in do_munmap()", "with series.mbox applied")
+                .doesNotContain(tree.toString(), directory.toString());
+        assertThat(mail.lines().filter(line -> line.contains("new_bug+0x") && !line.startsWith("message")))
+                .hasSize(1);
+        Path saved = Files.writeString(directory.resolve("mail"), mail);
+        assertThat(CliRun.of("show", saved).words()).contains("FAIL: WARNING in new_bug");
+    }
+}

@@ -1,0 +1,57 @@
+package dev.pagetwin.checker.linux.report;
+
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.linux.triage.Attempt;
+import java.util.List;
+
+/** Lists what triage has tried for a failure, for the complete report. */
+public final class TriageLog {
+    private TriageLog() {}
+
+    /** The name of a failure, and a line for each attempt. Those of a {@code withheld} failure would tell how to cause it. */
+    public static String text(String name, List<Attempt> attempts, boolean withheld) {
+        if (withheld) {
+            return name + ": not listed, since it may be a security bug";
+        }
+        StringBuilder text = new StringBuilder(name + ":");
+        attempts.forEach(attempt -> text.append("\n- ").append(line(attempt)));
+        return text.toString();
+    }
+
+    private static String line(Attempt attempt) {
+        if (attempt instanceof Attempt.Repeat repeat) {
+            return "from the initial state: " + (repeat.failsAgain() ? "fails again" : "does not repeat");
+        }
+        if (attempt instanceof Attempt.Shrink shrink) {
+            return "shrinking: from " + Phrases.count(shrink.callsBefore(), "call") + " to " + shrink.callsAfter();
+        }
+        Attempt.OnBase asked = (Attempt.OnBase) attempt;
+        String extent = asked.variants() == 0 ? "" : " (" + Phrases.count(asked.variants(), "variant") + ")";
+        return "base, " + question(asked.question()) + extent + ": " + answer(asked.answer());
+    }
+
+    private static String question(Attempt.Question question) {
+        return switch (question) {
+            case SAME_PROGRAM -> "the same program";
+            case SHRUNK_PROGRAM -> "the shrunk program";
+            case MORE_REPETITIONS -> "more repetitions";
+            case OTHER_FAILURE -> "another symptom";
+            case OTHER_SLAB_CACHE -> "another slab cache";
+            case OTHER_TIMING -> "other delays and fail-nth";
+            case OTHER_FRAMES -> "other times and page frames";
+            case OTHER_SETTINGS -> "other swap and reclaim settings";
+            case LATER_CALLS -> "the calls after the failure";
+            case NEARBY_PROGRAMS -> "nearby programs";
+            case NEARBY_TIMING -> "nearby programs, retimed";
+        };
+    }
+
+    private static String answer(Attempt.Answer answer) {
+        return switch (answer) {
+            case FAILS -> "fails too";
+            case NOT_SHOWN -> "not found";
+            case LACKS_A_CALL -> "it lacks a call of the program";
+            case UNFINISHED -> "not found, but unfinished";
+        };
+    }
+}
