@@ -98,6 +98,12 @@ public final class Conformance {
     /** The search visits one node of each identity. Pins and the file's holes matter, but no page's state has them. */
     private record Identity(List<AbstractPage> pages, List<Vma> vmas, List<Boolean> holes, int pins) {}
 
+    /** The state after the start of a space. The cases of a litmus test can differ in their setup and their pages. */
+    private record EndState(String space, Call setup, List<String> addresses, Identity identity) {}
+
+    /** How many end states of one litmus test are followed by {@code any}. Each costs up to some hundred calls. */
+    static final int MAX_FOLLOWED = 4;
+
     private static final Set<Flag> DIRTY = Set.of(Flag.DIRTY_PTE, Flag.DIRTY_FOLIO);
 
     private static final BinaryOperator<Program> SHORTER = BinaryOperator.minBy(
@@ -117,6 +123,7 @@ public final class Conformance {
     final Map<String, List<Mismatch>> mismatches = new LinkedHashMap<>();
 
     private final Map<Sighting, Program> sightings = new HashMap<>();
+    private final Set<EndState> endStates = new HashSet<>();
     private final PageSource linux;
     private final Choosing release;
     private final Progress progress;
@@ -131,6 +138,7 @@ public final class Conformance {
 
     /**
      * Makes every call of a space in every state, down to the space's depth. A sequence ends at its first mismatch, unless that is a minor one.
+     * Of the spaces with one name, only the first {@value #MAX_FOLLOWED} with distinct end states go beyond their start.
      *
      * @throws Unsupported if the kernel's state cannot be read
      */
@@ -145,14 +153,21 @@ public final class Conformance {
                 Set.of()));
         for (Call call : space.start().calls()) {
             level = expand(model, level, List.of(call), new HashSet<>());
-            if (level.isEmpty() && space.depth() > 0) {
+            if (level.isEmpty()) {
                 cutShort.putIfAbsent(space.name(), call);
             }
         }
         Set<Identity> visited = new HashSet<>();
         level.forEach(node -> visited.add(node.identity()));
+        boolean isNew = !level.isEmpty()
+                && endStates.add(new EndState(
+                        space.name(),
+                        space.start().setup(),
+                        space.addresses(),
+                        level.get(0).identity()));
+        int maxDepth = isNew && endStates(space.name()) <= MAX_FOLLOWED ? space.depth() : 0;
         int depth = 0;
-        for (; depth < space.depth() && !level.isEmpty(); depth++) {
+        for (; depth < maxDepth && !level.isEmpty(); depth++) {
             level = expand(model, level, space.calls(), visited);
         }
         searched.merge(
@@ -160,6 +175,11 @@ public final class Conformance {
                 new Searched(
                         space.name(), visited.size(), compared - comparedBefore, depth, depth > 0 && level.isEmpty()),
                 Searched::plus);
+    }
+
+    /** The number of distinct states in which the starts of the spaces with this name have ended. */
+    long endStates(String space) {
+        return endStates.stream().filter(state -> state.space().equals(space)).count();
     }
 
     private List<Node> expand(SpaceModel model, List<Node> level, List<Call> calls, Set<Identity> visited) {

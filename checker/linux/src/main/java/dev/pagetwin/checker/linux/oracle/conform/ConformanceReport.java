@@ -1,12 +1,9 @@
 package dev.pagetwin.checker.linux.oracle.conform;
 
-import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.report.Colours;
 import dev.pagetwin.checker.common.report.Table;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
-import dev.pagetwin.checker.model.cex.Counterexamples;
-import dev.pagetwin.spec.monitor.HardwareRules;
 import dev.pagetwin.spec.page.AbstractPage;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -41,22 +38,7 @@ public record ConformanceReport(Conformance search, List<ModelLimit> limits) {
     public List<String> unlisted() {
         List<String> titles = new ArrayList<>(search.mismatches.keySet());
         titles.removeAll(listed());
-        titles.removeAll(knownBreaches());
         return titles;
-    }
-
-    /** The titles of the runs that a known bug of Linux has ended. They say nothing about the model. */
-    private List<String> knownBreaches() {
-        return search.mismatches.keySet().stream()
-                .filter(title -> isKnownBreach(mismatches(title).get(0).failure()))
-                .toList();
-    }
-
-    /** Whether a failure names a hardware rule and a function, and is in {@code counterexamples/known}. Other titles fit many bugs. */
-    static boolean isKnownBreach(String failure) {
-        return HardwareRules.rationale(failure.split(" in ", 2)[0]) != null
-                && Directories.files(Counterexamples.directory().resolve("known")).stream()
-                        .anyMatch(file -> Directories.text(file).lines().anyMatch(failure::equals));
     }
 
     /** The titles among the limits that Linux did not show. */
@@ -92,15 +74,27 @@ public record ConformanceReport(Conformance search, List<ModelLimit> limits) {
 
     /** What was searched, how much each side has shown, and each difference. */
     public List<String> lines(Colours colours) {
-        Table spaces = new Table("space", ">states", ">calls", ">depth", "exhausted");
+        Table spaces = new Table("space", ">followed", ">states", ">calls", ">depth", "exhausted");
         for (Conformance.Searched space : search.searched.values()) {
-            spaces.row(space.space(), space.states(), space.calls(), space.depth(), space.exhausted() ? "yes" : "no");
+            long endStates = search.endStates(space.space());
+            String followed = Math.min(endStates, Conformance.MAX_FOLLOWED) + " of " + endStates;
+            spaces.row(
+                    space.space(),
+                    followed,
+                    space.states(),
+                    space.calls(),
+                    space.depth(),
+                    space.exhausted() ? "yes" : "no");
         }
         Table sides = new Table("of one page", ">Linux", ">model", ">only Linux", ">only model");
         addCounts(sides, "states", search.inLinux.states(), search.inModel.states());
         addCounts(sides, "changes", search.inLinux.changes(), search.inModel.changes());
 
         List<List<String>> paragraphs = new ArrayList<>(List.of(spaces.lines(colours), sides.lines(colours)));
+        paragraphs.add(Wrap.words(
+                "followed: ",
+                "the distinct end states of a litmus test that any has followed, at most " + Conformance.MAX_FOLLOWED
+                        + ". A case that is cut short has none."));
         if (!search.lacking.isEmpty()) {
             paragraphs.add(Wrap.words("not modelled: ", String.join("; ", search.lacking)));
         }
@@ -110,7 +104,6 @@ public record ConformanceReport(Conformance search, List<ModelLimit> limits) {
                     (space, call) -> ends.add(space + " at " + call.type().text()));
             paragraphs.add(Wrap.words("cut short: ", String.join("; ", ends)));
         }
-        knownBreaches().forEach(title -> paragraphs.add(Wrap.words("known: ", title)));
         limits.forEach(limit -> paragraphs.add(describe(limit)));
         unlisted().forEach(title -> paragraphs.add(describe(mismatches(title))));
         List<String> lines = new ArrayList<>();

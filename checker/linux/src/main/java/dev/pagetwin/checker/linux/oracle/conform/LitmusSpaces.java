@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 
-/** The committed litmus tests as spaces. Each case is a start, and the calls of {@code any} follow the last case of a test. */
+/** The committed litmus tests as spaces. Each case is a start, which the calls of {@code any} follow. */
 public final class LitmusSpaces {
     private LitmusSpaces() {}
 
@@ -37,7 +37,10 @@ public final class LitmusSpaces {
         return spaces;
     }
 
-    /** A space for each case of a test. If the test has {@code any} itself, each single call of that makes a case. */
+    /**
+     * A space for each case of a test, the last case first. If the test has {@code any} itself, the choice of no call
+     * comes first, and then each single call.
+     */
     static List<CallSpace> of(String name, String text) {
         List<Program> starts = Litmus.parse(name, text).cases().stream()
                 .filter(testCase -> testCase.choice().calls().size() <= 1)
@@ -47,10 +50,9 @@ public final class LitmusSpaces {
                 .distinct()
                 .toList();
         List<CallSpace> spaces = new ArrayList<>();
-        for (Program start : starts.subList(0, starts.size() - 1)) {
-            spaces.add(space(name, start, List.of()));
+        for (Program start : starts) {
+            spaces.add(0, followedByAny(name, start));
         }
-        spaces.add(followedByAny(name, starts.get(starts.size() - 1)));
         return spaces;
     }
 
@@ -64,6 +66,10 @@ public final class LitmusSpaces {
     }
 
     private static CallSpace followedByAny(String name, Program start) {
+        boolean allHaveExited = count(start, CallType.EXIT) > count(start, CallType.FORK);
+        if (allHaveExited) {
+            return space(name, start, List.of());
+        }
         // Without a size, the parser leaves room for mremap.
         Program unsized = new Program(start.setup().with(Arg.PAGES, 1), start.calls());
         List<Litmus.Case> choices = Litmus.parse(name, unsized + "\nany").cases();
@@ -71,6 +77,10 @@ public final class LitmusSpaces {
                 .flatMap(choice -> choice.choice().calls().stream())
                 .toList();
         return space(name, new Program(choices.get(0).program().setup(), start.calls()), calls);
+    }
+
+    private static long count(Program program, CallType type) {
+        return program.calls().stream().filter(call -> call.type() == type).count();
     }
 
     private static CallSpace space(String name, Program start, List<Call> calls) {
@@ -85,8 +95,7 @@ public final class LitmusSpaces {
                 .toList();
         Program scaled =
                 new Program(setup, start.map(call -> scaledDown(call, scale)).calls());
-        return new CallSpace(
-                name, scaled, following, calls.isEmpty() ? 0 : 1, /* everyPolicy= */ false, /* recorded= */ false);
+        return new CallSpace(name, scaled, following, /* depth= */ 1, /* everyPolicy= */ false, /* recorded= */ false);
     }
 
     private static Call scaledDown(Call call, int scale) {

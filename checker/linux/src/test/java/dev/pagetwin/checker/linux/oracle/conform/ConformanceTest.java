@@ -3,7 +3,6 @@ package dev.pagetwin.checker.linux.oracle.conform;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.report.Colours;
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.result.Verdict;
@@ -12,7 +11,6 @@ import dev.pagetwin.checker.linux.guest.observe.PageState;
 import dev.pagetwin.checker.linux.guest.vm.GuestState;
 import dev.pagetwin.checker.linux.verdict.ComparisonEvidence.ModelComparison;
 import dev.pagetwin.checker.linux.verdict.VerdictTable;
-import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.diagram.Arrow;
 import dev.pagetwin.checker.model.diagram.DiagramState;
 import dev.pagetwin.checker.model.diagram.Sighting;
@@ -22,10 +20,14 @@ import dev.pagetwin.spec.page.AbstractPage.Entry;
 import dev.pagetwin.spec.page.AbstractPage.Flag;
 import dev.pagetwin.spec.plan.UsualChoices;
 import dev.pagetwin.spec.preset.LinuxRelease;
+import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** The comparison, on a kernel that shows the given states of page A0, one after each call. */
@@ -112,14 +114,16 @@ class ConformanceTest {
 
     @Test
     void aBlockMustBeFoldedAsInTheReference() {
-        CallSpace space = LitmusSpaces.of("test", "for n in 1,2\nsetup order=4\nmmap len=16 mte=yes\nstore data=$n")
+        CallSpace space = LitmusSpaces.of("test", "setup order=4\nmmap len=16 mte=yes\nstore data=1")
                 .get(0);
+        CallSpace start =
+                new CallSpace("test", space.start(), List.of(), 0, /* everyPolicy= */ false, /* recorded= */ false);
         PageSource neverFolds = (unused, calls) -> {
             AbstractPage page = calls.size() == 1 ? AbstractPage.EMPTY : WRITABLE.with(Flag.LARGE, true);
             return List.of(page, page, AbstractPage.EMPTY, AbstractPage.EMPTY);
         };
         Conformance conformance = new Conformance(neverFolds, UsualChoices.of(LinuxRelease.LINUX_6_12), Progress.NONE);
-        conformance.search(space);
+        conformance.search(start);
         assertThat(conformance.mismatches).containsOnlyKeys("store on no-pte no-folio: -PTE_CONT");
     }
 
@@ -141,6 +145,26 @@ class ConformanceTest {
                 .get(0);
         assertThat(space.start().calls()).hasToString("[mmap mm=A va=0, store mm=A va=0 data=1]");
         assertThat(space.calls()).extracting(call -> call.type().text()).contains("fork", "mremap", "swapoff");
+    }
+
+    @Test
+    void anyFollowsEachDistinctEndStateWithinItsBudget() {
+        Set<Call> followed = new HashSet<>();
+        PageSource empty = (space, calls) -> {
+            if (calls.size() > space.start().calls().size()) {
+                followed.add(calls.get(0));
+            }
+            return Collections.nCopies(space.addresses().size(), AbstractPage.EMPTY);
+        };
+        Conformance conformance = new Conformance(empty, UsualChoices.of(LinuxRelease.LINUX_6_12), Progress.NONE);
+        // The first two calls change nothing, and the model lacks the third.
+        LitmusSpaces.of("test", "for n in 1..5\nfor call in munlock,vmlck,compact\nmmap len=$n\n$call")
+                .forEach(conformance::search);
+
+        assertThat(followed).extracting(Call::len).containsOnly(2, 3, 4, 5);
+        assertThat(new ConformanceReport(conformance, List.of()).lines(Colours.PLAIN))
+                .contains("cut short: test at compact")
+                .anyMatch(line -> line.matches(" *test +4 of 5 .*"));
     }
 
     @Test
@@ -203,12 +227,11 @@ class ConformanceTest {
     }
 
     @Test
-    void onlyAKnownBreachOfAHardwareRuleIsExcused() {
-        assertThat(Directories.text(Counterexamples.directory().resolve("known/7.3.txt"))
-                        .lines())
-                .anyMatch(ConformanceReport::isKnownBreach);
-        assertThat(List.of("", "wrong data", "BreakBeforeMake in some_function"))
-                .noneMatch(ConformanceReport::isKnownBreach);
+    void aTestsOwnAnyGivesStartsEvenIfNoProcessIsLeft() {
+        assertThat(LitmusSpaces.of("test", "mmap\nany"))
+                .filteredOn(space -> space.calls().isEmpty())
+                .extracting(space -> space.start().calls().get(1))
+                .containsExactly(Call.parse("exit"));
     }
 
     private static Verdict verdictOf(ConformanceReport report) {
