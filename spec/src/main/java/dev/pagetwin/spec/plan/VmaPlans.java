@@ -14,6 +14,7 @@ import static dev.pagetwin.spec.plan.Plans.sequence;
 import static dev.pagetwin.spec.plan.Plans.take;
 import static dev.pagetwin.spec.plan.Plans.when;
 
+import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.Advice;
 import dev.pagetwin.spec.id.ForkAdvice;
 import dev.pagetwin.spec.id.Prot;
@@ -40,6 +41,7 @@ import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import java.util.Locale;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 
 /** The calls that change VMAs and processes. After an injected failure a call is made again, as the executor does. */
 final class VmaPlans {
@@ -86,15 +88,17 @@ final class VmaPlans {
         Plan single = first(take(new Mprotect.ClearTags(mm)), take(new Mprotect.ChangePte(mm)));
         return when(
                 m -> at.pages().stream().map(m.mm(mm).vmas()::at).anyMatch(changes),
-                sequence(take(new Mprotect(mm, at.va(), at.len(), prot, mte)), eachPte(new Batch.Protect(mm), single)));
+                sequence(
+                        take(new Mprotect(mm, at.va(), at.len(), prot, mte)),
+                        eachPte(new Batch.Protect(mm), single, Plans::repeat)));
     }
 
     /** mprotect and mremap take the PTEs of a large folio in batches in Linux 7.3, and singly in 6.12. */
-    private static Plan eachPte(Op batch, Plan single) {
+    private static Plan eachPte(Op batch, Plan single, UnaryOperator<Plan> loop) {
         return when(
                 m -> m.folios().any(Folio::large),
-                byRelease(repeat(single), repeat(first(take(batch), single))),
-                repeat(single));
+                byRelease(loop.apply(single), loop.apply(first(take(batch), single))),
+                loop.apply(single));
     }
 
     static Plan mremap(Call call, Span at) {
@@ -108,17 +112,42 @@ final class VmaPlans {
                     case MMAP_LOCKED -> WAIT;
                     case NOT_MAPPED -> returns("EFAULT");
                     case ALREADY_MAPPED -> returns("ENOMEM");
-                    case OVERLAPS -> lacks("an mremap to an overlapping range");
+                    case OVERLAPS -> mremapInTwoMoves(m, call);
                     default -> lacks("an mremap that is " + rejection.text());
                 };
             }
-            Plan moveAll = eachPte(new Batch.Move(mm), take(new Mremap.MovePte(mm, Op.Alloc.OK)));
-            Plan moved = sequence(
-                    moveAll,
-                    call.has(Arg.DONTUNMAP) ? mapAgain(at, m.mm(mm).vmas().at(at.va())) : DONE);
-            Plan failed = sequence(take(new Mremap.MovePte(mm, Op.Alloc.FAILS)), moveAll, mremap(call, at));
-            return sequence(take(begin), zap(mm), repeat(take(new Mremap.Clear(mm))), orFailing(moved, failed));
+            Op batch = new Batch.Move(mm);
+            Plan single = take(new Mremap.MovePte(mm, Op.Alloc.OK));
+            Plan rollBack =
+                    sequence(take(new Mremap.MovePte(mm, Op.Alloc.FAILS)), eachPte(batch, single, Plans::repeat));
+            Plan failed = sequence(rollBack, mremap(call, at));
+            Plan moved = call.has(Arg.DONTUNMAP) ? mapAgain(at, m.mm(mm).vmas().at(at.va())) : DONE;
+            Plan moveAll = eachPte(batch, single, moveNext -> moveOrFail(moveNext, moved, failed));
+            return sequence(take(begin), zap(mm), repeat(take(new Mremap.Clear(mm))), moveAll);
         });
+    }
+
+    /** {@code move_page_tables} can fail wherever the destination needs a new page table. In the model that is at every PTE or batch. */
+    private static Plan moveOrFail(Plan moveNext, Plan moved, Plan failed) {
+        return first(orFailing(sequence(moveNext, given(m -> moveOrFail(moveNext, moved, failed))), failed), moved);
+    }
+
+    /**
+     * Linux refuses overlapping ranges, so the executor moves the pages by way of a free address. Here that is the
+     * highest address that keeps their alignment in a folio.
+     */
+    private static Plan mremapInTwoMoves(Machine m, Call call) {
+        int folioPages = 1 << m.bounds().order();
+        int temporary = call.va() + (m.bounds().vas() - call.range().end()) / folioPages * folioPages;
+        Call away = call.with(Arg.TO, temporary).with(Arg.SHRINK, 0);
+        Call back = call.with(Arg.VA, temporary);
+        Span parked = Span.of(back);
+        boolean isFree = temporary >= call.destination().end()
+                && parked.pages().stream().noneMatch(m.mm(parked.mm()).vmas()::has);
+        if (!isFree || call.has(Arg.GROW) || call.has(Arg.DONTUNMAP)) {
+            return lacks("this mremap to an overlapping range");
+        }
+        return sequence(mremap(away, Span.of(call)), mremap(back, parked));
     }
 
     private static Plan mapAgain(Span at, Vma vma) {

@@ -277,6 +277,16 @@ class ExampleTest {
         assertThatThrownBy(forgetful::litmusTestsPass).hasMessageContainingAll("FAILED", "litmusTestsPass.cex");
         Files.writeString(test, calls + "forbid r:tag=7\n");
         assertThatThrownBy(new WithTests()::litmusTestsPass).hasMessageContaining("forbid r:tag=7 does not hold");
+
+        // The model cannot tell the bytes 1 and 16 apart.
+        Files.writeString(test, "for n in 2,16\nmmap\nstore data=1\nstore data=$n\nr: load\nforbid r:data=1\n");
+        assertThatThrownBy(new WithTests()::litmusTestsPass)
+                .isInstanceOf(TestAbortedException.class)
+                .hasMessageContaining("the model cannot always tell data");
+        Files.writeString(temp.resolve("b.litmus"), calls + "assume r:tag=3\n");
+        assertThatThrownBy(new WithTests()::litmusTestsPass)
+                .isInstanceOf(AssertionError.class)
+                .hasMessageContaining("assume r:tag=3 does not hold");
     }
 
     @Test

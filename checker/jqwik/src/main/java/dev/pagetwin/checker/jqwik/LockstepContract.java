@@ -193,8 +193,9 @@ public abstract class LockstepContract {
     /**
      * The design passes the litmus tests, and their claims hold. A test that the model cannot run is printed as SKIP.
      *
-     * @throws AssertionError if a test fails or is inconclusive, or the chosen directory has none
-     * @throws TestAbortedException if the default directory does not exist, or all tests are skipped
+     * @throws AssertionError if a test fails, its {@code assume} lines leave no run, or the chosen directory has none
+     * @throws TestAbortedException if the default directory does not exist, all tests are skipped, or a limit of
+     *     pagetwin leaves a test inconclusive
      * @throws IOException if the directory cannot be read
      * @throws BadInput if a test cannot be read, or has a mistake
      */
@@ -203,16 +204,24 @@ public abstract class LockstepContract {
         List<Path> files = files(litmusTests(), DEFAULT_LITMUS_TESTS, Litmus.ENDING);
         Design design = LockstepChains.load(design());
         boolean passedOne = false;
+        List<String> inconclusive = new ArrayList<>();
         for (Path file : files) {
-            passedOne |= passes(Litmus.read(file), design);
+            TestResult result = run(Litmus.read(file), design);
+            passedOne |= result.verdict() == Verdict.PASS;
+            if (result.verdict() == Verdict.INCONCLUSIVE) {
+                inconclusive.add(result.name() + ": " + result.text());
+            }
+        }
+        if (!inconclusive.isEmpty()) {
+            throw new TestAbortedException(String.join(System.lineSeparator(), inconclusive));
         }
         if (!passedOne) {
             throw new TestAbortedException(litmusTests() + ": every test was skipped");
         }
     }
 
-    /** Returns false for a test that is skipped. */
-    private boolean passes(Litmus test, Design design) {
+    /** Returns the result, unless the design or the test is wrong. */
+    private TestResult run(Litmus test, Design design) {
         Compare compare = chains().compare();
         DesignColumn column =
                 DesignColumn.run(test, design, compare, Progress.NONE, Heartbeat.start("running " + test.fileName()));
@@ -228,11 +237,11 @@ public abstract class LockstepContract {
                             .getMessage()));
         }
         String report = String.join(System.lineSeparator(), lines);
-        if (result.verdict() != Verdict.PASS && result.verdict() != Verdict.SKIP) {
+        if (result.verdict() == Verdict.FAIL || column.assumesTooMuch()) {
             throw new AssertionError(report);
         }
         System.out.println("pagetwin: " + report);
-        return result.verdict() == Verdict.PASS;
+        return result;
     }
 
     private static List<Path> files(Path directory, Path defaultDirectory, String ending) throws IOException {

@@ -19,6 +19,7 @@ import java.util.Set;
 import java.util.StringJoiner;
 import java.util.function.Function;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** Builds one case of a litmus test, and checks that the specification defines it and that the executor can run it. */
@@ -34,17 +35,21 @@ final class CaseBuilder {
     private final List<List<LitmusWord>> callLines;
     private final Map<String, String> values;
     private final Sizes sizes;
-    private final boolean hasAny;
+    private final Set<Integer> anyLines;
     private final Set<String> usedVariables = new HashSet<>();
 
-    /** {@code setupLine} is empty if the test has none. {@code values} has the value of each variable. */
+    /**
+     * @param setupLine empty if the test has none
+     * @param values the value of each variable
+     * @param anyLines the indexes of the call lines that are {@code any}
+     */
     CaseBuilder(
             List<LitmusWord> setupLine,
             List<List<LitmusWord>> callLines,
             Map<String, String> values,
             Sizes sizes,
-            boolean hasAny) {
-        this.hasAny = hasAny;
+            Set<Integer> anyLines) {
+        this.anyLines = anyLines;
         this.sizes = sizes;
         this.setupLine = setupLine;
         this.callLines = callLines;
@@ -89,7 +94,7 @@ final class CaseBuilder {
 
     private int defaultPages(Call setup, List<Call> calls) {
         int pages = calls.stream().mapToInt(CaseBuilder::pagesNeeded).max().orElse(1);
-        if (hasAny) {
+        if (!anyLines.isEmpty()) {
             pages = AnyCalls.withRoomToMove(pages, setup);
         }
         if (sweptCall(Arg.DELAY) != Litmus.NO_CALL) {
@@ -110,7 +115,7 @@ final class CaseBuilder {
         Memory memory = Memory.initial(setup);
         List<Call> checked = new ArrayList<>();
         for (int i = 0; i < written.size(); i++) {
-            Call call = written.get(i);
+            Call call = anyLines.contains(i) ? written.get(i).with(Arg.MM, firstProcess(memory, i)) : written.get(i);
             checkArguments(call, i, memory);
             Call expecting = memory.unchecked() || call.has(Arg.ERROR) ? call : Errors.expecting(memory, call);
             Memory after = new Step(expecting.with(Arg.RACE, 0)).predict(memory);
@@ -121,6 +126,15 @@ final class CaseBuilder {
             memory = after;
         }
         return new Program(setup, checked);
+    }
+
+    /** A process for the placeholder of an {@code any} line, since A may have exited. */
+    private int firstProcess(Memory memory, int index) {
+        return IntStream.range(0, Memory.PROCESSES)
+                .filter(memory::alive)
+                .findFirst()
+                .orElseThrow(
+                        () -> lineOf(index).mistake("found any after the last exit, expected a process that exists"));
     }
 
     private void checkArguments(Call call, int index, Memory memory) {

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.StringJoiner;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
@@ -47,6 +48,8 @@ public record Litmus(
     public static final String ENDING = ".litmus";
 
     static final int MAX_CASES = 10_000;
+
+    private static final Pattern NAMES_SWAP = Pattern.compile("(?m)^\\s*setup\\s[^#\\n]*\\bswap=");
 
     /** Stands for a call's index where there is no such call. */
     public static final int NO_CALL = -1;
@@ -174,6 +177,11 @@ public record Litmus(
         Set<Map<String, String>> families =
                 runnable.stream().map(Case::values).filter(leftOut::contains).collect(Collectors.toSet());
         return new Litmus(name, text, pageSize, question, labels, calls, runnable, claims, families);
+    }
+
+    /** Whether the {@code setup} line names a swap device. A program does not tell {@code swap=zram} from the default. */
+    public boolean namesSwap() {
+        return NAMES_SWAP.matcher(text).find();
     }
 
     /** Whether a call has {@code delay=*}. */

@@ -171,7 +171,7 @@ final class LitmusParser {
         List<Litmus.Case> cases = new ArrayList<>();
         Set<String> used = new HashSet<>();
         for (Map<String, String> combination : combinations) {
-            CaseBuilder builder = new CaseBuilder(setup, calls, combination, sizes, !anyLines.isEmpty());
+            CaseBuilder builder = new CaseBuilder(setup, calls, combination, sizes, anyLines.keySet());
             cases.add(builder.build());
             used.addAll(builder.usedVariables());
         }

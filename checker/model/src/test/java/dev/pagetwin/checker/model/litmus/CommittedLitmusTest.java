@@ -60,7 +60,7 @@ class CommittedLitmusTest {
 
     private static void check(Litmus test) {
         for (Litmus.Case testCase : test.cases()) {
-            CaseResult result = new CaseRunner(Designs.reference(), Compare.STATE).run(testCase);
+            CaseResult result = new CaseRunner(Designs.reference(), Compare.STATE).run(test, testCase);
             if (result.skipReason() != null) {
                 assertThat(result.skipReason())
                         .as(test.name())

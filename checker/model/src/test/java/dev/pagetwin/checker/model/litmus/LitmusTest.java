@@ -168,6 +168,7 @@ class LitmusTest {
     @CsvSource(delimiter = '|', textBlock = """
             mmap; any; load                       | mmap; exit
             mmap; any                             | mmap; mremap to=1; read va=1
+            mmap; fork child=B; exit; any         | mmap; fork child=B; exit; load mm=B; read mm=B
             mmap; any 2                           | mmap; fork child=B; munmap; read mm=B
             mmap; store data=1; any               | mmap; store data=1; store data=2; read
             mmap; any; madvise.dontneed           | mmap; mlock; madvise.dontneed error=EINVAL; read

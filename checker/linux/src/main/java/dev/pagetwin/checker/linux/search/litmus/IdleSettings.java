@@ -21,12 +21,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntPredicate;
-import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /** Finds the settings of a {@code setup} that had no effect on one run. A test that misses what it is about still passes. */
 public final class IdleSettings {
-    private static final Pattern NAMES_SWAP = Pattern.compile("(?m)^\\s*setup\\s[^#\\n]*\\bswap=");
     private static final Set<CallType> PAGING_OUT = EnumSet.of(CallType.PAGEOUT, CallType.PROCESS_MADVISE);
     private static final Set<CallType> FILLING_THE_FILE = EnumSet.of(CallType.FALLOCATE, CallType.FILE_WRITE);
     private static final List<Arg> JUDGED_BY_COUNTERS =
@@ -49,8 +47,7 @@ public final class IdleSettings {
      * @throws GuestException if QEMU fails
      */
     public static List<String> of(Litmus test, Column column, Runner runner) {
-        // A program does not tell swap=zram from the default.
-        boolean namesSwap = NAMES_SWAP.matcher(test.text()).find();
+        boolean namesSwap = test.namesSwap();
         Map<String, List<Litmus.Case>> casesByStatement = new LinkedHashMap<>();
         Collection<List<Litmus.Case>> families = Litmus.families(test.cases());
         for (List<Litmus.Case> family : families) {

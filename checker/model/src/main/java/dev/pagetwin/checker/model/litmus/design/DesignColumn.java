@@ -64,7 +64,7 @@ public final class DesignColumn implements Column {
             }
             progress.at(activity, results.size(), test.cases().size());
             // The runner reads all pages back by itself.
-            CaseResult result = runner.run(testCase.withProgram(testCase.withoutReadBack()));
+            CaseResult result = runner.run(test, testCase.withProgram(testCase.withoutReadBack()));
             results.put(testCase.key(), result);
             return result.skipReason();
         });
@@ -76,9 +76,7 @@ public final class DesignColumn implements Column {
     /** Adds the runs that meet the assumptions. If none does, all stay: the table then shows why the test is inconclusive. */
     private void addFamily(List<Litmus.Case> family) {
         Litmus test = runnable.test();
-        boolean filters = family.stream()
-                .anyMatch(testCase ->
-                        outcomesOf(testCase).stream().anyMatch(outcome -> !test.rulesOut(testCase, outcome)));
+        boolean filters = meetsAssumptions(family);
         for (Litmus.Case testCase : family) {
             CaseResult result = resultOf(testCase);
             CaseRuns kept = runsOf(testCase);
@@ -211,6 +209,19 @@ public final class DesignColumn implements Column {
         }
         TestResult byClaims = table().verdict(brokenClaims, keptRuns, stop.requested());
         return byClaims.verdict() == Verdict.PASS ? withinLimits(byClaims) : byClaims;
+    }
+
+    /** Whether the {@code assume} lines rule out every run of some case. That is the test's mistake, and no limit of the model. */
+    public boolean assumesTooMuch() {
+        return Litmus.families(runnable.test().cases()).stream()
+                .anyMatch(family -> family.stream().allMatch(this::isComplete) && !meetsAssumptions(family));
+    }
+
+    private boolean meetsAssumptions(List<Litmus.Case> family) {
+        Litmus test = runnable.test();
+        return family.stream()
+                .anyMatch(testCase ->
+                        outcomesOf(testCase).stream().anyMatch(outcome -> !test.rulesOut(testCase, outcome)));
     }
 
     /** A test passes only as far as the model could answer it. */

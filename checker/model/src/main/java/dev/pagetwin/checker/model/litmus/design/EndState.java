@@ -31,7 +31,7 @@ final class EndState {
             return List.of();
         }
         List<Call> observers = observers(program);
-        CaseResult result = runner.run(first.withProgram(program.then(observers)));
+        CaseResult result = runner.run(test, first.withProgram(program.then(observers)));
         List<Answer> outcomes = result.outcomes().keySet().stream()
                 .filter(outcome -> !test.rulesOut(first, first.choice().asWritten(outcome)))
                 .toList();

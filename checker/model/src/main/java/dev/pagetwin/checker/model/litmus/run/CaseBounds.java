@@ -6,8 +6,10 @@ import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.plan.CallPlans;
 import dev.pagetwin.spec.plan.FolioSizes;
 import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Content;
 import dev.pagetwin.spec.syscall.Program;
 import dev.pagetwin.spec.tagstorage.Region;
@@ -77,7 +79,7 @@ final class CaseBounds {
         int slots = program.setup().is(Arg.SWAP, "one-slot") ? 1 : perNode;
         return new Bounds(
                 processes,
-                vas,
+                Math.min(Va.MAX, vas + temporaryPages(program, order)),
                 2 * perNode,
                 slots,
                 granules,
@@ -89,6 +91,15 @@ final class CaseBounds {
                 1,
                 0,
                 List.of());
+    }
+
+    /** The free addresses by way of which an mremap reaches an overlapping range, with any alignment in a folio. */
+    private static int temporaryPages(Program program, int order) {
+        return program.calls().stream()
+                .filter(call -> call.type() == CallType.MREMAP && call.get(Arg.TO) != call.va())
+                .filter(call -> call.range().overlaps(call.destination()))
+                .mapToInt(call -> call.len() + (1 << order) - 1)
+                .reduce(0, Math::max);
     }
 
     /** Without the swap slot cache, a freed slot is the next one to be used. */

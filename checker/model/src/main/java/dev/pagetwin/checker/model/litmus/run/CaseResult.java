@@ -9,7 +9,7 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * What {@code new CaseRunner(design, compare).run(testCase)} has found.
+ * What {@code new CaseRunner(design, compare).run(test, testCase)} has found.
  *
  * @param skipReason the call, argument or setting that the model or the design lacks; null if the case has run
  * @param outcomes the number of runs with each outcome. A run that has failed has no outcome

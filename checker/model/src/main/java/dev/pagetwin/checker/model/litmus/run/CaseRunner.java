@@ -42,28 +42,28 @@ public final class CaseRunner {
     }
 
     /**
-     * Makes all runs of a case, which must be written for 4K pages.
+     * Makes all runs of a case of a test, which must be written for 4K pages.
      *
      * @throws Unsupported if the design meets a limit of pagetwin
      */
-    public CaseResult run(Litmus.Case testCase) {
+    public CaseResult run(Litmus test, Litmus.Case testCase) {
         try {
             CaseLimits.check(testCase);
             Bounds bounds = CaseBounds.fitting(testCase.program(), design);
             String skipReason = design.skipReason(bounds);
-            return skipReason == null ? explore(testCase, bounds) : CaseResult.skipped(skipReason);
+            return skipReason == null ? explore(test, testCase, bounds) : CaseResult.skipped(skipReason);
         } catch (ModelLacks lack) {
             return CaseResult.skipped(String.valueOf(lack.getMessage()));
         }
     }
 
-    private CaseResult explore(Litmus.Case testCase, Bounds bounds) throws ModelLacks {
+    private CaseResult explore(Litmus test, Litmus.Case testCase, Bounds bounds) throws ModelLacks {
         Map<Answer, Integer> outcomes = new LinkedHashMap<>();
         Map<String, CaseResult.FailedRun> failures = new LinkedHashMap<>();
         Map<Answer, List<Op>> witnesses = new HashMap<>();
         int failedRuns = 0;
         Decisions decisions = new Decisions();
-        SetupEffects effects = new SetupEffects(testCase.program());
+        SetupEffects effects = new SetupEffects(testCase.program(), test.namesSwap());
         DataValues data = new DataValues(testCase.program());
         long work = 0;
         while (work < mostWork && decisions.startNextRun()) {

@@ -11,12 +11,14 @@ import java.util.List;
 /** Finds the settings of a case that no run has used. */
 final class SetupEffects {
     private final Program program;
+    private final boolean namesSwap;
     private boolean hasWritten;
     private boolean hasSwappedZeroes;
     private boolean hasLargeFolio;
     private int injectedRuns;
 
-    SetupEffects(Program program) {
+    SetupEffects(Program program, boolean namesSwap) {
+        this.namesSwap = namesSwap;
         this.program = program;
     }
 
@@ -39,8 +41,8 @@ final class SetupEffects {
     List<String> notes(int injected) {
         Call setup = program.setup();
         List<String> notes = new ArrayList<>();
-        if (!hasWritten && (setup.has(Arg.SWAP) || hasSwappedZeroes)) {
-            String subject = setup.has(Arg.SWAP)
+        if (!hasWritten && (namesSwap || hasSwappedZeroes)) {
+            String subject = namesSwap
                     ? "setup swap=" + setup.word(Arg.SWAP) + " had no effect: "
                     : "the swap device saw no I/O: ";
             notes.add(subject

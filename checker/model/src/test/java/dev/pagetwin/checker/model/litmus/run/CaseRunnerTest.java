@@ -18,15 +18,16 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class CaseRunnerTest {
-    private static Litmus.Case parse(String lines) {
+    private static CaseResult run(CaseRunner runner, String lines) {
         String text = lines.replace("SWAPPED", "TAGGED; madvise.pageout")
                 .replace("TAGGED", "mmap mte=yes; store data=1; stg tag=7")
                 .replace("BLOCK", "setup order=4; mmap len=16; store len=16 data=1");
-        return Litmus.parse("test", text.replace("; ", "\n")).cases().get(0);
+        Litmus test = Litmus.parse("test", text.replace("; ", "\n"));
+        return runner.run(test, test.cases().get(0));
     }
 
     private static CaseResult run(Design design, String lines) {
-        return new CaseRunner(design, Designs.compare(design)).run(parse(lines));
+        return run(new CaseRunner(design, Designs.compare(design)), lines);
     }
 
     private static CaseResult run(String lines) {
@@ -62,6 +63,8 @@ class CaseRunnerTest {
             mmap; a: vm.read va=1 | signal | error
             mmap; mlock; a: madvise.pageout | result | EINVAL
             mmap; a: madvise.cold len=2 | result | ENOMEM
+            mmap len=2; store data=1; store va=1 data=2; mremap len=2 to=1; a: read va=1 len=2 | data | 1,2
+            BLOCK; mremap len=16 to=1; mremap va=1 len=16 to=0; a: observe | cont | yes
             mmap len=2; a: mremap grow=1 | result | ENOMEM
             mmap; a: madvise.populate-write fail-nth=* | result | 0 ENOMEM
             SWAPPED; fork child=B fail-nth=*; a: ldg mm=B | tag | 7
@@ -97,7 +100,7 @@ class CaseRunnerTest {
             mmap; uffd.register | uffd.register
             mmap map=private | mmap map=private
             mmap va=5000 | addresses from page 4096
-            mmap len=2; mremap len=2 to=1 | an mremap to an overlapping range
+            mmap va=4093 len=2; mremap va=4093 len=2 to=4094 | mremap to an overlapping range
             mmap len=4000 | room for 4000 pages
             setup zswap=yes; mmap | setup zswap=yes
             mmap; store fail-nth=2 | store fail-nth=2
@@ -110,7 +113,17 @@ class CaseRunnerTest {
     }
 
     @Test
+    void mremapFailsAtEachPteAndRollsBack() {
+        CaseResult result = run("mmap len=3; store len=3 data=1; mremap len=3 to=4 fail-nth=*; read va=4 len=3");
+
+        assertThat(result.injectedRuns()).isEqualTo(3);
+        assertThat(result.outcomes().values()).containsExactly(4);
+    }
+
+    @Test
     void reportsASetupWithoutEffect() {
+        assertThat(run("setup swap=zram; TAGGED").notes())
+                .containsExactly("setup swap=zram had no effect: no page was written to swap");
         assertThat(run("setup swap=loop; SWAPPED").notes()).isEmpty();
         assertThat(run("BLOCK").notes()).isEmpty();
         assertThat(run("mmap mte=yes; stg tag=1; madvise.pageout").notes())
@@ -130,8 +143,7 @@ class CaseRunnerTest {
 
         assertThat(complete.outcomes().values()).containsExactly(6);
         assertThat(complete.incomplete()).isNull();
-        assertThat(new CaseRunner(Designs.reference(), Compare.STATE, 1)
-                        .run(parse(race))
+        assertThat(run(new CaseRunner(Designs.reference(), Compare.STATE, 1), race)
                         .incomplete())
                 .contains("left out");
     }
