@@ -39,7 +39,7 @@ public final class Errno {
     }
 
     /** The inverse of {@link #text}, for one of the {@link #common} names. */
-    static long result(String name) {
+    public static long result(String name) {
         return -1L - FIRST.indexOf(name);
     }
 

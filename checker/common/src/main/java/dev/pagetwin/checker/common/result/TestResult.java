@@ -10,6 +10,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param message one line: the failure, or the reason for SKIP or INCONCLUSIVE
  * @param signature one line that identifies a failure across runs, for the baseline
+ * @param title names a failure in the last line. Failures with one title count as one.
  * @param detail further text, possibly empty
  * @param counterexample the file written for this failure
  * @param location where the SARIF report points
@@ -21,6 +22,7 @@ public record TestResult(
         Verdict verdict,
         String message,
         String signature,
+        String title,
         String detail,
         @Nullable Path counterexample,
         @Nullable Location location,
@@ -34,37 +36,43 @@ public record TestResult(
 
     /** A result whose signature is its name and message. */
     public static TestResult of(String name, Verdict verdict, String message) {
-        return new TestResult(name, verdict, message, name + ": " + message, "", null, null, null, /* known= */ false);
+        String signature = name + ": " + message;
+        return new TestResult(name, verdict, message, signature, signature, "", null, null, null, /* known= */ false);
     }
 
     public TestResult withName(String name) {
-        return new TestResult(name, verdict, message, signature, detail, counterexample, location, html, known);
+        return new TestResult(name, verdict, message, signature, title, detail, counterexample, location, html, known);
     }
 
+    /** Sets a signature that is also the title. */
     public TestResult withSignature(String signature) {
-        return new TestResult(name, verdict, message, signature, detail, counterexample, location, html, known);
+        return withSignature(signature, signature);
+    }
+
+    public TestResult withSignature(String signature, String title) {
+        return new TestResult(name, verdict, message, signature, title, detail, counterexample, location, html, known);
     }
 
     public TestResult withDetail(String detail) {
-        return new TestResult(name, verdict, message, signature, detail, counterexample, location, html, known);
+        return new TestResult(name, verdict, message, signature, title, detail, counterexample, location, html, known);
     }
 
     public TestResult withCounterexample(Path counterexample) {
-        return new TestResult(name, verdict, message, signature, detail, counterexample, location, html, known);
+        return new TestResult(name, verdict, message, signature, title, detail, counterexample, location, html, known);
     }
 
     public TestResult withLocation(Location location) {
-        return new TestResult(name, verdict, message, signature, detail, counterexample, location, html, known);
+        return new TestResult(name, verdict, message, signature, title, detail, counterexample, location, html, known);
     }
 
     public TestResult withHtml(Supplier<String> html) {
-        return new TestResult(name, verdict, message, signature, detail, counterexample, location, html, known);
+        return new TestResult(name, verdict, message, signature, title, detail, counterexample, location, html, known);
     }
 
     /** Marks this failure as expected. */
     public TestResult asKnown() {
         return new TestResult(
-                name, verdict, message, signature, detail, counterexample, location, html, /* known= */ true);
+                name, verdict, message, signature, title, detail, counterexample, location, html, /* known= */ true);
     }
 
     public boolean isNewFailure() {

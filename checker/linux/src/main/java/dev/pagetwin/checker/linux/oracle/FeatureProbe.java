@@ -99,12 +99,7 @@ public final class FeatureProbe {
             return Reason.unavailable(
                     "a file of " + (pmdSize >> 20) + " MB is too large for the disk of pagetwin's guest");
         }
-        Reason reason = runProbe(probe, feature.counter(), runner);
-        // The executor returns its failure to open that file as the result of the call.
-        if (feature == Feature.FAIL_NTH && reason != null && reason.text().endsWith("ENOENT")) {
-            return Reason.unavailable("no /proc/PID/fail-nth, which needs CONFIG_FAULT_INJECTION");
-        }
-        return reason;
+        return runProbe(probe, feature.counter(), runner);
     }
 
     /** Returns why a probe has failed, or null. {@code event} is the counter that it must raise, or empty. */
@@ -115,6 +110,12 @@ public final class FeatureProbe {
         for (int number = 0; number <= probe.calls().size(); number++) {
             Trace.Completion completion = outcome.trace().completion(number);
             Call call = number == 0 ? probe.setup() : probe.calls().get(number - 1);
+            // The executor returns its failure to open that file as the result of the call.
+            if (completion != null
+                    && call.has(Arg.FAIL_NTH)
+                    && completion.seen().result() == Errno.result("ENOENT")) {
+                return Reason.unavailable("no /proc/PID/fail-nth, which needs CONFIG_FAULT_INJECTION");
+            }
             Reason refusal = completion == null ? null : refusal(call.type(), completion.seen());
             if (refusal != null) {
                 return refusal;

@@ -9,7 +9,6 @@ import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.text.Phrases;
-import dev.pagetwin.checker.linux.oracle.finding.Signature;
 import dev.pagetwin.checker.linux.series.coverage.CoverageReport;
 import dev.pagetwin.checker.linux.series.patch.TreeFiles;
 import java.nio.file.Path;
@@ -133,7 +132,7 @@ public record KernelReport(
     private String reason() {
         List<String> titles = tests.stream()
                 .filter(TestResult::isNewFailure)
-                .map(test -> Signature.parse(test.signature()).title().strip())
+                .map(TestResult::title)
                 .distinct()
                 .toList();
         if (!titles.isEmpty()) {

@@ -49,7 +49,7 @@ record KnobValues(List<Setting> files, List<String> parameters) {
         }
         TestResult named = test.withDetail("with" + options() + "\n" + test.detail());
         boolean accepted = baseline.signatures().contains(test.signature());
-        return accepted ? named : named.withSignature(test.signature() + signature());
+        return accepted ? named : named.withSignature(test.signature() + signature(), test.title());
     }
 
     /** The baseline as a search with these values sees it. */

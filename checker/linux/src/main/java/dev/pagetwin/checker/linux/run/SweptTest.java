@@ -77,8 +77,7 @@ record SweptTest(
 
     private TestResult verdictByBug(Bug bug) {
         String signature = run.failures().replayed(test().name(), bug).signature();
-        return VerdictTable.judge(
-                new BugInLitmusTest(test().name(), bug.finding().failure(), signature));
+        return VerdictTable.judge(new BugInLitmusTest(test().name(), bug, signature));
     }
 
     private void addComparison() {

@@ -34,21 +34,22 @@ public sealed interface FailureEvidence extends Evidence {
         @Override
         public TestResult addDetails(TestResult result) {
             return result.withSignature(
-                    withheld ? bug.signature().title() : bug.signature().toString());
+                    withheld ? bug.signature().title() : bug.signature().toString(),
+                    bug.signature().title());
         }
     }
 
     /** A run of a litmus test has met a new bug. The bug has its own result with the same signature, so the two count as one. */
-    record BugInLitmusTest(String test, Failure failure, String signature) implements FailureEvidence {
+    record BugInLitmusTest(String test, Bug bug, String signature) implements FailureEvidence {
 
         @Override
         public String message() {
-            return failure.title();
+            return bug.finding().failure().title();
         }
 
         @Override
         public TestResult addDetails(TestResult result) {
-            return result.withSignature(signature);
+            return result.withSignature(signature, bug.signature().title());
         }
     }
 

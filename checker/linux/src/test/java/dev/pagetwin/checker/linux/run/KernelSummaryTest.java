@@ -53,8 +53,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** The progress and the summary that a kernel run prints. */
 class KernelSummaryTest {
-    private static final TestResult LOST =
-            TestResult.of("a", Verdict.FAIL, "lost tags at call 5").withSignature("lost tags with swapoff");
+    private static final TestResult LOST = TestResult.of("a", Verdict.FAIL, "lost tags at call 5")
+            .withSignature("lost tags with swapoff", "lost tags");
     private static final TestResult UNTESTED = TestResult.of("patch coverage", Verdict.INCONCLUSIVE, "f() never ran")
             .withDetail("the last condition");
     private static final TestResult PASSED = TestResult.of("search", Verdict.PASS, "");

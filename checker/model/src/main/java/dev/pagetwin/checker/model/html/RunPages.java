@@ -202,7 +202,7 @@ public final class RunPages {
         List<Section> sections = new ArrayList<>();
         sections.add(explored(report));
         sections.add(levels(report));
-        sections.add(preconditions(report));
+        sections.add(properties(report.preconditions()));
         sections.add(operationCounts(report));
         speed(sections, throughput, "new states per second");
         List<String> notes = new ArrayList<>(List.of(report.subject()));
@@ -247,16 +247,6 @@ public final class RunPages {
                 Plots.curves("New states at each depth", "depth", "new states", curves),
                 List.of(),
                 List.of());
-    }
-
-    private static Section preconditions(ExploreReport report) {
-        Map<String, Long> met = new LinkedHashMap<>();
-        report.coverageCounts().forEach((name, n) -> {
-            if (name.startsWith("precondition ")) {
-                met.put(name.substring("precondition ".length()), n);
-            }
-        });
-        return properties(met);
     }
 
     private static Section operationCounts(ExploreReport report) {

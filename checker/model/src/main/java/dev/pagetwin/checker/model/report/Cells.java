@@ -27,21 +27,22 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * user-space stores is omitted.
  */
 final class Cells {
-    private final Map<String, List<String>> cells = new LinkedHashMap<>();
+    private final Map<LaneKind.Key, List<String>> cells = new LinkedHashMap<>();
 
     private Cells() {}
 
     /** The attributes by object name. All states with the same bounds have the same keys and order. */
-    static Map<String, List<String>> of(RecordedRun.Side side) {
+    static Map<LaneKind.Key, List<String>> of(RecordedRun.Side side) {
         Cells out = new Cells();
         Machine m = side.machine();
         for (var mm : m.bounds().mmIds()) {
             Mm space = m.mms().get(mm);
-            out.put(mm.symbol(), space == null ? "does not exist" : "exists");
-            out.put(mm + " call", space == null ? "none" : ValueText.text(space.call()));
+            out.put(LaneKind.MM, mm.symbol(), space == null ? "does not exist" : "exists");
+            out.put(LaneKind.CALL, mm + " call", space == null ? "none" : ValueText.text(space.call()));
             for (var va : m.bounds().vaIds()) {
                 Vma vma = space == null ? null : space.vmas().get(va);
                 out.put(
+                        LaneKind.PTE,
                         mm + " " + va,
                         vma(vma),
                         entryText(space == null ? null : space.ptes().get(va))
@@ -50,34 +51,43 @@ final class Cells {
             }
         }
         m.pages().forEach((pfn, page) -> out.page(pfn.symbol(), page, m.folios().get(pfn)));
-        m.slots().forEach((id, slot) -> out.put(id.symbol(), ValueText.text(slot.state()), expected(slot)));
+        m.slots()
+                .forEach((id, slot) ->
+                        out.put(LaneKind.SLOT, id.symbol(), ValueText.text(slot.state()), expected(slot)));
         for (var offset : m.bounds().offsetIds()) {
-            out.put(offset.symbol(), entryText(m.file().entries().get(offset)));
+            out.put(
+                    LaneKind.OFFSET,
+                    offset.symbol(),
+                    entryText(m.file().entries().get(offset)));
         }
         m.devices().forEach((id, device) -> {
             String number = m.bounds().devices() == 1 ? "" : " " + id;
-            out.put("swap device" + number, ValueText.text(device));
+            out.put(LaneKind.DEVICE, "swap device" + number, ValueText.text(device));
         });
         side.accounting()
                 .storageUsers()
                 .forEach((block, users) -> out.put(
-                        block + Lanes.TAG_BLOCK,
+                        LaneKind.TAG_BLOCK,
+                        block + " tag block",
                         users == 0 ? "holds no tags" : "holds the tags of " + Phrases.count(users, "page")));
-        out.put("leaked tag storage", ValueText.text(side.accounting().leakedTags()));
+        out.put(
+                LaneKind.LEAKED_TAGS,
+                "leaked tag storage",
+                ValueText.text(side.accounting().leakedTags()));
         return out.cells;
     }
 
     /** The reference counts by name. They are derived, so reports show them only on a mismatch. */
-    static Map<String, List<String>> counters(RecordedRun.Side side) {
+    static Map<LaneKind.Key, List<String>> counters(RecordedRun.Side side) {
         Cells out = new Cells();
-        side.accounting().references().forEach((pfn, n) -> out.put(pfn + " refcount", n.toString()));
-        side.accounting().mappings().forEach((pfn, n) -> out.put(pfn + " mapcount", n.toString()));
-        side.accounting().users().forEach((slot, n) -> out.put(slot + " swap count", n.toString()));
+        side.accounting().references().forEach((pfn, n) -> out.put(LaneKind.COUNTER, pfn + " refcount", n.toString()));
+        side.accounting().mappings().forEach((pfn, n) -> out.put(LaneKind.COUNTER, pfn + " mapcount", n.toString()));
+        side.accounting().users().forEach((slot, n) -> out.put(LaneKind.COUNTER, slot + " swap count", n.toString()));
         return out.cells;
     }
 
-    private void put(String lane, String... attributes) {
-        cells.put(lane, List.of(attributes));
+    private void put(LaneKind kind, String lane, String... attributes) {
+        cells.put(kind.named(lane), List.of(attributes));
     }
 
     private static String vma(@Nullable Vma vma) {
@@ -136,6 +146,7 @@ final class Cells {
     private void page(String lane, Page page, @Nullable Folio folio) {
         SlotId slot = folio == null ? null : folio.slot();
         put(
+                LaneKind.PAGE,
                 lane,
                 folio == null ? "free" : "allocated",
                 page.exclusive() ? "exclusive" : "not exclusive",

@@ -14,10 +14,6 @@ import java.util.Map;
 
 /** Describes what contpte adds to a run, and the specification's state lacks: {@code PTE_CONT} and TLB flushes. */
 final class ContpteLanes {
-    /** The name suffix of a contpte block. */
-    static final String BLOCK = " contpte";
-
-    static final String TLB = "TLB";
 
     private static final int NAMED = 4;
 
@@ -30,7 +26,8 @@ final class ContpteLanes {
         for (MmId mm : bounds.mmIds()) {
             for (int first = 0; bounds.cont() > 1 && first < bounds.vas(); first += bounds.cont()) {
                 List<Va> block = bounds.vaIds().subList(first, Math.min(bounds.vas(), first + bounds.cont()));
-                blocks.put(range(mm, block.get(0), block.get(block.size() - 1)) + BLOCK, contBits(frame, mm, block));
+                blocks.put(
+                        range(mm, block.get(0), block.get(block.size() - 1)) + " contpte", contBits(frame, mm, block));
             }
         }
         return blocks;
@@ -68,7 +65,7 @@ final class ContpteLanes {
                         step, List.of(new Lane.Attribute("flush " + Phrases.first(NAMED, ranges), null))));
             }
         }
-        return changes.isEmpty() ? List.of() : List.of(new Lane(LaneKind.of(bounds, TLB), TLB, changes));
+        return changes.isEmpty() ? List.of() : List.of(new Lane(LaneKind.TLB, "TLB", changes));
     }
 
     private static String range(MmId mm, Va first, Va last) {

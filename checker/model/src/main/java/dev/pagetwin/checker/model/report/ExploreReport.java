@@ -193,6 +193,11 @@ public record ExploreReport(
         return common;
     }
 
+    /** How often the precondition of each property held, in all presets. */
+    public Map<String, Long> preconditions() {
+        return new TreeMap<>(sum(ExplorationResult::preconditions));
+    }
+
     /** Coverage counters, summed over all presets. */
     public Map<String, Long> coverageCounts() {
         return sum(ExplorationResult::coverageCounts);

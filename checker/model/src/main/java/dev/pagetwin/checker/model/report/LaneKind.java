@@ -1,55 +1,48 @@
 package dev.pagetwin.checker.model.report;
 
-import dev.pagetwin.spec.Bounds;
-import dev.pagetwin.spec.state.Id;
-import java.util.List;
-import java.util.function.BiPredicate;
+import dev.pagetwin.checker.common.result.Output;
 
-/**
- * The type of object that a timeline follows.
- *
- * @param id a one-word identifier for JSON
- * @param words the display name
- * @param matches whether an object name is of this type
- */
-public record LaneKind(String id, String words, BiPredicate<Bounds, String> matches) {
-    /** All types in matching order; the last matches anything. */
-    public static final List<LaneKind> ALL = List.of(
-            new LaneKind("mm", "address space", (b, lane) -> isOne(b.mmIds(), lane)),
-            new LaneKind("call", "call in progress", (b, lane) -> lane.endsWith(" call")),
-            new LaneKind("pte", "page table entry", (b, lane) -> isPte(b, lane)),
-            new LaneKind("page", "page frame", (b, lane) -> isOne(b.pfns(), lane)),
-            new LaneKind("slot", "swap slot", (b, lane) -> isOne(b.slotIds(), lane)),
-            new LaneKind("saved-tags", "saved tags", (b, lane) -> lane.endsWith(Lanes.SAVED_TAGS)),
-            new LaneKind("tag-block", "block of tag storage", (b, lane) -> lane.endsWith(Lanes.TAG_BLOCK)),
-            new LaneKind("contpte", "contpte block", (b, lane) -> lane.endsWith(ContpteLanes.BLOCK)),
-            new LaneKind("tlb", "TLB flushes", (b, lane) -> lane.equals(ContpteLanes.TLB)),
-            new LaneKind("offset", "page of the shared file", (b, lane) -> isOne(b.offsetIds(), lane)),
-            new LaneKind("device", "swap device", (b, lane) -> lane.startsWith("swap device")),
-            new LaneKind("leaked-tags", "leaked tag storage", (b, lane) -> lane.equals("leaked tag storage")),
-            new LaneKind("counter", "counter", (b, lane) -> lane.matches("\\S+ (refcount|mapcount|swap count)")),
-            new LaneKind("other", "other", (b, lane) -> true));
+/** The type of object that a timeline follows. */
+public enum LaneKind {
+    MM("address space"),
+    CALL("call in progress"),
+    PTE("page table entry"),
+    PAGE("page frame"),
+    SLOT("swap slot"),
+    SAVED_TAGS("saved tags"),
+    TAG_BLOCK("block of tag storage"),
+    CONTPTE("contpte block"),
+    TLB("TLB flushes"),
+    OFFSET("page of the shared file"),
+    DEVICE("swap device"),
+    LEAKED_TAGS("leaked tag storage"),
+    COUNTER("counter");
 
-    static LaneKind of(Bounds bounds, String lane) {
-        return ALL.stream()
-                .filter(kind -> kind.matches().test(bounds, lane))
-                .findFirst()
-                .orElseThrow();
+    /** One object, which has a timeline if it changes. */
+    record Key(LaneKind kind, String name) {}
+
+    private final String words;
+
+    LaneKind(String words) {
+        this.words = words;
+    }
+
+    /** A one-word identifier for JSON. */
+    public String id() {
+        return Output.lower(this).replace('_', '-');
+    }
+
+    /** The display name. */
+    public String words() {
+        return words;
+    }
+
+    Key named(String name) {
+        return new Key(this, name);
     }
 
     /** Whether one timeline of this type covers many pages. */
     boolean isSummary() {
-        return List.of("tag-block", "contpte", "tlb").contains(id);
-    }
-
-    private static boolean isOne(List<? extends Id> ids, String lane) {
-        return ids.stream().anyMatch(id -> id.symbol().equals(lane));
-    }
-
-    private static boolean isPte(Bounds bounds, String lane) {
-        int gap = lane.indexOf(' ');
-        return gap > 0
-                && isOne(bounds.mmIds(), lane.substring(0, gap))
-                && isOne(bounds.vaIds(), lane.substring(gap + 1));
+        return this == TAG_BLOCK || this == CONTPTE || this == TLB;
     }
 }

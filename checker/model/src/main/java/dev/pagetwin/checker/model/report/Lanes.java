@@ -16,11 +16,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Builds a timeline for each object that changed during a run. */
 public final class Lanes {
-    /** The name suffix of a swap slot's saved tags. */
-    static final String SAVED_TAGS = " tag buffer";
-
-    /** The name suffix of a block of tag storage. */
-    static final String TAG_BLOCK = " tag block";
 
     private static final int LANES_IN_TEXT = 24;
 
@@ -102,12 +97,12 @@ public final class Lanes {
         return lines;
     }
 
-    private void follow(Function<RecordedRun.Frame, Map<String, Held>> view, boolean onlySplit) {
+    private void follow(Function<RecordedRun.Frame, Map<LaneKind.Key, Held>> view, boolean onlySplit) {
         RecordedRun.Frame boot = frames.get(0);
-        Map<String, Held> before = view.apply(boot);
-        Map<String, List<Change>> found = new LinkedHashMap<>();
+        Map<LaneKind.Key, Held> before = view.apply(boot);
+        Map<LaneKind.Key, List<Change>> found = new LinkedHashMap<>();
         before.keySet().forEach(lane -> found.put(lane, new ArrayList<>()));
-        Map<String, Boolean> split = new LinkedHashMap<>();
+        Map<LaneKind.Key, Boolean> split = new LinkedHashMap<>();
         for (RecordedRun.Frame frame : frames.subList(1, frames.size())) {
             view.apply(frame).forEach((lane, now) -> {
                 List<Attribute> attributes = changes(before.getOrDefault(lane, now), now);
@@ -120,36 +115,39 @@ public final class Lanes {
         }
         found.forEach((lane, list) -> {
             if (!list.isEmpty() && (!onlySplit || split.getOrDefault(lane, false))) {
-                lanes.add(new Lane(LaneKind.of(boot.spec().machine().bounds(), lane), lane, List.copyOf(list)));
+                lanes.add(new Lane(lane.kind(), lane.name(), List.copyOf(list)));
             }
         });
     }
 
-    private static Map<String, Held> held(
-            RecordedRun.Frame frame, Function<RecordedRun.Side, Map<String, List<String>>> view) {
+    private static Map<LaneKind.Key, Held> held(
+            RecordedRun.Frame frame, Function<RecordedRun.Side, Map<LaneKind.Key, List<String>>> view) {
         RecordedRun.Side other = frame.impl();
-        Map<String, List<String>> spec = view.apply(frame.spec());
-        Map<String, List<String>> impl = other == null || other == frame.spec() ? Map.of() : view.apply(other);
-        Map<String, Held> held = new LinkedHashMap<>();
+        Map<LaneKind.Key, List<String>> spec = view.apply(frame.spec());
+        Map<LaneKind.Key, List<String>> impl = other == null || other == frame.spec() ? Map.of() : view.apply(other);
+        Map<LaneKind.Key, Held> held = new LinkedHashMap<>();
         spec.forEach((lane, attributes) -> held.put(lane, new Held(attributes, impl.get(lane))));
         return held;
     }
 
     /** Saved tags exist only in the implementation; the specification has expected tags. */
-    private static Map<String, Held> savedTags(RecordedRun.Frame frame) {
-        Map<String, Held> held = new LinkedHashMap<>();
+    private static Map<LaneKind.Key, Held> savedTags(RecordedRun.Frame frame) {
+        Map<LaneKind.Key, Held> held = new LinkedHashMap<>();
         List<String> savedTags = frame.implOnly().savedTags();
         for (int slot = 0; slot < savedTags.size(); slot++) {
-            String name = frame.spec().machine().bounds().slotIds().get(slot) + SAVED_TAGS;
+            String name = frame.spec().machine().bounds().slotIds().get(slot) + " tag buffer";
             String tags = savedTags.get(slot);
-            held.put(name, new Held(List.of(tags.isEmpty() ? "none" : "present, tags " + tags), null));
+            held.put(
+                    LaneKind.SAVED_TAGS.named(name),
+                    new Held(List.of(tags.isEmpty() ? "none" : "present, tags " + tags), null));
         }
         return held;
     }
 
-    private static Map<String, Held> contpteBlocks(RecordedRun.Frame frame) {
-        Map<String, Held> held = new LinkedHashMap<>();
-        ContpteLanes.blocks(frame).forEach((block, bits) -> held.put(block, new Held(List.of(bits), null)));
+    private static Map<LaneKind.Key, Held> contpteBlocks(RecordedRun.Frame frame) {
+        Map<LaneKind.Key, Held> held = new LinkedHashMap<>();
+        ContpteLanes.blocks(frame)
+                .forEach((block, bits) -> held.put(LaneKind.CONTPTE.named(block), new Held(List.of(bits), null)));
         return held;
     }
 

@@ -106,7 +106,7 @@ public final class Behaviour {
     /** Removes the observables that depend on where the boot has put things. */
     private void removeIncomparable(Program program, CallType tested) {
         if (!PageState.reportsSharing(program)) {
-            values.keySet().removeIf(observable -> observable.name().endsWith("_Hugetlb in smaps"));
+            values.keySet().removeIf(observable -> Smaps.HUGETLB_SHARING.contains(observable.name()));
         }
         if (CallTable.row(tested).has(CallRow.Flag.NOT_COMPARED)) {
             String result = RESULT + tested.text();

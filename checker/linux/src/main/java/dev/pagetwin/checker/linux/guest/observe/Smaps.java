@@ -16,6 +16,10 @@ final class Smaps {
     /** The columns of the line that starts a VMA. */
     private static final int ADDRESSES = 0, PERMISSIONS = 1, OFFSET = 2, INODE = 4;
 
+    /** The observables that tell shared hugetlb pages from private ones. */
+    static final Set<String> HUGETLB_SHARING =
+            Set.of(observableName("Shared_Hugetlb"), observableName("Private_Hugetlb"));
+
     private static final Set<String> ZEROS = Set.of("0", "0 kB");
 
     /** The address of page 0, the size of a page, and the offset of page 0 in the file. */
@@ -43,6 +47,10 @@ final class Smaps {
     }
 
     private Smaps() {}
+
+    private static String observableName(String field) {
+        return field + " in smaps";
+    }
 
     /**
      * Returns {@code maps} and each field that is not 0 in all VMAs, with a list of the values in address order.
@@ -85,7 +93,7 @@ final class Smaps {
                     fields.computeIfAbsent("maps", field -> new ArrayList<>()).add(vma);
                 }
             } else if (vma != null) {
-                fields.computeIfAbsent(Behaviour.key(line) + " in smaps", field -> new ArrayList<>())
+                fields.computeIfAbsent(observableName(Behaviour.key(line)), field -> new ArrayList<>())
                         .add(Behaviour.rest(line));
             }
         }

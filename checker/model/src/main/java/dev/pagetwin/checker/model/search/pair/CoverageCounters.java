@@ -16,8 +16,11 @@ import dev.pagetwin.spec.state.Call;
 import dev.pagetwin.spec.state.Folio;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * Coverage counters of the exhaustive search: property preconditions, rejections and races. Rejections and hardware
@@ -39,8 +42,9 @@ final class CoverageCounters {
     /** The names of all counters. */
     static final List<String> NAMES = names();
 
-    /** The names of the precondition counters of the hardware monitors. */
-    static final Set<String> MONITORED = Set.copyOf(NAMES.subList(MONITORS, REVIEWS));
+    /** The names of the hardware monitors. */
+    static final Set<String> MONITORED =
+            Monitors.ALL.stream().map(monitor -> monitor.name()).collect(Collectors.toSet());
 
     /** States in which no operation changes anything. */
     static final int STUCK = OTHERS;
@@ -93,6 +97,31 @@ final class CoverageCounters {
         names.addAll(
                 List.of("stuck", "cut", "unwanted", "differing", "progress searched", "progress undecided", "met"));
         return List.copyOf(names);
+    }
+
+    /** Picks from all counters those of the preconditions, by property. */
+    static Map<String, Long> ofPreconditions(List<Long> counters) {
+        Map<String, Long> counts = new LinkedHashMap<>();
+        for (int i = 0; i < Invariants.ALL.size(); i++) {
+            counts.put(Invariants.ALL.get(i).name(), counters.get(i));
+        }
+        for (int i = 0; i < Monitors.ALL.size(); i++) {
+            counts.put(Monitors.ALL.get(i).name(), counters.get(MONITORS + i));
+        }
+        for (Liveness property : Liveness.values()) {
+            counts.put(property.property(), counters.get(liveness(property)));
+        }
+        return counts;
+    }
+
+    /** Picks from all counters those of the races, by name. */
+    static Map<String, Long> ofRaces(List<Long> counters) {
+        Map<String, Long> counts = new LinkedHashMap<>();
+        List<String> races = races();
+        for (int i = 0; i < races.size(); i++) {
+            counts.put(races.get(i), counters.get(RACES + i));
+        }
+        return counts;
     }
 
     private static String name(int call) {

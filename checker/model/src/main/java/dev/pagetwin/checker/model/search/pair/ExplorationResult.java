@@ -151,26 +151,24 @@ public record ExplorationResult(
         return withoutCount(taken);
     }
 
+    /** How often the precondition of each property held. */
+    public Map<String, Long> preconditions() {
+        return CoverageCounters.ofPreconditions(outcome.counters());
+    }
+
     /** Properties whose precondition never held, so that they passed vacuously. */
     public List<String> preconditionsNeverMet() {
-        // Hardware monitors need an implementation; the specification has no hardware.
-        return neverMet("precondition ", question.design() == null ? CoverageCounters.MONITORED : Set.of());
+        Map<String, Long> counts = preconditions();
+        if (question.design() == null) {
+            // Hardware monitors need an implementation; the specification has no hardware.
+            counts.keySet().removeAll(CoverageCounters.MONITORED);
+        }
+        return withoutCount(counts);
     }
 
     /** Races that never occurred. */
     public List<String> racesNeverReached() {
-        return neverMet("race ", Set.of());
-    }
-
-    private List<String> neverMet(String group, Set<String> excluded) {
-        Map<String, Long> counts = new LinkedHashMap<>();
-        for (int i = 0; i < CoverageCounters.REJECTIONS; i++) {
-            String name = CoverageCounters.NAMES.get(i);
-            if (name.startsWith(group) && !excluded.contains(name)) {
-                counts.put(name.substring(group.length()), counter(i));
-            }
-        }
-        return withoutCount(counts);
+        return withoutCount(CoverageCounters.ofRaces(outcome.counters()));
     }
 
     /** The count of each declared rejection, keyed by operation and reason. */
