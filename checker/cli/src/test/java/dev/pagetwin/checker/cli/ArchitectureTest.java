@@ -15,6 +15,12 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.library.dependencies.SliceAssignment;
 import com.tngtech.archunit.library.dependencies.SliceIdentifier;
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.linux.guest.vm.Vm;
+import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.series.kbuild.KernelBuilder;
+import dev.pagetwin.checker.linux.verdict.VerdictTable;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -133,6 +139,36 @@ class ArchitectureTest {
                     .resideInAPackage(groups.get(later))
                     .check(CLASSES);
         }
+    }
+
+    @Test
+    void onlyTheTableGivesVerdictsOnKernels() {
+        noClasses()
+                .that(resideInAPackage("dev.pagetwin.checker.linux..")
+                        .and(DescribedPredicate.not(within(VerdictTable.class.getName()))))
+                .should()
+                .accessField(Verdict.class, "FAIL")
+                .orShould()
+                .accessField(Verdict.class, "INCONCLUSIVE")
+                .orShould()
+                .callMethod(TestResult.class, "of", String.class, Verdict.class, String.class)
+                .orShould()
+                .callMethod(TestResult.class, "asKnown")
+                .orShould()
+                .callConstructorWhere(DescribedPredicate.describe(
+                        "it makes a TestResult", call -> call.getTargetOwner().isEquivalentTo(TestResult.class)))
+                .check(CLASSES);
+    }
+
+    @Test
+    void reportsAndVerdictsRunNoKernel() {
+        noClasses()
+                .that()
+                .resideInAnyPackage("..linux.verdict..", "..linux.report..")
+                .should()
+                .dependOnClassesThat()
+                .belongToAnyOf(Runner.class, Vm.class, KernelBuilder.class)
+                .check(CLASSES);
     }
 
     @Test

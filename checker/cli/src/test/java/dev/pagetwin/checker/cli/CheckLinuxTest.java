@@ -223,8 +223,11 @@ class CheckLinuxTest {
 
         assertThat(result.code()).as("%s", result).isEqualTo(ExitCode.PASS);
         assertThat(result.words())
-                .contains("WARNING in old_bug (same-on-base: the base fails in the same way)")
+                .doesNotContain("known", "old_bug", "skipped")
                 .containsPattern("raced in [1-9]\\d* states");
+        assertThat(directory.resolve("new/pagetwin-report.txt"))
+                .content()
+                .containsIgnoringWhitespaces("WARNING in old_bug (same-on-base: the base fails in the same way)");
         assertThat(result.out()).endsWith("\nPASS: no new failure; 1 of 1 changed line ran; no behaviour change\n");
         assertThat(directory.resolve("new/pagetwin-report.txt"))
                 .content()
@@ -233,6 +236,14 @@ class CheckLinuxTest {
                 .containsPattern("transitions whose reads only the base can judge: \\d")
                 .doesNotContainPattern("(?m)^(left out|searched) +\\d")
                 .doesNotContain("changed branches");
+    }
+
+    @Test
+    void theLastLineNamesAChangedBarrier() {
+        Output.write(directory.resolve("series.mbox"), patch("mm: order", "mmap", "smp_rmb();"));
+        CliRun result = linux.run(directory, "replay", "--patch=series.mbox", "--out=new", "old/a.cex");
+        assertThat(result.code()).as("%s", result).isEqualTo(ExitCode.PASS);
+        assertThat(result.out()).endsWith("; memory ordering was not tested (smp_rmb)\n");
     }
 
     @Test
@@ -453,11 +464,12 @@ class CheckLinuxTest {
                 linux.run(directory, "explore", "--patch=series.mbox", "--state=default", "--out=new", "--html=report");
 
         assertThat(result.code()).as("%s", result).isEqualTo(ExitCode.PASS);
-        assertThat(result.words())
+        assertThat(result.words()).endsWith("no behaviour change");
+
+        assertThat(directory.resolve("new/pagetwin-report.txt"))
+                .content()
                 .containsPattern("bugs of the base ended \\d+ transitions")
-                .contains("no file is written for a known failure")
-                .endsWith("no behaviour change");
-        assertThat(directory.resolve("new/pagetwin-report.txt")).content().contains("failed transitions in the HTML");
+                .contains("no file is written for a known failure", "failed transitions in the HTML");
         String page = Files.readString(directory.resolve("report/index.html"));
         JsonObject data =
                 JsonParser.parseString(page.split("id=\"data\">|</script>")[1]).getAsJsonObject();

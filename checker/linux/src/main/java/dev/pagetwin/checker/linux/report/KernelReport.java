@@ -56,8 +56,21 @@ public record KernelReport(
     private static final Set<Topic> GAPS =
             Set.of(Topic.UNTESTED, Topic.SKIPPED, Topic.UNCOUNTED, Topic.LAYOUT, Topic.LEFT_OUT);
 
-    /** One statement about the run. Unless it is {@code brief}, only the complete report has it. */
-    public record Note(Topic topic, String text, boolean brief) {}
+    /** Decides where a note is shown. The complete report and JSON have every note. */
+    public enum Relevance {
+        THIS_RUN,
+        /** A bug of the base, or a limit that does not depend on the patch. */
+        BACKGROUND,
+        /** Never on the terminal's summary. */
+        DETAIL
+    }
+
+    /** One statement about the run. */
+    public record Note(Topic topic, String text, Relevance relevance) {
+        boolean brief() {
+            return relevance != Relevance.DETAIL;
+        }
+    }
 
     /** A search: how much it has tested, and its parts of the JSON and the HTML report. */
     public record Searched(String extent, Record json, Supplier<Record> matrix) {}
@@ -75,6 +88,12 @@ public record KernelReport(
 
     /** How much was tested tells what a PASS is worth. Below a FAIL, it would only push the bug off the screen. */
     private List<String> forTerminal() {
+        if (verdict() == Verdict.PASS && !patch.isEmpty()) {
+            return withNotes(notes.stream()
+                            .filter(note -> note.relevance() == Relevance.THIS_RUN)
+                            .toList())
+                    .lines(true, changes());
+        }
         if (tests.stream().noneMatch(TestResult::isNewFailure)) {
             return lines(true, changes());
         }
@@ -89,10 +108,13 @@ public record KernelReport(
             kept.add(new Note(
                     Topic.LEFT_OUT,
                     Phrases.count(gaps, "note") + " on what was skipped, in the complete report",
-                    true));
+                    Relevance.THIS_RUN));
         }
-        return new KernelReport(patch, tests, compared, caveats, coverage, search, kept, counters, passed)
-                .lines(true, changes());
+        return withNotes(kept).lines(true, changes());
+    }
+
+    private KernelReport withNotes(List<Note> kept) {
+        return new KernelReport(patch, tests, compared, caveats, coverage, search, kept, counters, passed);
     }
 
     /** The result of {@code run}, which lists every test and keeps the rest short. */

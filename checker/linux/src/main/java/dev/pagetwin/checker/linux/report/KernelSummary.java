@@ -19,6 +19,7 @@ import dev.pagetwin.checker.linux.oracle.ReplayEnd;
 import dev.pagetwin.checker.linux.oracle.StateChecks;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.report.KernelReport.Note;
+import dev.pagetwin.checker.linux.report.KernelReport.Relevance;
 import dev.pagetwin.checker.linux.search.Counter;
 import dev.pagetwin.checker.linux.search.CounterGroup;
 import dev.pagetwin.checker.linux.search.JobResult;
@@ -35,6 +36,7 @@ import dev.pagetwin.checker.linux.verdict.ExtentEvidence.LineCoverage;
 import dev.pagetwin.checker.linux.verdict.FailureEvidence.FixedFailure;
 import dev.pagetwin.checker.linux.verdict.GuestEvidence.UnmetNeeds;
 import dev.pagetwin.checker.linux.verdict.ReplayEvidence.ReplayedFile;
+import dev.pagetwin.checker.linux.verdict.SeriesEvidence.ChangedOrdering;
 import dev.pagetwin.checker.linux.verdict.VerdictTable;
 import dev.pagetwin.checker.model.litmus.OutcomeTable;
 import dev.pagetwin.spec.monitor.HardwareRules;
@@ -63,6 +65,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public final class KernelSummary {
     /** The only page size with which arm64 selects {@code ARCH_WANTS_THP_SWAP}. */
     private static final int THP_SWAP_PAGE_SIZE = 4096;
+
+    /** The rules that excuse something which the patch has brought about. */
+    private static final Set<Judgement.Rule> EFFECTS_OF_PATCH =
+            Set.of(Judgement.Rule.BOUNDED_CACHE, Judgement.Rule.OTHER_SETTINGS);
 
     private final List<TestResult> tests = new ArrayList<>();
     private final List<Note> notes = new ArrayList<>();
@@ -170,7 +176,7 @@ public final class KernelSummary {
         describeMonitors();
         describePromises();
         if (unreplayed > 0) {
-            line(Topic.SKIPPED, Phrases.count(unreplayed, "counterexample") + " that this kernel cannot replay");
+            background(Topic.SKIPPED, Phrases.count(unreplayed, "counterexample") + " that this kernel cannot replay");
         }
         List<String> accepted = results.stream()
                 .filter(test -> test.isNewFailure() && context.baseline().accepts(test.signature()))
@@ -305,12 +311,17 @@ public final class KernelSummary {
 
     /** Adds a line to the terminal's summary and to the complete report. */
     public void line(Topic topic, String text) {
-        notes.add(new Note(topic, text, true));
+        notes.add(new Note(topic, text, Relevance.THIS_RUN));
+    }
+
+    /** Adds a line that would be there with any patch. The terminal leaves it out if a series passes. */
+    public void background(Topic topic, String text) {
+        notes.add(new Note(topic, text, Relevance.BACKGROUND));
     }
 
     /** A line for the complete report alone. */
     public void detail(Topic topic, String text) {
-        notes.add(new Note(topic, text, false));
+        notes.add(new Note(topic, text, Relevance.DETAIL));
     }
 
     private void times(Topic topic, long count, String name) {
@@ -358,7 +369,7 @@ public final class KernelSummary {
     public void nameKernel(Capabilities kernel) {
         line(Topic.KERNEL, "Linux " + kernel.release() + " under QEMU, " + kernel.pageSize() / 1024 + " KB pages");
         if (kernel.pageSize() > THP_SWAP_PAGE_SIZE) {
-            line(
+            background(
                     Topic.SKIPPED,
                     "swap-out and swap-in of whole large folios: with " + kernel.pageSize() / 1024
                             + " KB pages reclaim splits them, unless a patch enables CONFIG_THP_SWAP");
@@ -393,9 +404,12 @@ public final class KernelSummary {
                         .add(bug.signature().title());
             }
         }
-        titles.forEach((rule, excused) -> line(Topic.KNOWN, String.join(", ", excused) + " (" + rule.text() + ")"));
+        titles.forEach((rule, excused) -> {
+            Relevance relevance = EFFECTS_OF_PATCH.contains(rule) ? Relevance.THIS_RUN : Relevance.BACKGROUND;
+            notes.add(new Note(Topic.KNOWN, String.join(", ", excused) + " (" + rule.text() + ")", relevance));
+        });
         if (!titles.isEmpty()) {
-            line(Topic.KNOWN, "no file is written for a known failure");
+            background(Topic.KNOWN, "no file is written for a known failure");
         }
     }
 
@@ -420,13 +434,23 @@ public final class KernelSummary {
         if (gaps && !interrupted && !report.gaps().isEmpty() && report.count(Status.RAN) == 0) {
             caveat("the patch is untested");
         }
-        report.gaps().forEach(gap -> notes.add(new Note(Topic.UNTESTED, gap.text(), gaps)));
+        report.gaps()
+                .forEach(gap ->
+                        notes.add(new Note(Topic.UNTESTED, gap.text(), gaps ? Relevance.THIS_RUN : Relevance.DETAIL)));
         report.places(Status.NOT_BUILT).forEach(place -> line(Topic.UNTESTED, "not built, " + place));
         report.places(Status.FOLDED).forEach(place -> line(Topic.UNCOUNTED, place));
         report.places(Status.EXEMPT).forEach(place -> line(Topic.UNCOUNTED, place));
         return interrupted
                 ? results
                 : Stream.concat(results.stream(), Stream.of(judged)).toList();
+    }
+
+    /** Names the changed barriers in the last line, and their files above it. */
+    public void untested(ChangedOrdering ordering) {
+        caveat(ordering.message());
+        ordering.changes()
+                .forEach(change ->
+                        line(Topic.UNTESTED, "the ordering of " + change.primitive() + " in " + change.path()));
     }
 
     /** Says what cannot be tested on this kernel. */
@@ -441,6 +465,6 @@ public final class KernelSummary {
         Map<String, List<String>> byReason = new LinkedHashMap<>();
         skips.forEach(skip -> byReason.computeIfAbsent(skip.message(), unused -> new ArrayList<>())
                 .add(skip.test()));
-        byReason.forEach((reason, names) -> line(Topic.SKIPPED, String.join(", ", names) + ": " + reason));
+        byReason.forEach((reason, names) -> background(Topic.SKIPPED, String.join(", ", names) + ": " + reason));
     }
 }

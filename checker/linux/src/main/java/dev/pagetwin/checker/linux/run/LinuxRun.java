@@ -10,9 +10,12 @@ import dev.pagetwin.checker.linux.report.Topic;
 import dev.pagetwin.checker.linux.search.replay.KernelInput;
 import dev.pagetwin.checker.linux.series.coverage.CoverageReport;
 import dev.pagetwin.checker.linux.series.coverage.PatchCoverage;
+import dev.pagetwin.checker.linux.series.patch.OrderingChange;
 import dev.pagetwin.checker.linux.verdict.ExtentEvidence.LineCoverage;
+import dev.pagetwin.checker.linux.verdict.SeriesEvidence.ChangedOrdering;
 import dev.pagetwin.checker.linux.verdict.VerdictTable;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.EnumSet;
 import java.util.List;
@@ -188,7 +191,14 @@ final class LinuxRun {
         return report(results.tests(), coverageStage.measure(results), PASSED);
     }
 
-    private KernelReport report(List<TestResult> results, CoverageReport coverage, String passed) {
+    private KernelReport report(List<TestResult> tested, CoverageReport coverage, String passed) {
+        List<TestResult> results = new ArrayList<>(tested);
+        ChangedOrdering ordering =
+                new ChangedOrdering(OrderingChange.in(session.series().changes()));
+        if (!ordering.changes().isEmpty()) {
+            results.add(VerdictTable.judge(ordering));
+            summary.untested(ordering);
+        }
         writeLcov(coverage);
         RunContext context = session.context();
         return summary.report(

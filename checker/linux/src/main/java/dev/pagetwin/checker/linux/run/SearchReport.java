@@ -205,7 +205,7 @@ record SearchReport(
         if (failed > 0) {
             String knownBugs = corpus.kernels().compared() ? "bugs of the base" : "known bugs";
             String whose = triage.allKnown() ? knownBugs : "the failures above";
-            summary.line(
+            summary.background(
                     triage.allKnown() ? Topic.KNOWN : Topic.FAILED,
                     whose + " ended " + Phrases.count(failed, "transition"));
         }
@@ -238,7 +238,7 @@ record SearchReport(
         }
         claimed.removeAll(confirmed);
         if (!unused.isEmpty() && comparison != null && !transitions.isEmpty()) {
-            summary.line(
+            summary.background(
                     Topic.SKIPPED,
                     Phrases.count(unused.size(), "value") + " of start states: not reached within the budget");
             summary.detail(Topic.LEFT_OUT, names(unused));
@@ -274,7 +274,7 @@ record SearchReport(
                 && ran(Strategy.RACES)
                 && counts.get(Counter.ON_TWO_CPUS) == 0
                 && corpus.kernels().features().has(Feature.TWO_CPUS)) {
-            summary.line(Topic.SKIPPED, Feature.TWO_CPUS + ": not reached within the budget");
+            summary.background(Topic.SKIPPED, Feature.TWO_CPUS + ": not reached within the budget");
         }
     }
 

@@ -3,9 +3,11 @@ package dev.pagetwin.checker.linux.verdict;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.linux.guest.vm.GuestException;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.series.coverage.Knob;
+import dev.pagetwin.checker.linux.series.patch.OrderingChange;
 import java.util.List;
 
 /** Observations of the stages that only some series need. */
@@ -112,6 +114,23 @@ public sealed interface SeriesEvidence extends Evidence {
         @Override
         public TestResult addDetails(TestResult result) {
             return result.withDetail(String.valueOf(limit.getMessage()));
+        }
+    }
+
+    /** The series changes barriers or marked accesses. */
+    record ChangedOrdering(List<OrderingChange> changes) implements SeriesEvidence {
+        private static final int NAMED = 3;
+
+        @Override
+        public String test() {
+            return "memory ordering";
+        }
+
+        @Override
+        public String message() {
+            List<String> primitives =
+                    changes.stream().map(OrderingChange::primitive).distinct().toList();
+            return "memory ordering was not tested (" + Phrases.first(NAMED, primitives) + ")";
         }
     }
 }

@@ -32,6 +32,7 @@ import dev.pagetwin.checker.linux.verdict.ReplayEvidence.NothingToShrink;
 import dev.pagetwin.checker.linux.verdict.ReplayEvidence.ReplayedChange;
 import dev.pagetwin.checker.linux.verdict.ReplayEvidence.ReplayedFile;
 import dev.pagetwin.checker.linux.verdict.ReplayEvidence.ShrunkFile;
+import dev.pagetwin.checker.linux.verdict.SeriesEvidence.ChangedOrdering;
 import dev.pagetwin.checker.linux.verdict.SeriesEvidence.KnobCrash;
 import dev.pagetwin.checker.linux.verdict.SeriesEvidence.KnobGuestError;
 import dev.pagetwin.checker.linux.verdict.SeriesEvidence.KnobValuesRefused;
@@ -161,7 +162,9 @@ public final class VerdictTable {
             always(KnobGuestError.class).then(INCONCLUSIVE, "A failure of QEMU says nothing about the kernel."),
             always(KnobValuesRefused.class).then(INCONCLUSIVE, "The search with these values did not run."),
             always(LockdepCompileError.class).then(FAIL, "The base builds with the same config."),
-            always(LockdepBuildStopped.class).then(INCONCLUSIVE, "The changed locking was not checked."));
+            always(LockdepBuildStopped.class).then(INCONCLUSIVE, "The changed locking was not checked."),
+            always(ChangedOrdering.class)
+                    .then(SKIP, "The guest shows no weak memory ordering. The last line says so."));
 
     /** One rule. A {@code known} failure is reported, and does not fail the run. */
     record Row(Premise premise, Verdict verdict, boolean known, String reason) {}

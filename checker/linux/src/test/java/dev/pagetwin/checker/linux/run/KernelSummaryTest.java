@@ -16,7 +16,9 @@ import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.guest.calls.Promise;
 import dev.pagetwin.checker.linux.guest.vm.Code;
+import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.ReplayEnd;
+import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.report.KernelCexPage;
 import dev.pagetwin.checker.linux.report.KernelReport;
 import dev.pagetwin.checker.linux.report.KernelSummary;
@@ -39,8 +41,10 @@ import dev.pagetwin.checker.linux.series.patch.Culprit;
 import dev.pagetwin.checker.linux.series.patch.Overlay;
 import dev.pagetwin.checker.linux.series.patch.Series;
 import dev.pagetwin.checker.linux.triage.Bug;
+import dev.pagetwin.checker.linux.triage.Judgement;
 import dev.pagetwin.checker.linux.triage.cex.KernelCexText;
 import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Program;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -268,5 +272,35 @@ class KernelSummaryTest {
                 .allSatisfy(text -> assertThat(text)
                         .contains("harm: an access to the page uses a stale", "source: flush_tlb_range()"));
         assertThat(cex.print()).doesNotContain("harm:");
+    }
+
+    @Test
+    void theLastLineHasTheWholeTitle() {
+        assertThat(concluded(context(), LOST.withSignature("a sleep with a lock held"))
+                        .lastLine())
+                .endsWith(": a sleep with a lock held");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"a patch, PASS, false", "a patch, INCONCLUSIVE, true", "'', PASS, true"})
+    void onlyAPassingSeriesLeavesTheBackgroundToTheFile(String patch, Verdict verdict, boolean shown) {
+        KernelSummary summary = new KernelSummary();
+        summary.namePatch(patch);
+        summary.lacks(new Capabilities("7.3", 4096, Map.of(), false));
+        summary.known(List.of(excused(Judgement.Rule.SAME_ON_BASE), excused(Judgement.Rule.OTHER_SETTINGS)));
+        RunResult result = summary.report(List.of(TestResult.of("a", verdict, "")), context(), "")
+                .written(context(), false);
+        String terminal = String.join("\n", result.summary());
+        assertThat(terminal).contains("other-settings");
+        for (String background : List.of("same-on-base", "leaks of saved tags")) {
+            assertThat(terminal.contains(background)).isEqualTo(shown);
+            assertThat(out.resolve("pagetwin-report.txt")).content().contains(background);
+            assertThat(Json.of(result.json()).toString()).contains(background);
+        }
+    }
+
+    private static Bug excused(Judgement.Rule rule) {
+        Finding loss = new Finding(Program.parse("setup; mmap"), Failure.of(Failure.Kind.LOST_TAGS, 1, "made up"));
+        return new Bug(loss.signature(), new Judgement.Known(loss, rule), 1, false);
     }
 }

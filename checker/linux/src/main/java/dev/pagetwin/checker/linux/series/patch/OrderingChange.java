@@ -1,0 +1,123 @@
+package dev.pagetwin.checker.linux.series.patch;
+
+import dev.pagetwin.checker.common.csyntax.SourceFile;
+import dev.pagetwin.checker.common.csyntax.SourceFunction;
+import dev.pagetwin.checker.common.csyntax.Token;
+import dev.pagetwin.checker.common.csyntax.Unit;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Pattern;
+
+/**
+ * A barrier, marked access or acquire/release operation that a series changes: its statement is added, deleted or rewritten, or
+ * another statement moves across it. It is known by its name, so the ordering that a lock or a wrapper implies is not seen.
+ *
+ * @param primitive the macro or instruction, such as {@code smp_rmb}
+ */
+public record OrderingChange(String path, String primitive) {
+    private static final Pattern INSTRUCTION =
+            Pattern.compile("\\b(dmb|dsb|isb|(ldar|ldapr|ldaxr|stlr|stlxr)[bh]?)\\b");
+
+    private static final Pattern MACRO = Pattern.compile(String.join(
+            "|",
+            "_*(READ|WRITE)_ONCE(_NOCHECK)?",
+            "_*(smp_|dma_|virt_)?[rw]?mb(__\\w+)?|barrier(_data)?",
+            "_*smp_(store_mb|acquire__after_ctrl_dep)",
+            "\\w*(smp_|atomic|xchg|refcount_|_bit)\\w*_(acquire|release|relaxed)",
+            "_*(test_and_set_bit_lock|clear_bit_unlock)",
+            "rcu_assign_pointer|rcu_dereference(_raw|_check|_bh|_sched)?"));
+
+    /** A statement, without its comments and layout. Its depth tells if it has become conditional. */
+    private record Statement(List<String> words, int depth) {
+        Set<String> primitives() {
+            boolean inlineAssembly = words.contains("asm") || words.contains("__asm__");
+            Set<String> primitives = new LinkedHashSet<>();
+            for (int i = 0; i < words.size(); i++) {
+                String word = words.get(i);
+                boolean called = i + 1 < words.size() && words.get(i + 1).equals("(");
+                if (called && MACRO.matcher(word).matches()) {
+                    primitives.add(word);
+                } else if (inlineAssembly || Token.isName(word)) {
+                    INSTRUCTION
+                            .matcher(word.replaceAll("\\\\.", " "))
+                            .results()
+                            .forEach(match -> primitives.add(match.group()));
+                }
+            }
+            return primitives;
+        }
+    }
+
+    /** The changes in the kernel's C and assembly files, each primitive once for each file. */
+    public static List<OrderingChange> in(List<Series.FileChange> files) {
+        List<OrderingChange> changes = new ArrayList<>();
+        for (Series.FileChange file : files) {
+            if (SourceFile.isSource(file.path()) && !file.path().startsWith("tools/")) {
+                changedPrimitives(file).forEach(primitive -> changes.add(new OrderingChange(file.path(), primitive)));
+            }
+        }
+        return changes;
+    }
+
+    private static Set<String> changedPrimitives(Series.FileChange file) {
+        Map<String, List<Statement>> before = byDefinition(SourceFile.of(file.path(), file.before()));
+        Map<String, List<Statement>> after = byDefinition(SourceFile.of(file.path(), file.after()));
+        Set<String> names = new LinkedHashSet<>(before.keySet());
+        names.addAll(after.keySet());
+        Set<String> primitives = new LinkedHashSet<>();
+        for (String name : names) {
+            List<Statement> was = before.getOrDefault(name, List.of());
+            List<Statement> now = after.getOrDefault(name, List.of());
+            if (!was.equals(now)) {
+                changedOrCrossed(was, now).forEach(statement -> primitives.addAll(statement.primitives()));
+            }
+        }
+        return primitives;
+    }
+
+    /** The statements of each function and macro, by its name. */
+    private static Map<String, List<Statement>> byDefinition(SourceFile file) {
+        Map<String, List<Statement>> statements = new LinkedHashMap<>();
+        for (Unit unit : file.units()) {
+            if (!unit.structural()) {
+                String name =
+                        file.functionAt(unit.first()).map(SourceFunction::name).orElse(unit.name());
+                statements
+                        .computeIfAbsent(name, unused -> new ArrayList<>())
+                        .add(new Statement(unit.words(), unit.depth()));
+            }
+        }
+        return statements;
+    }
+
+    /** The statements that only one version has, and those that have changed their order. */
+    private static Set<Statement> changedOrCrossed(List<Statement> was, List<Statement> now) {
+        Set<Statement> changed = difference(was, now);
+        List<Statement> keptBefore =
+                was.stream().filter(statement -> !changed.contains(statement)).toList();
+        List<Statement> keptAfter =
+                now.stream().filter(statement -> !changed.contains(statement)).toList();
+        for (int i = 0; i < keptBefore.size(); i++) {
+            Statement statement = keptBefore.get(i);
+            if (!statement.equals(keptAfter.get(i))
+                    || !difference(keptBefore.subList(0, i), keptAfter.subList(0, i))
+                            .isEmpty()) {
+                changed.add(statement);
+            }
+        }
+        return changed;
+    }
+
+    /** The statements that occur more often in one list than in the other. */
+    private static Set<Statement> difference(List<Statement> first, List<Statement> second) {
+        Map<Statement, Integer> surplus = new LinkedHashMap<>();
+        first.forEach(statement -> surplus.merge(statement, 1, Integer::sum));
+        second.forEach(statement -> surplus.merge(statement, -1, Integer::sum));
+        surplus.values().removeIf(count -> count == 0);
+        return new LinkedHashSet<>(surplus.keySet());
+    }
+}
