@@ -416,7 +416,7 @@ class CheckLinuxTest {
         assertThat(informed.code()).as("%s", informed).isEqualTo(ExitCode.PASS);
         assertThat(informed.words())
                 .contains("changed after fork in state default, forks in vmstat is +1, was 0; 1 transition")
-                .contains("caused by patch 1/2 mm: count forks")
+                .contains("their lines that ran in the last call are from 1/2 mm: count forks")
                 .contains("costlier munmap (240,000 instructions, was 160,000)")
                 .endsWith("2 of 2 changed lines ran; 1 behaviour change");
         assertThat(written()).hasSize(1);

@@ -117,6 +117,14 @@ final class FakeLinux implements AutoCloseable {
         return MAIL.formatted(subject, file, statement);
     }
 
+    /** A mail with a patch that replaces the statement of an earlier {@link #patch}. */
+    static String replacing(String subject, String file, String old, String statements) {
+        return patch(subject, file, statements)
+                .replace(
+                        "-4,2 +4,3 @@\n \tlock(mm);\n",
+                        "-4,3 +4," + (2 + statements.lines().count()) + " @@\n \tlock(mm);\n-\t" + old + "\n");
+    }
+
     /** Runs a command on the tree in this JVM. The files that its options name are in the directory. */
     CliRun run(Path directory, String command, Object... arguments) {
         System.setProperty(PATH_PROPERTY, path());

@@ -53,7 +53,7 @@ class LinuxBuildTest {
     void aBrokenMiddlePatchAndANewWarningAreNamedButDoNotFail() {
         String[] series = {
             patch("mm: use it", "mmap", "error();"),
-            patch("mm: declare it", "fork", "declare();"),
+            FakeLinux.replacing("mm: declare it", "mmap", "error();", "declare();"),
             patch("mm: be careless", "munmap", "warning();")
         };
         for (CliRun result : List.of(replay(series), replay(series))) {

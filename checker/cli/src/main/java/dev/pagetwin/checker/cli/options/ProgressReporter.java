@@ -18,6 +18,9 @@ public abstract class ProgressReporter implements Progress, AutoCloseable {
         NONE
     }
 
+    /** Removes the progress from the terminal until the next update, so that a line can be printed. */
+    void clear() {}
+
     /** Reports the activity and {@code done} of {@code total} units; {@code total} is 0 if unknown. */
     @Override
     public abstract void at(String activity, long done, long total);
@@ -118,6 +121,12 @@ public abstract class ProgressReporter implements Progress, AutoCloseable {
             shown.maxHint(100);
             shown.stepTo(percent(done, total));
             shown.setExtraMessage(" " + activity);
+        }
+
+        @Override
+        void clear() {
+            close();
+            bar = null;
         }
 
         private ProgressBar startBar() {

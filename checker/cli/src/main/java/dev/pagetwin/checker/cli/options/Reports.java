@@ -10,12 +10,14 @@ import dev.pagetwin.checker.common.result.Baseline;
 import dev.pagetwin.checker.common.result.Budget;
 import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.linux.triage.BaselineTraits;
+import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -52,6 +54,31 @@ public final class Reports {
     @Option(names = "--html", paramLabel = "DIR", description = "Write an HTML report, starting at DIR/index.html.")
     private @Nullable Path html;
 
+    /** Prints a verdict that is known before the work ends. It goes to stderr, since stdout may be JSON. */
+    private static final class EarlyVerdict implements Progress {
+        private final ProgressReporter shown;
+        private final PrintWriter err;
+        private boolean printed;
+
+        EarlyVerdict(ProgressReporter shown, PrintWriter err) {
+            this.shown = shown;
+            this.err = err;
+        }
+
+        @Override
+        public void at(String activity, long done, long total) {
+            shown.at(activity, done, total);
+        }
+
+        @Override
+        public void decided(String verdict) {
+            printed = true;
+            shown.clear();
+            err.println(Output.oneLine(verdict));
+            err.flush();
+        }
+    }
+
     public boolean json() {
         return json;
     }
@@ -84,7 +111,9 @@ public final class Reports {
         }
         RunContext context;
         RunResult result;
-        try (ProgressReporter progress = command.progressReporter(name)) {
+        boolean cutShort;
+        try (ProgressReporter shown = command.progressReporter(name)) {
+            EarlyVerdict progress = new EarlyVerdict(shown, command.err());
             context = new RunContext(
                     budget,
                     seed,
@@ -96,6 +125,7 @@ public final class Reports {
                     known,
                     command.root().unwritten()::add);
             result = known.apply(work.apply(context));
+            cutShort = context.stop().requested() && !progress.printed;
         } catch (BadInput | Unsupported e) {
             if (!bisect) {
                 throw e;
@@ -105,9 +135,11 @@ public final class Reports {
                     .forEach(line -> command.err().println("pagetwin: " + Output.oneLine(line)));
             return ExitCode.BISECT_SKIP;
         }
-        RunReport report = new RunReport(name, context.stop().requested() ? result.interrupted() : result);
+        RunReport report = new RunReport(name, cutShort ? result.interrupted() : result);
         write(report, context);
-        recordBaseline(command, result, context);
+        if (!cutShort) {
+            recordBaseline(command, result, context);
+        }
         print(command, report);
         int code = report.result().verdict().exitCode();
         // git bisect would take exit code 2 for a bad commit.
@@ -151,10 +183,8 @@ public final class Reports {
 
     private void recordBaseline(Command command, RunResult result, RunContext context) {
         Path file = baseline;
-        if (file != null
-                && context.baseline().recording()
-                && !context.stop().requested()
-                && context.tryWrite(() -> Baseline.write(file, result))) {
+        if (file != null && context.baseline().recording() && context.tryWrite(() -> Baseline.write(file, result))) {
+
             command.err().println(file + ": new baseline written; every failure of this run counts as known");
         }
     }

@@ -12,4 +12,7 @@ public interface Progress {
      * @param max the step limit, or {@link Long#MAX_VALUE} for a timed search
      */
     void at(String activity, long steps, long max);
+
+    /** Receives the verdict's line ahead of long work that only explains it. From then on an interrupt changes no result. */
+    default void decided(String verdict) {}
 }

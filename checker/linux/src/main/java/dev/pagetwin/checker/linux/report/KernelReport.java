@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -73,7 +74,21 @@ public record KernelReport(
     }
 
     /** A search: how much it has tested, and its parts of the JSON and the HTML report. */
-    public record Searched(String extent, Record json, Supplier<Record> matrix) {}
+    public record Searched(String extent, Supplier<Record> json, Supplier<Record> matrix) {}
+
+    /** The same report with more notes, and more details in its tests. {@code explain} must keep each verdict. */
+    public KernelReport explained(UnaryOperator<TestResult> explain, List<Note> more) {
+        return new KernelReport(
+                patch,
+                tests.stream().map(explain).toList(),
+                compared == null ? null : changes().stream().map(explain).toList(),
+                caveats,
+                coverage,
+                search,
+                Stream.concat(notes.stream(), more.stream()).toList(),
+                counters,
+                passed);
+    }
 
     /** Writes the complete report to {@code --out}. The terminal gets it too if {@code verbose}, or if that fails. */
     public RunResult written(RunContext context, boolean verbose) {
@@ -257,7 +272,7 @@ public record KernelReport(
         return new Document(
                 lines(false, changes()),
                 counters,
-                search == null ? null : search.json(),
+                search == null ? null : search.json().get(),
                 coverage == null ? null : coverage.json());
     }
 

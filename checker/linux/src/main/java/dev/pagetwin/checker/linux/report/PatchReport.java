@@ -19,9 +19,9 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Ties a regression to the series: the changed code that ran, the first failing patch, and a report to reply with. */
 public record PatchReport(Series series, RunContext context) {
@@ -36,7 +36,7 @@ public record PatchReport(Series series, RunContext context) {
             TestResult test,
             KernelCex cex,
             StateTable pages,
-            Supplier<Reproducers.Reproducer> program,
+            Reproducers.@Nullable Reproducer chosen,
             CoverageReport ran,
             Culprit culprit) {
         String functions = ran.functionsThatRan();
@@ -44,13 +44,12 @@ public record PatchReport(Series series, RunContext context) {
         lines.addAll(
                 wrap("Changed code that ran in this program: " + (functions.isEmpty() ? "none recorded" : functions)));
         Path file = test.counterexample();
-        if (file != null) {
+        if (file != null && chosen != null) {
             Path report = file.resolveSibling(test.name() + ".txt");
             Path reproducer = file.resolveSibling(test.name() + ".c");
             List<String> body = new ArrayList<>(KernelCexText.forMail(cex, pages.differenceLines()));
             body.addAll(List.of("", "C reproducer:", "  " + reproducer.getFileName()));
 
-            Reproducers.Reproducer chosen = program.get();
             if (context.tryWrite(() -> {
                 Output.write(report, text(lines, body));
                 Output.write(reproducer, chosen.source());
@@ -63,7 +62,7 @@ public record PatchReport(Series series, RunContext context) {
                 withLines(test, lines),
                 cex.finding().failure().title(),
                 ran,
-                hunk -> series.comesFrom(culprit.index(), hunk.file(), hunk.hunk()));
+                hunk -> hunk.patchesThatRan(series).contains(culprit.index() + 1));
     }
 
     /** Writes the report of a failure that needs no program: a crash at boot, or a lost feature. */

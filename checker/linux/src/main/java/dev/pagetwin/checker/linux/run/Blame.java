@@ -12,8 +12,12 @@ import dev.pagetwin.checker.linux.report.Topic;
 import dev.pagetwin.checker.linux.search.replay.KernelCex;
 import dev.pagetwin.checker.linux.series.coverage.CoverageReport;
 import dev.pagetwin.checker.linux.series.kbuild.ProgramBuilder;
+import dev.pagetwin.checker.linux.series.patch.Bisection;
+import dev.pagetwin.checker.linux.series.patch.Bisection.Hint;
+import dev.pagetwin.checker.linux.series.patch.Culprit;
 import dev.pagetwin.checker.linux.series.patch.Overlay;
 import dev.pagetwin.checker.linux.triage.repro.Reproducers;
+import dev.pagetwin.checker.linux.triage.timeline.StateTable;
 import dev.pagetwin.checker.linux.verdict.FailureEvidence.FailureWithoutBase;
 import dev.pagetwin.checker.linux.verdict.VerdictTable;
 import java.nio.file.Path;
@@ -22,13 +26,13 @@ import java.util.BitSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.BiFunction;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Ties the new failures of one session to the series: each gets its first failing patch, a changed line, and a report to mail. */
 final class Blame {
     private final KernelPair pair;
     private final Session session;
-    private final Bisection bisection;
     private final PatchReport report;
     private final CoverageReport coverage;
 
@@ -39,7 +43,6 @@ final class Blame {
     Blame(KernelPair pair, BitSet ran) {
         this.pair = pair;
         this.session = pair.session();
-        this.bisection = new Bisection(session);
         this.report = new PatchReport(session.series(), session.context());
         this.coverage = pair.coverage().lines(ran);
     }
@@ -66,7 +69,11 @@ final class Blame {
         if (!session.context().fails(difference) && !difference.isInconclusive()) {
             return difference;
         }
-        return located(report.explainBoot(difference, bisection.ofFeature(difference, pair.baseFeatures(patched))));
+        return ask(
+                located(difference),
+                Symptom.ofFeature(difference, pair.baseFeatures(patched)),
+                Hint.NONE,
+                report::explainBoot);
     }
 
     private TestResult explain(TestResult test, @Nullable KernelRun run) {
@@ -78,7 +85,7 @@ final class Blame {
             return VerdictTable.judge(new FailureWithoutBase(test));
         }
         if (run == null) {
-            return located(report.explainBoot(test, bisection.ofBootCrash()));
+            return ask(located(test), Symptom.ofBootCrash(), Hint.NONE, report::explainBoot);
         }
         Finding finding = run.regressions().get(test.name());
         if (finding == null) {
@@ -110,13 +117,23 @@ final class Blame {
                 session.context().stop());
         CoverageReport ran = changedCodeOf(finding, base);
         TestResult withPage = new FailurePages(run).withPage(test, finding, cex);
-        return report.explain(
+        StateTable pages = new FailurePages(run).table(finding);
+        // The reproducer is tested on this session's guests, which are gone when the patch is known.
+        Reproducers.Reproducer reproducer = file == null ? null : reproducers.of(cex, run.runner());
+        Hint hint = new Hint(ran.patchesThatRan(session.series()), "in this program");
+        return ask(
                 withPage,
-                cex,
-                new FailurePages(run).table(finding),
-                () -> reproducers.of(cex, run.runner()),
-                ran,
-                bisection.ofFailure(finding));
+                Symptom.ofFailure(finding),
+                hint,
+                (result, culprit) -> report.explain(result, cex, pages, reproducer, ran, culprit));
+    }
+
+    /** Returns the test as it is. {@link Attribution} explains it after the verdict. */
+    private TestResult ask(
+            TestResult test, Symptom symptom, Hint hint, BiFunction<TestResult, Culprit, TestResult> explain) {
+        Bisection bisection = new Bisection(session.series().patches(), hint);
+        session.attribution().ask(test.name(), new Attribution.Question(session, symptom, bisection, explain));
+        return test;
     }
 
     /** The changed lines that a failing program runs. Only the base can run a deleted one. */

@@ -211,9 +211,10 @@ record BuiltSeries(
         String number = "patch " + patch.number() + "/" + series.patches().size();
         String name = number + " " + series.patches().get(patch.number() - 1).subject();
         if (patch.status() == MiddlePatch.Status.COMPILES) {
-            summary.detail(
-                    Topic.BUILD,
-                    name + ": no error in " + Phrases.count(patch.files(), "file") + " with -fsyntax-only; not linked");
+            String tested = patch.files() == 0
+                    ? "no file needed a test of its own"
+                    : "no error in " + Phrases.count(patch.files(), "file") + " with -fsyntax-only";
+            summary.detail(Topic.BUILD, name + ": " + tested + "; not linked");
             return;
         }
         boolean broken = patch.status() == MiddlePatch.Status.BROKEN;

@@ -126,9 +126,7 @@ record KernelPair(
         if (strict && base == null) {
             session.summary().add(new IncompleteComparison(/* hasBase= */ false, 0));
         }
-        return new SearchReport.Policy(
-                strict && session.knobs().isEmpty(),
-                change -> new Bisection(session).ofChange(change).text());
+        return new SearchReport.Policy(strict && session.knobs().isEmpty(), new ChangeBlame(this)::ask);
     }
 
     /** The features of the base, or without one those of the patched kernel. */

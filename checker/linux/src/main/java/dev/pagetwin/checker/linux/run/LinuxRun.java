@@ -33,6 +33,7 @@ import java.util.function.UnaryOperator;
  *   <li>coverage: {@link CoverageStage}
  *   <li>blame: {@link Blame}, after each search, while its guests are still booted
  *   <li>report: {@link KernelSummary}
+ *   <li>bisection: {@link Attribution}, after the verdict is printed
  * </ol>
  *
  * <p>Without a series there is only the search and the report.
@@ -201,8 +202,9 @@ final class LinuxRun {
         }
         writeLcov(coverage);
         RunContext context = session.context();
-        return summary.report(
+        KernelReport decided = summary.report(
                 summary.covered(results, coverage, session.request().gate(), context.stop()), context, passed);
+        return session.attribution().answer(decided);
     }
 
     private KernelReport withoutSeries(Consumer<KernelRun> command, String passed) {

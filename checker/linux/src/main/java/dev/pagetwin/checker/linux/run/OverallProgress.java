@@ -34,8 +34,23 @@ final class OverallProgress implements Progress {
 
     /** The progress of a search that was not planned. It has a name and a measure of its own, since the run's is used up. */
     static Progress further(RunContext context, String name) {
-        Progress shown = context.progress() instanceof OverallProgress overall ? overall.shown : context.progress();
+        Progress shown = shownIn(context);
         return new OverallProgress((activity, done, total) -> shown.at(name + ", " + activity, done, total));
+    }
+
+    /** The progress of work whose length is not known. It shows no percentage. */
+    static Progress unmeasured(RunContext context, String name) {
+        Progress shown = shownIn(context);
+        return (activity, done, total) -> shown.at(name + ", " + activity, 0, 0);
+    }
+
+    private static Progress shownIn(RunContext context) {
+        return context.progress() instanceof OverallProgress overall ? overall.shown : context.progress();
+    }
+
+    @Override
+    public void decided(String verdict) {
+        shown.decided(verdict);
     }
 
     /** Begins a stage that takes about this share of the remaining time. */

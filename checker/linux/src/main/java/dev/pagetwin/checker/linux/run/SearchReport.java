@@ -66,10 +66,10 @@ record SearchReport(
      * How a behaviour change is reported.
      *
      * @param strict whether it is a failure
-     * @param culprit names the patch that causes it
+     * @param culprit asks for the patch that causes it, which is known only after the verdict
      */
-    record Policy(boolean strict, Function<Change, String> culprit) {
-        static final Policy LENIENT = new Policy(false, change -> "");
+    record Policy(boolean strict, Function<Change, Supplier<String>> culprit) {
+        static final Policy LENIENT = new Policy(false, change -> () -> "");
     }
 
     /** Adds the results and notes of the search to the summary of a run. */
@@ -84,7 +84,7 @@ record SearchReport(
         describeCounts(summary);
         summary.replayed(corpus.total().replayed());
         summary.lacks(run.features());
-        List<ChangeJson> behaviourChanges = null;
+        List<Supplier<ChangeJson>> behaviourChanges = null;
         List<CostJson> costChanges = null;
         Comparison found = comparison;
         if (found == null) {
@@ -103,19 +103,27 @@ record SearchReport(
             summary.add(SearchExtent.of(corpus, rows));
         }
 
-        Document json = new Document(
-                rows.stream().map(StrategyJson::of).toList(),
-                states,
-                transitions.size(),
-                transitions.stream().filter(Transition::ranPatch).count(),
-                count(transitions, Result.COMPARED),
-                behaviourChanges,
-                costChanges);
+        Supplier<Record> json = json(transitions, states, behaviourChanges, costChanges);
         Supplier<Record> matrix = () -> Matrix.of(
                 Redaction.transitions(transitions, triage.ofBase()), found == null ? List.of() : found.changes());
         summary.searched(
                 new KernelReport.Searched(extent(), json, matrix),
                 corpus.total().statistics());
+    }
+
+    private Supplier<Record> json(
+            List<Transition> transitions,
+            long states,
+            @Nullable List<Supplier<ChangeJson>> changes,
+            @Nullable List<CostJson> costs) {
+        return () -> new Document(
+                rows.stream().map(StrategyJson::of).toList(),
+                states,
+                transitions.size(),
+                transitions.stream().filter(Transition::ranPatch).count(),
+                count(transitions, Result.COMPARED),
+                changes == null ? null : changes.stream().map(Supplier::get).toList(),
+                costs);
     }
 
     /** The tests of all strategies, such as {@code 900 transitions, 80 schedules}. */
@@ -279,20 +287,21 @@ record SearchReport(
     }
 
     /** Reports the new behaviour changes, and writes their counterexamples. {@code compared} is whether any transition was. */
-    private List<ChangeJson> addChanges(List<Change> changes, KernelRun run, Policy policy, boolean compared) {
+    private List<Supplier<ChangeJson>> addChanges(
+            List<Change> changes, KernelRun run, Policy policy, boolean compared) {
         List<TestResult> tests = new ArrayList<>();
-        List<ChangeJson> json = new ArrayList<>();
+        List<Supplier<ChangeJson>> json = new ArrayList<>();
         for (Change change : changes) {
             Finding cex = change.counterexample();
             if (run.summary().isNewChange(KernelFailures.name(cex), change.signature())) {
-                String culprit = change.inRace() ? "" : policy.culprit.apply(change);
+                Supplier<String> culprit = change.inRace() ? () -> "" : policy.culprit.apply(change);
                 TestResult test = VerdictTable.judge(new BehaviourChange(
                                 KernelFailures.name(cex), headline(change), change.signature(), policy.strict))
-                        .withDetail(String.join("\n", details(change, culprit)));
+                        .withDetail(String.join("\n", details(change)));
                 Path file = run.failures().path(cex, test.name() + Counterexamples.ENDING);
                 test = new FailurePages(run).withPage(test, cex, run.failures().cex(cex, file));
                 tests.add(run.failures().write(cex, file) ? test.withCounterexample(file) : test);
-                json.add(ChangeJson.of(change, culprit, file));
+                json.add(() -> ChangeJson.of(change, culprit.get(), file));
             }
         }
         long hidden = corpus.privateDifferences();
@@ -357,14 +366,11 @@ record SearchReport(
         return (calls.isEmpty() ? "" : "after " + calls + " ") + "in state " + state.start();
     }
 
-    private static List<String> details(Change change, String culprit) {
+    private static List<String> details(Change change) {
         List<String> lines = new ArrayList<>(
                 change.program().toString().lines().map(line -> "    " + line).toList());
         if (!change.others().isEmpty()) {
             lines.addAll(Wrap.words("  also: ", String.join(", ", change.others())));
-        }
-        if (!culprit.isEmpty()) {
-            lines.addAll(Wrap.words("  caused by patch ", Output.oneLine(culprit)));
         }
         return lines;
     }

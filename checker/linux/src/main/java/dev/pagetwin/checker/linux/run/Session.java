@@ -19,30 +19,38 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param summary receives the results and the notes
  * @param knobs the values of the series' new knobs; none, except in a search for them
+ * @param attribution shared by all sessions of a command
  */
 record Session(
-        BuiltSeries kernels, RunContext context, SearchSettings settings, KernelSummary summary, KnobValues knobs) {
+        BuiltSeries kernels,
+        RunContext context,
+        SearchSettings settings,
+        KernelSummary summary,
+        KnobValues knobs,
+        Attribution attribution) {
     /** The session that the user has asked for. */
     static Session first(BuiltSeries kernels, RunContext context, KernelSummary summary) {
-        return new Session(kernels, context, kernels.target().search(), summary, KnobValues.NONE);
+        return new Session(
+                kernels, context, kernels.target().search(), summary, KnobValues.NONE, new Attribution(context));
     }
 
     /** The session of a further search, with its own summary and progress. {@code --resume} does not save it. */
     Session further(String name, Budget budget) {
         RunContext own = context.withBudget(budget).withProgress(OverallProgress.further(context, name));
-        return new Session(kernels, own, settings.unsaved(), summary.further(), knobs);
+        return new Session(kernels, own, settings.unsaved(), summary.further(), knobs, attribution);
     }
 
     Session withBudget(Budget budget) {
-        return new Session(kernels, context.withBudget(budget), settings, summary, knobs);
+        return new Session(kernels, context.withBudget(budget), settings, summary, knobs, attribution);
     }
 
     Session withKnobs(KnobValues values) {
-        return new Session(kernels, context.withBaseline(values.in(context.baseline())), settings, summary, values);
+        return new Session(
+                kernels, context.withBaseline(values.in(context.baseline())), settings, summary, values, attribution);
     }
 
     Session withKernels(BuiltSeries others) {
-        return new Session(others, context, settings, summary, knobs);
+        return new Session(others, context, settings, summary, knobs, attribution);
     }
 
     LinuxTarget.Request request() {

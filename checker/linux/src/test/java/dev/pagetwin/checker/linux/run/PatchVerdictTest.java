@@ -24,8 +24,6 @@ import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.report.Redaction;
 import dev.pagetwin.checker.linux.search.FakeSearch;
-import dev.pagetwin.checker.linux.series.patch.Overlay;
-import dev.pagetwin.checker.linux.series.patch.Series;
 import dev.pagetwin.checker.linux.triage.Bug;
 import dev.pagetwin.checker.linux.triage.Judgement;
 import dev.pagetwin.checker.linux.verdict.ComparisonEvidence;
@@ -92,23 +90,6 @@ class PatchVerdictTest {
         TestResult result = VerdictTable.judge(new FailureWithoutBase(failure));
         assertThat(exitCode(result)).isEqualTo(3);
         assertThat(result.counterexample()).isEqualTo(failure.counterexample());
-    }
-
-    @Test
-    void theFirstFailingPatchIsNamedWithItsUncertainty() {
-        assertThat(firstFailing("FAIL", "PASS", "FAIL")).isEqualTo("1/3 FAIL");
-        assertThat(firstFailing("PASS", "FAIL", "FAIL")).isEqualTo("2/3 FAIL");
-        assertThat(firstFailing("SKIP", "PASS", "last")).isEqualTo("3/3 last");
-        assertThat(firstFailing("PASS", "SKIP", "last")).startsWith("3/3 last (or an earlier one from 2 on");
-    }
-
-    private static String firstFailing(String... verdicts) {
-        return PatchVerdict.firstFailing(
-                        Stream.of(verdicts)
-                                .map(name -> new Series.Patch(name, Overlay.NONE))
-                                .toList(),
-                        patch -> Verdict.valueOf(patch.subject()))
-                .text();
     }
 
     @Test

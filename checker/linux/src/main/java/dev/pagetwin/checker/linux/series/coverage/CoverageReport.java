@@ -2,6 +2,7 @@ package dev.pagetwin.checker.linux.series.coverage;
 
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.linux.series.coverage.ChangedLine.Status;
+import dev.pagetwin.checker.linux.series.patch.Series;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
@@ -105,6 +106,13 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
             places.add(reason + ": " + locations);
         }
         return places;
+    }
+
+    /** The patches, counted from 1, from which the lines that ran may come. */
+    public Set<Integer> patchesThatRan(Series series) {
+        Set<Integer> patches = new HashSet<>();
+        hunks.forEach(hunk -> patches.addAll(hunk.patchesThatRan(series)));
+        return patches;
     }
 
     /** Where changed code ran. Empty if none did. */

@@ -38,6 +38,18 @@ public record HunkCoverage(Series.FileChange file, Series.Hunk hunk, List<Change
         return new HunkCoverage(file, hunk, combined, deletion);
     }
 
+    /** The patches, counted from 1, from which the lines that ran may come. A folded line may have run. */
+    public Set<Integer> patchesThatRan(Series series) {
+        List<ChangedLine> ran = lines.stream()
+                .filter(line -> line.ran() || line.status() == Status.FOLDED)
+                .toList();
+        List<Integer> added = ran.stream()
+                .filter(line -> !line.deleted())
+                .map(ChangedLine::number)
+                .toList();
+        return ran.isEmpty() ? Set.of() : series.origins(file, hunk, added);
+    }
+
     public int count(Status status) {
         return (int) lines.stream().filter(line -> line.status() == status).count();
     }

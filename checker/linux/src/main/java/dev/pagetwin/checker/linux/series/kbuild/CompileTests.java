@@ -60,14 +60,17 @@ record CompileTests(SeriesBuilds builds, Jobs jobs, BuildCache cache) {
         List<Path> results = new ArrayList<>();
         Map<String, String> includers = patches.size() > 1 ? includers(patched) : Map.of();
         // The Makefiles of the earlier patches have run on the same objects, so these are part of the key.
-        String key = base.directory().toString();
+        String key = Digest.of(base.directory().toString(), patched.directory().toString());
         for (int i = 0; i < patches.size() - 1; i++) {
             sources.add(sources(i, includers));
+            boolean covered = isCoveredByLastBuild(i, sources.get(i), includers);
             key = Digest.of(
-                    key,
-                    builds.job(patches.get(i).after()).sources().digest(),
-                    sources.get(i).toString());
+                    key, patches.get(i).after().toString(), sources.get(i).toString(), String.valueOf(covered));
             results.add(cache.result(key));
+            if (covered) {
+                StateFiles.write(
+                        results.get(i), new MiddlePatch(i + 1, MiddlePatch.Status.COMPILES, 0, List.of()).text());
+            }
         }
         builds.inScratch(() -> results.stream().allMatch(Files::exists), locked -> {
             for (int i = 0; i < results.size(); i++) {
@@ -90,10 +93,13 @@ record CompileTests(SeriesBuilds builds, Jobs jobs, BuildCache cache) {
     private Set<String> sources(int index, Map<String, String> includers) throws IOException {
         Series series = jobs.series();
         Overlay version = series.patches().get(index).after();
-        Set<String> paths = jobs.changed(
-                index == 0 ? series.base() : series.patches().get(index - 1).after(), version);
-        if (!paths.stream().allMatch(Jobs::isSource)) {
-            paths.addAll(jobs.changed(version, series.patched()));
+        Overlay previous =
+                index == 0 ? series.base() : series.patches().get(index - 1).after();
+        Set<String> paths = jobs.changed(previous, version);
+        for (String path : List.copyOf(paths)) {
+            if (!Jobs.isSource(path)) {
+                paths.addAll(laterFilesConcerned(path, previous, version));
+            }
         }
         Set<String> sources = new TreeSet<>();
         for (String path : paths) {
@@ -106,14 +112,40 @@ record CompileTests(SeriesBuilds builds, Jobs jobs, BuildCache cache) {
         return sources;
     }
 
+    /** The files that later patches change, and that this edit of a header or build file may break. */
+    private Set<String> laterFilesConcerned(String edited, Overlay previous, Overlay version) throws IOException {
+        Set<String> later = jobs.changed(version, jobs.series().patched());
+        if (!edited.endsWith(".h")) {
+            return later;
+        }
+        HeaderEdit edit = HeaderEdit.of(edited, text(previous, edited), text(version, edited));
+        Set<String> concerned = new TreeSet<>();
+        for (String path : later) {
+            if (edit.concerns(text(version, path))) {
+                concerned.add(path);
+            }
+        }
+        return concerned;
+    }
+
+    private String text(Overlay version, String path) throws IOException {
+        return Snapshot.read(jobs.tree(), version, path).text();
+    }
+
+    /** Whether later patches leave these files, and all that they may read, as they are. The patched kernel has then tested them. */
+    private boolean isCoveredByLastBuild(int index, Set<String> sources, Map<String, String> includers)
+            throws IOException {
+        Series series = jobs.series();
+        return jobs.changed(series.patches().get(index).after(), series.patched()).stream()
+                .allMatch(path -> Jobs.isOnlyCompiled(path) && !sources.contains(path) && !includers.containsKey(path));
+    }
+
     /** Maps each included name, and its path beside the includer, to a C file of the kernel that includes it. */
     private Map<String, String> includers(Build patched) throws IOException {
         Map<String, String> includers = new HashMap<>();
         for (String path : new TreeSet<>(patched.inputs())) {
             if (path.endsWith(".c")) {
-                String text = Snapshot.read(jobs.tree(), jobs.series().patched(), path)
-                        .text();
-                Matcher include = INCLUDE.matcher(text);
+                Matcher include = INCLUDE.matcher(text(jobs.series().patched(), path));
                 while (include.find()) {
                     String name = String.valueOf(include.group(1));
                     includers.put(name, path);

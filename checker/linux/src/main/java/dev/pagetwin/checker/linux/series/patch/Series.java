@@ -1,8 +1,11 @@
 package dev.pagetwin.checker.linux.series.patch;
 
-import java.util.Comparator;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
-import java.util.stream.Stream;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.IntStream;
 
 /**
  * A patch series, applied.
@@ -55,26 +58,54 @@ public record Series(
     }
 
     /**
-     * Whether the patch with this index, from 0, had a part in a hunk of the whole series. It is judged by text: the
-     * patch changed how often the longest line of the hunk occurs in the file.
+     * The patches, counted from 1, from which some lines of a hunk may come. It is judged by text: a patch has added such a line to
+     * the file, or deleted one of the hunk's old lines. A line that was only moved may come from any patch to the file.
+     *
+     * @param numbers lines of the patched file, counted from 1; those outside the hunk are ignored
      */
-    public boolean comesFrom(int index, FileChange file, Hunk hunk) {
-        return Stream.concat(
-                        file.before().lines().skip(hunk.oldFirst() - 1).limit(hunk.oldCount()),
-                        file.after().lines().skip(hunk.newFirst() - 1).limit(hunk.newCount()))
-                .max(Comparator.comparing(line -> line.strip().length()))
-                .filter(line -> occurrences(line, file, index) != occurrences(line, file, index + 1))
-                .isPresent();
+    public Set<Integer> origins(FileChange file, Hunk hunk, List<Integer> numbers) {
+        List<List<String>> versions = IntStream.rangeClosed(0, patches.size())
+                .mapToObj(applied -> lines(file, applied))
+                .toList();
+        List<String> patched = versions.get(patches.size());
+        Set<Integer> origins = new TreeSet<>();
+        for (int number : numbers) {
+            if (hunk.newFirst() <= number && number <= Math.min(hunk.newLast(), patched.size())) {
+                origins.addAll(originsOfLine(patched.get(number - 1), 1, versions));
+            }
+        }
+        versions.get(0).stream()
+                .skip(hunk.oldFirst() - 1)
+                .limit(hunk.oldCount())
+                .filter(line -> line.chars().anyMatch(Character::isLetterOrDigit))
+                .forEach(line -> origins.addAll(originsOfLine(line, -1, versions)));
+        return origins;
     }
 
-    /** Counts a line in a file after the first {@code applied} patches. */
-    private long occurrences(String line, FileChange file, int applied) {
+    /** {@code sign} is 1 for an added line, and -1 for a deleted one. */
+    private static List<Integer> originsOfLine(String line, int sign, List<List<String>> versions) {
+        List<Integer> editingFile = new ArrayList<>();
+        List<Integer> editingLine = new ArrayList<>();
+        for (int patch = 1; patch < versions.size(); patch++) {
+            List<String> before = versions.get(patch - 1);
+            List<String> after = versions.get(patch);
+            if (!before.equals(after)) {
+                editingFile.add(patch);
+                if (Integer.signum(Collections.frequency(after, line) - Collections.frequency(before, line)) == sign) {
+                    editingLine.add(patch);
+                }
+            }
+        }
+        return editingLine.isEmpty() ? editingFile : editingLine;
+    }
+
+    /** The lines of a file after the first {@code applied} patches. */
+    private List<String> lines(FileChange file, int applied) {
         Overlay.Entry entry =
                 (applied == 0 ? base : patches.get(applied - 1).after()).files().get(file.path());
         // An overlay leaves out what equals the user's tree, which is at one end of the series.
         String onDisk = base.files().containsKey(file.path()) ? file.after() : file.before();
-        String text = entry == null ? onDisk : entry.text();
-        return text.lines().filter(line::equals).count();
+        return (entry == null ? onDisk : entry.text()).lines().toList();
     }
 
     /** A name for headings: the subject of the only patch, or else where the series comes from. Empty without patches. */

@@ -306,6 +306,13 @@ class RebuildTest {
     }
 
     @Test
+    void aMiddlePatchWhoseFilesStayAsTheyAreIsNotCompiledAgain() throws IOException {
+        assertThat(middle(series(Map.of("mm/a.c", "int a;\n"), Map.of("mm/b.c", "int b;\n"))))
+                .containsExactly(new MiddlePatch(1, MiddlePatch.Status.COMPILES, 0, List.of()));
+        assertThat(progress).noneMatch(line -> line.contains("compiling patch"));
+    }
+
+    @Test
     void theEstimateComesFromTheFilesThatAreOutOfDate() throws IOException {
         build(series());
         assertThat(progress).anyMatch(line -> line.endsWith(" of 3")).noneMatch(line -> line.contains("left"));

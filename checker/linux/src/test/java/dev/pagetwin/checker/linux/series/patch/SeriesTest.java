@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.stream.IntStream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -33,8 +32,8 @@ class SeriesTest {
                 List.of(new Series.Patch("adds", overlay(1, onDisk)), new Series.Patch("deletes", overlay(2, onDisk))),
                 List.of(file));
         for (Series.Hunk hunk : file.hunks()) {
-            assertThat(IntStream.of(0, 1).filter(patch -> series.comesFrom(patch, file, hunk)))
-                    .containsExactly(file.hunks().indexOf(hunk));
+            assertThat(series.origins(file, hunk, List.of(hunk.newStart())))
+                    .containsExactly(file.hunks().indexOf(hunk) + 1);
         }
     }
 }

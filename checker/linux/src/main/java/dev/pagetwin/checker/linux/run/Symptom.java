@@ -1,0 +1,64 @@
+package dev.pagetwin.checker.linux.run;
+
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.linux.guest.calls.Capabilities;
+import dev.pagetwin.checker.linux.guest.vm.GuestException;
+import dev.pagetwin.checker.linux.oracle.FeatureProbe;
+import dev.pagetwin.checker.linux.oracle.Regression;
+import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.oracle.finding.Finding;
+import dev.pagetwin.checker.linux.oracle.finding.Timing;
+import dev.pagetwin.checker.linux.series.patch.Bisection.Mark;
+import dev.pagetwin.checker.linux.triage.compare.Change;
+
+/** A failure or behaviour change, as a test for the kernels in the middle of a series. */
+@FunctionalInterface
+interface Symptom {
+    /**
+     * Tests one kernel.
+     *
+     * @throws Runner.Crash if the kernel does not boot
+     * @throws GuestException if QEMU fails
+     */
+    Mark on(Runner kernel);
+
+    static Symptom ofFailure(Finding finding) {
+        return kernel -> {
+            // The program may also meet an unrelated bug of the base.
+            Timing.Replay replay = Timing.replay(kernel, finding);
+            return badIf(Regression.shownBy(replay.exact(), finding.failure())
+                    || replay.failures().stream()
+                            .anyMatch(found -> found.failure().sameAs(finding.failure())));
+        };
+    }
+
+    /** Only the reported value is bad. Another may come from a patch that a later one reverts. */
+    static Symptom ofChange(Change change) {
+        return kernel -> {
+            String value = Change.valueOn(kernel.image(), change.counterexample());
+            return value == null
+                    ? Mark.UNTESTABLE
+                    : badIf(value.equals(change.difference().now()));
+        };
+    }
+
+    static Symptom ofBootCrash() {
+        return kernel -> {
+            try {
+                FeatureProbe.features(kernel);
+                return Mark.GOOD;
+            } catch (Runner.Crash crash) {
+                return Mark.BAD;
+            }
+        };
+    }
+
+    static Symptom ofFeature(TestResult difference, Capabilities base) {
+        return kernel -> badIf(PatchVerdict.atBoot(difference, base, FeatureProbe.features(kernel)) == Verdict.FAIL);
+    }
+
+    private static Mark badIf(boolean shown) {
+        return shown ? Mark.BAD : Mark.GOOD;
+    }
+}

@@ -1,0 +1,101 @@
+package dev.pagetwin.checker.linux.series.patch;
+
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/**
+ * The search for the patch that introduces a symptom. Patches count from 1, and version {@code n} is the kernel with the first
+ * {@code n} of them. The base is good, and the last version is bad. As with {@code git bisect}, a symptom that is introduced twice
+ * can be traced to either patch.
+ */
+public final class Bisection {
+    /** The result of testing one version. */
+    public enum Mark {
+        GOOD,
+        BAD,
+        UNTESTABLE
+    }
+
+    /**
+     * The patches whose lines ran. They choose the versions to test, and prove nothing.
+     *
+     * @param where such as {@code in the last call}
+     */
+    public record Hint(Set<Integer> patches, String where) {
+        public static final Hint NONE = new Hint(Set.of(), "");
+    }
+
+    private final List<Series.Patch> patches;
+    private final Hint hint;
+    private final Set<Integer> untestable = new HashSet<>();
+    private int good;
+    private int bad;
+
+    /** {@code patches} has at least one element. */
+    public Bisection(List<Series.Patch> patches, Hint hint) {
+        this.patches = patches;
+        this.hint = hint;
+        this.bad = patches.size();
+    }
+
+    /** Whether a test of this version could narrow the search. */
+    public boolean canUse(int version) {
+        return good < version && version < bad && !untestable.contains(version);
+    }
+
+    /** Records the test of a version that the search {@link #canUse}. */
+    public void mark(int version, Mark mark) {
+        switch (mark) {
+            case GOOD -> good = version;
+            case BAD -> bad = version;
+            case UNTESTABLE -> untestable.add(version);
+        }
+    }
+
+    /** The hint's patches that no test has cleared, in ascending order. */
+    public List<Integer> suspects() {
+        return hint.patches().stream()
+                .filter(patch -> good < patch && patch <= bad)
+                .sorted()
+                .toList();
+    }
+
+    /** The version that halves the suspects, or without any the remaining patches. Empty when no test is left. */
+    public OptionalInt next() {
+        List<Integer> suspects = suspects();
+        int middle = suspects.isEmpty() ? (good + bad) / 2 : suspects.get((suspects.size() - 1) / 2);
+        return IntStream.range(good, bad)
+                .filter(this::canUse)
+                .boxed()
+                .sorted(Comparator.comparingInt(version -> Math.abs(version - middle)))
+                .mapToInt(Integer::intValue)
+                .findFirst();
+    }
+
+    /** Says what the tests so far have shown, and then what the hint suggests. */
+    public Culprit culprit() {
+        if (bad == good + 1) {
+            return new Culprit(bad - 1, name(bad));
+        }
+        String range = "one of " + (good + 1) + " to " + bad
+                + (next().isEmpty() ? " (the kernels between them could not be built or run)" : " (not bisected)");
+        List<Integer> suspects = suspects();
+        if (suspects.isEmpty()) {
+            return new Culprit(bad - 1, range);
+        }
+        String names = suspects.size() == 1
+                ? name(suspects.get(0))
+                : suspects.stream().map(Object::toString).collect(Collectors.joining(" or "));
+        return new Culprit(
+                suspects.get(0) - 1, range + "; their lines that ran " + hint.where() + " are from " + names);
+    }
+
+    private String name(int patch) {
+        return patch + "/" + patches.size() + " " + patches.get(patch - 1).subject();
+    }
+}
