@@ -113,8 +113,8 @@ final class Crashes {
     private static @Nullable Failure stackDump(String console, int call) {
         for (Matcher dump = DUMP.matcher(console); dump.find(); ) {
             if (!PROVOKED.matcher(dump.group(1) + dump.group(2)).find()) {
-                String subject = "stack dump in " + dump.group(2);
-                return new Failure(Failure.Kind.REPORT, subject, call, "dump_stack() ran", dump.group(), null, 0);
+                String subject = String.valueOf(dump.group(2));
+                return new Failure(Failure.Kind.STACK_DUMP, subject, call, "dump_stack() ran", dump.group(), null, 0);
             }
         }
         return null;

@@ -91,6 +91,8 @@ public record Failure(
         BUG(Source.CRASH, "BUG"),
         OOPS(Source.CRASH, "oops"),
         STALL(Source.CRASH, "stall"),
+        /** A call of {@code dump_stack()}, whose caller is the subject. */
+        STACK_DUMP(Source.CRASH, "stack dump"),
         /** Any other complaint on the console, a panic included. */
         REPORT(Source.CRASH, "");
 

@@ -100,7 +100,7 @@ final class Attribution {
         Series series = leading.session().series();
         String name = "patch " + version + "/" + series.patches().size();
         builds++;
-        notes.add(new KernelReport.Note(Topic.BUILD, "bisected at " + name, /* brief= */ false));
+        notes.add(new KernelReport.Note(Topic.BUILD, "bisected at " + name, KernelReport.Relevance.DETAIL));
         Progress progress = OverallProgress.unmeasured(context, "bisecting at " + name);
         try (KernelBuilder builder = leading.target().builder(context.withProgress(progress));
                 Guests guests = new Guests()) {
@@ -133,7 +133,7 @@ final class Attribution {
             String reason =
                     String.valueOf(cause.getMessage()).lines().findFirst().orElse("");
             notes.add(new KernelReport.Note(
-                    Topic.BUILD, "cannot test patch " + version + ": " + reason, /* brief= */ false));
+                    Topic.BUILD, "cannot test patch " + version + ": " + reason, KernelReport.Relevance.DETAIL));
         }
     }
 

@@ -90,7 +90,7 @@ record CoverageStage(KernelPair pair) {
                 further.kernels(),
                 budgets.index(),
                 UnaryOperator.identity(),
-                SearchReport.Policy.LENIENT,
+                ChangeResults.Policy.LENIENT,
                 incomplete,
                 List.of(),
                 Set.of());

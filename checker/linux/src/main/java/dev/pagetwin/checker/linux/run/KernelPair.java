@@ -121,12 +121,12 @@ record KernelPair(
     }
 
     /** The search's policy for behaviour changes. Other values of the knobs are meant to cause them. */
-    SearchReport.Policy policy() {
+    ChangeResults.Policy policy() {
         boolean strict = session.request().noFunctionalChange();
         if (strict && base == null) {
             session.summary().add(new IncompleteComparison(/* hasBase= */ false, 0));
         }
-        return new SearchReport.Policy(strict && session.knobs().isEmpty(), new ChangeBlame(this)::ask);
+        return new ChangeResults.Policy(strict && session.knobs().isEmpty(), new ChangeBlame(this)::ask);
     }
 
     /** The features of the base, or without one those of the patched kernel. */

@@ -8,6 +8,7 @@ import dev.pagetwin.checker.linux.guest.vm.VmConfig;
 import dev.pagetwin.checker.linux.guest.vm.VmPool;
 import dev.pagetwin.checker.linux.oracle.KernelFunction;
 import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.report.SearchReport;
 import dev.pagetwin.checker.linux.report.Topic;
 import dev.pagetwin.checker.linux.search.Corpus;
 import dev.pagetwin.checker.linux.search.Engine;
@@ -29,6 +30,7 @@ import dev.pagetwin.checker.linux.search.state.StartStates;
 import dev.pagetwin.checker.linux.search.state.State;
 import dev.pagetwin.checker.linux.search.strategy.SearchPlan;
 import dev.pagetwin.checker.linux.triage.compare.Comparison;
+import dev.pagetwin.checker.linux.verdict.ExtentEvidence.SearchExtent;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -62,7 +64,7 @@ final class KernelSearch {
             BuiltSeries kernels,
             @Nullable Indexing indexing,
             UnaryOperator<Capabilities> features,
-            SearchReport.Policy policy,
+            ChangeResults.Policy policy,
             Predicate<BitSet> incomplete,
             List<State> firstTransitions,
             Set<String> sourceFunctions) {}
@@ -143,7 +145,7 @@ final class KernelSearch {
         Triage triage = new Triage(run, target.failFast(), tree == null ? executed -> false : tree.incomplete);
         Search search = chooseSearch(tree, inputs, triage);
         SearchBudget budget = budget(context, tree == null ? SearchBudget.FOR_KERNEL : SearchBudget.FOR_PATCH);
-        finish(search, budget, triage, 0, tree == null ? SearchReport.Policy.LENIENT : tree.policy);
+        finish(search, budget, triage, 0, tree == null ? ChangeResults.Policy.LENIENT : tree.policy);
         return hits(search.corpus);
     }
 
@@ -256,7 +258,7 @@ final class KernelSearch {
     }
 
     /** Makes every call in every state. With a patch, failures are injected into the calls that reach it. */
-    void explore(ExploreRequest request, SearchReport.Policy policy) {
+    void explore(ExploreRequest request, ChangeResults.Policy policy) {
         List<StartState> starts = request.starts(valid, new Dice(seed));
         SearchPlan plan = new SearchPlan(
                 new Corpus(kernels, /* indexing= */ false), starts, List.of(), List.of(), new Dice(seed));
@@ -270,7 +272,7 @@ final class KernelSearch {
     }
 
     /** Runs a search to its end, and reports it. */
-    private void finish(Search search, SearchBudget budget, Triage triage, int depth, SearchReport.Policy policy) {
+    private void finish(Search search, SearchBudget budget, Triage triage, int depth, ChangeResults.Policy policy) {
         Corpus corpus = search.corpus;
         run.releaseVms();
         OverallProgress.stage(context, SEARCH_PROGRESS);
@@ -289,7 +291,18 @@ final class KernelSearch {
         run.summary().detail(Topic.SEARCHED, "seed " + seed);
         target.search().rerun().forEach(line -> run.summary().detail(Topic.RERUN, line));
 
-        new SearchReport(corpus, search.scheduler.rows(), search.starts, depth, comparison, triage).addTo(run, policy);
+        run.summary().replayed(corpus.total().replayed());
+        run.summary().lacks(run.features());
+        List<SearchReport.ReportedChange> changes = List.of();
+        if (comparison != null && corpus.kernels().compared()) {
+            changes = new ChangeResults(run, policy).add(comparison.changes(), corpus);
+        }
+        List<Scheduler.Row> rows = search.scheduler.rows();
+        if (comparison != null && triage.allKnown()) {
+            run.summary().add(SearchExtent.of(corpus, rows));
+        }
+        new SearchReport(corpus, rows, search.starts, depth, comparison, triage.allKnown(), triage.ofBase())
+                .addTo(run.summary(), changes);
         run.findFixed(triage.ofBase());
     }
 

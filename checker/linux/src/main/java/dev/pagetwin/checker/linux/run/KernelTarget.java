@@ -69,7 +69,7 @@ public record KernelTarget(
     @Override
     public RunResult explore(ExploreRequest request, RunContext context) {
 
-        return run(context, run -> new KernelSearch(run).explore(request, SearchReport.Policy.LENIENT), "")
+        return run(context, run -> new KernelSearch(run).explore(request, ChangeResults.Policy.LENIENT), "")
                 .written(context, verbose);
     }
 

@@ -93,7 +93,7 @@ final class LinuxRun {
 
     KernelReport explore(ExploreRequest request) {
         if (!hasSeries()) {
-            return withoutSeries(run -> new KernelSearch(run).explore(request, SearchReport.Policy.LENIENT), "");
+            return withoutSeries(run -> new KernelSearch(run).explore(request, ChangeResults.Policy.LENIENT), "");
         }
         KernelPair pair = KernelPair.bootForSearch(session, readCoverage(), guests);
         return testOnce(pair, run -> new KernelSearch(run).explore(request, pair.policy()));
@@ -220,7 +220,7 @@ final class LinuxRun {
                         kernels,
                         null,
                         UnaryOperator.identity(),
-                        SearchReport.Policy.LENIENT,
+                        ChangeResults.Policy.LENIENT,
                         executed -> false,
                         List.of(),
                         Set.of()));

@@ -1,7 +1,6 @@
 package dev.pagetwin.checker.linux.run;
 
 import dev.pagetwin.checker.common.result.TestResult;
-import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.verdict.ComparisonEvidence;
@@ -12,11 +11,9 @@ final class PatchVerdict {
     private PatchVerdict() {}
 
     /** Whether a kernel that boots has a failure that needs no program. */
-    static Verdict atBoot(TestResult failure, Capabilities base, Capabilities kernel) {
+    static boolean atBoot(TestResult failure, Capabilities base, Capabilities kernel) {
         return ComparisonEvidence.ofFeatures(base, kernel, /* knobsSet= */ false).stream()
-                        .anyMatch(difference -> difference.test().equals(failure.name()))
-                ? Verdict.FAIL
-                : Verdict.PASS;
+                .anyMatch(difference -> difference.test().equals(failure.name()));
     }
 
     /** Whether a pass of this program shows a fix. Any patch moves the window of a race, so such a bug may still be there. */

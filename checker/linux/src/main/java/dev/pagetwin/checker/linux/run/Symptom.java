@@ -1,7 +1,6 @@
 package dev.pagetwin.checker.linux.run;
 
 import dev.pagetwin.checker.common.result.TestResult;
-import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.guest.vm.GuestException;
 import dev.pagetwin.checker.linux.oracle.FeatureProbe;
@@ -55,7 +54,7 @@ interface Symptom {
     }
 
     static Symptom ofFeature(TestResult difference, Capabilities base) {
-        return kernel -> badIf(PatchVerdict.atBoot(difference, base, FeatureProbe.features(kernel)) == Verdict.FAIL);
+        return kernel -> badIf(PatchVerdict.atBoot(difference, base, FeatureProbe.features(kernel)));
     }
 
     private static Mark badIf(boolean shown) {

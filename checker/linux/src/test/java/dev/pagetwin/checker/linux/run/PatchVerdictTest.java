@@ -71,9 +71,9 @@ class PatchVerdictTest {
         TestResult lost = compareFeatures(KERNEL, less).get(0);
         TestResult crash = TestResult.of("boot", Verdict.FAIL, "panic");
         assertThat(Stream.of(KERNEL, less).map(kernel -> PatchVerdict.atBoot(lost, KERNEL, kernel)))
-                .containsExactly(Verdict.PASS, Verdict.FAIL);
+                .containsExactly(false, true);
         assertThat(Stream.of(KERNEL, less).map(kernel -> PatchVerdict.atBoot(crash, KERNEL, kernel)))
-                .containsExactly(Verdict.PASS, Verdict.PASS);
+                .containsExactly(false, false);
     }
 
     @Test

@@ -113,7 +113,8 @@ public final class CReproducer {
             case MONITOR -> "a process cannot see what a TLB may hold: use pagetwin replay";
             case LEAK -> blindSpotOfLeak(failure, pageSize);
             case CRASH ->
-                failure.kind() != Failure.Kind.REPORT || failure.subject().startsWith(BAD_PAGE)
+                failure.kind() != Failure.Kind.REPORT && failure.kind() != Failure.Kind.STACK_DUMP
+                                || failure.subject().startsWith(BAD_PAGE)
                         ? ""
                         : "this report may not taint the kernel: look for it on the console";
         };

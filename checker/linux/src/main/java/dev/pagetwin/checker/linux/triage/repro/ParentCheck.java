@@ -4,6 +4,7 @@ import dev.pagetwin.checker.linux.guest.observe.LeakCounter;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.search.replay.KernelCex;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 
 /** The C that looks for a failure which no call returns: a child makes the calls, and its parent then examines the kernel. */
@@ -28,7 +29,7 @@ final class ParentCheck {
             case LEAK -> leak(failure, cex.pageSize());
             case WARNING -> after("!warned()");
             case STALL -> after("1");
-            case BUG, OOPS, REPORT -> after("!logged(\"" + logText(failure) + "\")");
+            case BUG, OOPS, STACK_DUMP, REPORT -> after("!logged(\"" + logText(failure) + "\")");
             default -> List.of();
         };
     }
@@ -39,7 +40,13 @@ final class ParentCheck {
 
     /** The part of a failure's subject that the kernel has printed itself, as far as it needs no quoting. */
     private static String logText(Failure failure) {
-        String text = failure.subject().replaceFirst("^stack dump in ", "").replaceFirst("( at |[^\\w :.-]).*", "");
+        String printed = failure.subject();
+        if (failure.kind() == Failure.Kind.REPORT) {
+            // The message is the kernel's headline. The subject follows it up to the first task, number or address.
+            int end = Arrays.mismatch(printed.toCharArray(), failure.message().toCharArray());
+            printed = end < 0 ? printed : printed.substring(0, end);
+        }
+        String text = printed.replaceFirst("[^\\w :.-].*", "");
         return text.isEmpty() ? "Call trace" : text;
     }
 

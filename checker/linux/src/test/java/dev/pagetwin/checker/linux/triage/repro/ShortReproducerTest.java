@@ -39,6 +39,10 @@ class ShortReproducerTest {
     static KernelCex cex(String text, String title) {
         Failure failure =
                 Failure.titled(title.startsWith("leaked") ? Failure.Source.LEAK : Failure.Source.CRASH, title);
+        if (failure.kind() == Failure.Kind.REPORT) {
+            String headline = title.replaceFirst(" at &.*", "");
+            failure = new Failure(failure.kind(), title, 0, headline, "", null, 0);
+        }
         return new KernelCex("6.12", 4096, "none", new Finding(Program.parse(text), failure));
     }
 

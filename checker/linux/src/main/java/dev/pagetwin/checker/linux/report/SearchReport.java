@@ -1,19 +1,13 @@
-package dev.pagetwin.checker.linux.run;
+package dev.pagetwin.checker.linux.report;
 
 import dev.pagetwin.checker.common.report.Json;
 import dev.pagetwin.checker.common.result.Output;
-import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.linux.guest.calls.Feature;
 import dev.pagetwin.checker.linux.guest.observe.Behaviour;
 import dev.pagetwin.checker.linux.guest.vm.Trace;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
-import dev.pagetwin.checker.linux.report.KernelReport;
-import dev.pagetwin.checker.linux.report.KernelSummary;
-import dev.pagetwin.checker.linux.report.Matrix;
-import dev.pagetwin.checker.linux.report.Redaction;
-import dev.pagetwin.checker.linux.report.Topic;
 import dev.pagetwin.checker.linux.search.Corpus;
 import dev.pagetwin.checker.linux.search.Counter;
 import dev.pagetwin.checker.linux.search.Scheduler.Row;
@@ -27,11 +21,6 @@ import dev.pagetwin.checker.linux.search.state.State;
 import dev.pagetwin.checker.linux.triage.compare.Change;
 import dev.pagetwin.checker.linux.triage.compare.Comparison;
 import dev.pagetwin.checker.linux.triage.compare.CostChange;
-import dev.pagetwin.checker.linux.verdict.ComparisonEvidence.BehaviourChange;
-import dev.pagetwin.checker.linux.verdict.ComparisonEvidence.IncompleteComparison;
-import dev.pagetwin.checker.linux.verdict.ExtentEvidence.SearchExtent;
-import dev.pagetwin.checker.linux.verdict.VerdictTable;
-import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import java.nio.file.Path;
@@ -40,7 +29,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -52,29 +40,24 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param starts the start states that the search was given
  * @param depth the depth of a complete search; 0 for one within a budget
  * @param comparison null if a failure or an interrupt has ended the search
+ * @param allKnown whether every failure of the search is known
+ * @param ofBase the failures that only the base has shown
  */
-record SearchReport(
+public record SearchReport(
         Corpus corpus,
         List<Row> rows,
         List<StartState> starts,
         int depth,
         @Nullable Comparison comparison,
-        Triage triage) {
+        boolean allKnown,
+        List<Finding> ofBase) {
     private static final int COSTS_SHOWN = 3;
 
-    /**
-     * How a behaviour change is reported.
-     *
-     * @param strict whether it is a failure
-     * @param culprit asks for the patch that causes it, which is known only after the verdict
-     */
-    record Policy(boolean strict, Function<Change, Supplier<String>> culprit) {
-        static final Policy LENIENT = new Policy(false, change -> () -> "");
-    }
+    /** A behaviour change that has a result. Its {@code culprit} is known only after the verdict. */
+    public record ReportedChange(Change change, Supplier<String> culprit, Path file) {}
 
-    /** Adds the results and notes of the search to the summary of a run. */
-    void addTo(KernelRun run, Policy policy) {
-        KernelSummary summary = run.summary();
+    /** Adds the notes on the search to the summary of a run. */
+    public void addTo(KernelSummary summary, List<ReportedChange> changes) {
         List<Transition> transitions = corpus.transitions();
         long states = transitions.stream().map(Transition::from).distinct().count();
 
@@ -82,15 +65,18 @@ record SearchReport(
         describeTransitions(summary, transitions, states);
         describeValues(summary, transitions);
         describeCounts(summary);
-        summary.replayed(corpus.total().replayed());
-        summary.lacks(run.features());
-        List<Supplier<ChangeJson>> behaviourChanges = null;
+
+        List<ReportedChange> behaviourChanges = null;
         List<CostJson> costChanges = null;
         Comparison found = comparison;
         if (found == null) {
             summary.line(Topic.LEFT_OUT, "the rest, after a failure or an interrupt");
         } else if (corpus.kernels().compared()) {
-            behaviourChanges = addChanges(found.changes(), run, policy, count(transitions, Result.COMPARED) > 0);
+            behaviourChanges = changes;
+            leftOut(
+                    summary,
+                    corpus.privateDifferences(),
+                    "transitions that differ from the base after a failure that is kept private");
             costChanges = found.costs().stream().map(CostJson::of).toList();
             describeCosts(summary, found.costs());
             leftOut(
@@ -99,13 +85,10 @@ record SearchReport(
                     "transitions with a difference that was not confirmed");
             leftOut(summary, found.timed(), "transitions whose differences depend on timing or on page frames");
         }
-        if (triage.allKnown() && found != null) {
-            summary.add(SearchExtent.of(corpus, rows));
-        }
 
         Supplier<Record> json = json(transitions, states, behaviourChanges, costChanges);
-        Supplier<Record> matrix = () -> Matrix.of(
-                Redaction.transitions(transitions, triage.ofBase()), found == null ? List.of() : found.changes());
+        Supplier<Record> matrix = () ->
+                Matrix.of(Redaction.transitions(transitions, ofBase), found == null ? List.of() : found.changes());
         summary.searched(
                 new KernelReport.Searched(extent(), json, matrix),
                 corpus.total().statistics());
@@ -114,7 +97,7 @@ record SearchReport(
     private Supplier<Record> json(
             List<Transition> transitions,
             long states,
-            @Nullable List<Supplier<ChangeJson>> changes,
+            @Nullable List<ReportedChange> changes,
             @Nullable List<CostJson> costs) {
         return () -> new Document(
                 rows.stream().map(StrategyJson::of).toList(),
@@ -122,7 +105,7 @@ record SearchReport(
                 transitions.size(),
                 transitions.stream().filter(Transition::ranPatch).count(),
                 count(transitions, Result.COMPARED),
-                changes == null ? null : changes.stream().map(Supplier::get).toList(),
+                changes == null ? null : changes.stream().map(ChangeJson::of).toList(),
                 costs);
     }
 
@@ -212,10 +195,9 @@ record SearchReport(
         long failed = hidden + count(transitions, Result.FAILED);
         if (failed > 0) {
             String knownBugs = corpus.kernels().compared() ? "bugs of the base" : "known bugs";
-            String whose = triage.allKnown() ? knownBugs : "the failures above";
+            String whose = allKnown ? knownBugs : "the failures above";
             summary.background(
-                    triage.allKnown() ? Topic.KNOWN : Topic.FAILED,
-                    whose + " ended " + Phrases.count(failed, "transition"));
+                    allKnown ? Topic.KNOWN : Topic.FAILED, whose + " ended " + Phrases.count(failed, "transition"));
         }
         leftOut(summary, hidden, "failed transitions in the HTML report, since they may show a security bug");
     }
@@ -286,35 +268,6 @@ record SearchReport(
         }
     }
 
-    /** Reports the new behaviour changes, and writes their counterexamples. {@code compared} is whether any transition was. */
-    private List<Supplier<ChangeJson>> addChanges(
-            List<Change> changes, KernelRun run, Policy policy, boolean compared) {
-        List<TestResult> tests = new ArrayList<>();
-        List<Supplier<ChangeJson>> json = new ArrayList<>();
-        for (Change change : changes) {
-            Finding cex = change.counterexample();
-            if (run.summary().isNewChange(KernelFailures.name(cex), change.signature())) {
-                Supplier<String> culprit = change.inRace() ? () -> "" : policy.culprit.apply(change);
-                TestResult test = VerdictTable.judge(new BehaviourChange(
-                                KernelFailures.name(cex), headline(change), change.signature(), policy.strict))
-                        .withDetail(String.join("\n", details(change)));
-                Path file = run.failures().path(cex, test.name() + Counterexamples.ENDING);
-                test = new FailurePages(run).withPage(test, cex, run.failures().cex(cex, file));
-                tests.add(run.failures().write(cex, file) ? test.withCounterexample(file) : test);
-                json.add(() -> ChangeJson.of(change, culprit.get(), file));
-            }
-        }
-        long hidden = corpus.privateDifferences();
-        leftOut(run.summary(), hidden, "transitions that differ from the base after a failure that is kept private");
-        if (compared && hidden == 0 || !tests.isEmpty()) {
-            run.summary().compared(tests, policy.strict);
-        } else if (policy.strict) {
-            run.summary()
-                    .add(new IncompleteComparison(/* hasBase= */ true, count(corpus.transitions(), Result.COMPARED)));
-        }
-        return json;
-    }
-
     /** One cause moves the costs of many calls, so the terminal has only the greatest changes. */
     private static void describeCosts(KernelSummary summary, List<CostChange> changes) {
         if (changes.stream().anyMatch(CostChange::needsReview)) {
@@ -349,7 +302,8 @@ record SearchReport(
                 + Phrases.count(cost.now(), cost.metric().unit()) + ", was " + number(cost.was()) + ")";
     }
 
-    private static String headline(Change change) {
+    /** A behaviour change in one line. */
+    public static String headline(Change change) {
         List<Call> calls = change.program().calls();
         if (change.inRace()) {
             return "when " + calls.get(calls.size() - 1).type().text() + " interrupts "
@@ -366,7 +320,8 @@ record SearchReport(
         return (calls.isEmpty() ? "" : "after " + calls + " ") + "in state " + state.start();
     }
 
-    private static List<String> details(Change change) {
+    /** The program that shows a behaviour change, and the other observables that differ. */
+    public static List<String> details(Change change) {
         List<String> lines = new ArrayList<>(
                 change.program().toString().lines().map(line -> "    " + line).toList());
         if (!change.others().isEmpty()) {
@@ -418,7 +373,8 @@ record SearchReport(
             String patch,
             String counterexample,
             List<String> program) {
-        static ChangeJson of(Change change, String culprit, Path file) {
+        static ChangeJson of(ReportedChange reported) {
+            Change change = reported.change();
             Behaviour.Difference difference = change.difference();
             return new ChangeJson(
                     change.signature(),
@@ -429,8 +385,8 @@ record SearchReport(
                     change.others(),
                     change.transitions().size(),
                     change.inRace() || change.transitions().stream().anyMatch(Transition::ranPatch),
-                    culprit,
-                    String.valueOf(file.getFileName()),
+                    reported.culprit().get(),
+                    String.valueOf(reported.file().getFileName()),
                     change.program().toString().lines().toList());
         }
     }

@@ -1,0 +1,61 @@
+package dev.pagetwin.checker.linux.run;
+
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.linux.oracle.finding.Finding;
+import dev.pagetwin.checker.linux.report.SearchReport;
+import dev.pagetwin.checker.linux.report.SearchReport.ReportedChange;
+import dev.pagetwin.checker.linux.search.Corpus;
+import dev.pagetwin.checker.linux.search.Transition;
+import dev.pagetwin.checker.linux.triage.compare.Change;
+import dev.pagetwin.checker.linux.verdict.ComparisonEvidence.BehaviourChange;
+import dev.pagetwin.checker.linux.verdict.ComparisonEvidence.IncompleteComparison;
+import dev.pagetwin.checker.linux.verdict.VerdictTable;
+import dev.pagetwin.checker.model.cex.Counterexamples;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/** Gives each new behaviour change of a search its result and its counterexample. */
+record ChangeResults(KernelRun run, Policy policy) {
+    /**
+     * How a behaviour change is reported.
+     *
+     * @param strict whether it is a failure
+     * @param culprit asks for the patch that causes it, which is known only after the verdict
+     */
+    record Policy(boolean strict, Function<Change, Supplier<String>> culprit) {
+        static final Policy LENIENT = new Policy(false, change -> () -> "");
+    }
+
+    /** Adds the results to the run's summary, and returns the changes that no earlier search has reported. */
+    List<ReportedChange> add(List<Change> changes, Corpus corpus) {
+        List<TestResult> tests = new ArrayList<>();
+        List<ReportedChange> reported = new ArrayList<>();
+        for (Change change : changes) {
+            Finding cex = change.counterexample();
+            String name = KernelFailures.name(cex);
+            if (run.summary().isNewChange(name, change.signature())) {
+                Supplier<String> culprit = change.inRace() ? () -> "" : policy.culprit.apply(change);
+                BehaviourChange evidence =
+                        new BehaviourChange(name, SearchReport.headline(change), change.signature(), policy.strict);
+                TestResult test =
+                        VerdictTable.judge(evidence).withDetail(String.join("\n", SearchReport.details(change)));
+                Path file = run.failures().path(cex, name + Counterexamples.ENDING);
+                test = new FailurePages(run).withPage(test, cex, run.failures().cex(cex, file));
+                tests.add(run.failures().write(cex, file) ? test.withCounterexample(file) : test);
+                reported.add(new ReportedChange(change, culprit, file));
+            }
+        }
+        long compared = corpus.transitions().stream()
+                .filter(transition -> transition.result() == Transition.Result.COMPARED)
+                .count();
+        if (compared > 0 && corpus.privateDifferences() == 0 || !tests.isEmpty()) {
+            run.summary().compared(tests, policy.strict);
+        } else if (policy.strict) {
+            run.summary().add(new IncompleteComparison(/* hasBase= */ true, compared));
+        }
+        return reported;
+    }
+}
