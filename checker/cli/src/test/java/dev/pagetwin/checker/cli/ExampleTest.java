@@ -51,25 +51,26 @@ class ExampleTest {
         }
     }
 
-    @ParameterizedTest
-    @CsvSource({"ByAddressTest, randomRunsAgree", "ByAddressPropertyTest, followsTheSpecification"})
+    @Test
     @Tag("slow")
-    void theDesignFailsAndThePrintedCommandReplaysIt(String test, String property, @TempDir Path temp)
-            throws Exception {
+    void theContractFailsAndThePrintedCommandReplaysIt(@TempDir Path temp) throws Exception {
         try (URLClassLoader loader =
                 new URLClassLoader(new URL[] {classes.toUri().toURL()}, ExampleTest.class.getClassLoader())) {
-            String failure = Jqwik.run(loader.loadClass("example." + test), property, temp)
-                    .failure();
-            assertThat(failure).startsWith("ByAddress ").contains("State changes by step");
-            String command =
-                    failure.split("to replay: pagetwin ")[1].lines().findFirst().orElseThrow();
-            CliRun replayed = CliRun.of(WORD.matcher(command)
-                    .results()
-                    .map(word -> word.group().replace("'", ""))
-                    .toArray());
-            assertThat(replayed.code()).as("%s", replayed).isEqualTo(ExitCode.FAIL);
-            assertThat(replayed.words()).contains(failure.replaceFirst("(?s).*?(at step \\d+).*", "$1:"));
+            assertThatItsCommandReplays(Jqwik.run(loader.loadClass("example.ByAddressTest"), "randomRunsAgree", temp)
+                    .failure());
         }
+    }
+
+    private static void assertThatItsCommandReplays(String failure) {
+        assertThat(failure).startsWith("ByAddress ").contains("State changes by step");
+        String command =
+                failure.split("to replay: pagetwin ")[1].lines().findFirst().orElseThrow();
+        CliRun replayed = CliRun.of(WORD.matcher(command)
+                .results()
+                .map(word -> word.group().replace("'", ""))
+                .toArray());
+        assertThat(replayed.code()).as("%s", replayed).isEqualTo(ExitCode.FAIL);
+        assertThat(replayed.words()).contains(failure.replaceFirst("(?s).*?(at step \\d+).*", "$1:"));
     }
 
     @Test
@@ -84,6 +85,7 @@ class ExampleTest {
             Class<?> test = loader.loadClass("example.ByAddressPropertyTest");
             String failure = Jqwik.run(test, "followsTheSpecification", temp).failure();
             assertThat(failure + "\n").matches(ReadmeTest.shownInReadme("-Dtest=ByAddressPropertyTest"));
+            assertThatItsCommandReplays(failure);
         }
     }
 
