@@ -8,19 +8,26 @@ import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Program;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
-import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** One kernel in one job. It counts its work, which does not depend on earlier jobs. Not thread-safe. */
+/**
+ * One kernel as a job uses it: the job enters a state, and tries calls from there. A <em>path</em> is the program that leads to
+ * such a state. The work is counted for the job's budget, and the count does not depend on earlier jobs. Not thread-safe.
+ */
 public final class Subject {
-    /** The races that measure {@link #latency}. Each mmap takes longer than its delay. */
-    private static final Program TIMED =
-            Program.parse("setup pages=64" + "; mmap len=64 populate=yes race=1 delay=3000; sleep".repeat(5));
+    private static final int LATENCY_SAMPLES = 5;
+    private static final int LATENCY_DELAY = 3000;
+
+    /** The races that measure {@link #latency}, of two calls each. Each mmap takes longer than its delay. */
+    private static final Program LATENCY_RACES = Program.parse("setup pages=64"
+            + ("; mmap len=64 populate=yes race=1 delay=" + LATENCY_DELAY + "; sleep").repeat(LATENCY_SAMPLES));
 
     private static final int RUNNER_COST_PER_STEP = 3;
 
@@ -28,10 +35,18 @@ public final class Subject {
     private final Consumer<Outcome> listener;
     private final long startCost;
     private final Map<Program, Profile> profiles = new HashMap<>();
+
+    /** The work of the requests that pause a program. The runner counts the work of whole programs. */
     private long instructions;
+
+    /** The path whose state the guest has saved, and whose work is counted already. */
     private @Nullable Program entered;
 
-    /** A call with all its observables. The counters are relative to those just before it. */
+    /**
+     * A call with all its observables.
+     *
+     * @param before the system's counters just before the call; the counters in {@code behaviour} are relative to these
+     */
     public record Observed(Outcome outcome, Behaviour behaviour, Map<String, Long> before) {}
 
     /** {@code listener} gets the outcome of each request that pauses a program. */
@@ -41,12 +56,13 @@ public final class Subject {
         this.startCost = runner.cost();
     }
 
-    /** Returns the runner for whole programs. Their work counts too, and they leave the entered state. */
+    /** Returns the runner for whole programs. Their work counts too, and they discard the entered state. */
     public Runner runner() {
         entered = null;
         return runner;
     }
 
+    /** The work so far, in steps of the search budget. */
     long steps() {
         return instructions / SearchBudget.STEP_INSTRUCTIONS + steps(runner.cost() - startCost);
     }
@@ -56,20 +72,24 @@ public final class Subject {
         return cost / RUNNER_COST_PER_STEP;
     }
 
-    /** Goes to the state after a program. The second time that costs only a restore. */
+    /** Runs a path and pauses. Entering the same path again costs only a restore. */
     public Outcome enter(Program path) {
         Outcome outcome = runner.pauseAfter(null, path);
-        if (!Objects.equals(path, entered) || !outcome.paused()) {
+        boolean onlyRestored = outcome.paused() && Objects.equals(path, entered);
+        if (!onlyRestored) {
             entered = path;
             instructions += 2 * SearchBudget.REQUEST_INSTRUCTIONS;
-            counted(outcome);
+            countAndReport(outcome);
         }
         return outcome;
     }
 
-    /** Goes on from where a run of {@code path} is paused. {@code program} may be unchecked although that is not. */
+    /** Runs the rest of a program that begins with the entered path. The program may be unchecked even if the path is checked. */
     public Outcome resume(Program path, Program program) {
-        return counted(runner.resume(new Program(path.setup(), program.calls()), program.uses(Arg.UNCHECKED)));
+        Program withSetupOfPath = new Program(path.setup(), program.calls());
+        Outcome outcome = runner.resume(withSetupOfPath, program.uses(Arg.UNCHECKED));
+        countAndReport(outcome);
+        return outcome;
     }
 
     /** Enters a state and, if that succeeds, runs the program from there. */
@@ -78,10 +98,9 @@ public final class Subject {
         return start.paused() ? resume(path, program) : start;
     }
 
-    private Outcome counted(Outcome outcome) {
+    private void countAndReport(Outcome outcome) {
         instructions += SearchBudget.REQUEST_INSTRUCTIONS + outcome.trace().instructionsSincePause();
         listener.accept(outcome);
-        return outcome;
     }
 
     /**
@@ -93,6 +112,7 @@ public final class Subject {
         int index = path.calls().size() + 1;
         Outcome outcome = earlier == null ? enter(path) : runner().pauseAfter(earlier, path);
         Map<String, Long> before = Map.of();
+        // The counters are read in a run of their own, so that reading them cannot affect the call.
         if (outcome.paused()) {
             Program counting = path.then(counterReads(whole, index));
             if (!counting.equals(path)) {
@@ -120,37 +140,54 @@ public final class Subject {
     /** Makes a call alone after a path. Null unless it returns. {@code judge} gets the outcome, which may be a crash. */
     public @Nullable Profile profile(Program path, Call call, Consumer<Outcome> judge) {
         Program program = path.then(List.of(call.with(Arg.RACE, 0).with(Arg.DELAY, 0)));
-        int index = program.calls().size();
-        if (!profiles.containsKey(program) && enter(path).paused()) {
-            Outcome outcome = counted(runner.profile(program));
-            Trace trace = outcome.trace();
-            judge.accept(outcome);
-            Trace.Completion done = trace.completion(index);
-            if (trace.end() == Trace.End.PAUSED && done != null) {
-                // An exit cannot report its own duration.
-                long length = call.type() == CallType.EXIT ? trace.instructionsSincePause() : done.end() - done.start();
-                int reachable = (int) Math.min(length, Arg.DELAY.max());
-                profiles.put(program, new Profile(trace.points(index), reachable, trace.footprint(index)));
-            }
+        Profile known = profiles.get(program);
+        if (known != null) {
+            return known;
         }
-        return profiles.get(program);
+        if (!enter(path).paused()) {
+            return null;
+        }
+        Outcome outcome = runner.profile(program);
+        countAndReport(outcome);
+        judge.accept(outcome);
+        Profile profile = profileOf(call, program.calls().size(), outcome.trace());
+        if (profile != null) {
+            profiles.put(program, profile);
+        }
+        return profile;
+    }
+
+    private static @Nullable Profile profileOf(Call call, int index, Trace trace) {
+        Trace.Completion completion = trace.completion(index);
+        if (trace.end() != Trace.End.PAUSED || completion == null) {
+            return null;
+        }
+        // An exit cannot report its own duration.
+        long duration =
+                call.type() == CallType.EXIT ? trace.instructionsSincePause() : completion.end() - completion.start();
+        int reachableByDelay = (int) Math.min(duration, Arg.DELAY.max());
+        return new Profile(trace.points(index), reachableByDelay, trace.footprint(index));
     }
 
     /**
-     * The instructions between a race's delay and its interrupt. It takes a median: a tick or a kernel
-     * thread can delay one by more than most calls take. This work does not count, so the result may be kept.
+     * The instructions between a race's delay and its interrupt, or 0 if no interrupt was seen. The result is a median, since a
+     * tick or a kernel thread can delay an interrupt by more than most calls take. This work is not counted, so later jobs
+     * may reuse the result.
      */
     public int latency(Call setup) {
-        Program timed = new Program(setup.with(Arg.PAGES, TIMED.setup().get(Arg.PAGES)), TIMED.calls());
+        int pages = LATENCY_RACES.setup().get(Arg.PAGES);
+        Program races = new Program(setup.with(Arg.PAGES, pages), LATENCY_RACES.calls());
         runner.reset(setup);
-        Trace trace = runner.vm().run(timed, /* profile= */ true);
-        int[] times = IntStream.iterate(1, call -> call < timed.calls().size(), call -> call + 2)
-                .map(trace::interrupt)
-                .filter(time -> time >= 0)
-                .sorted()
-                .toArray();
-        return times.length == 0
-                ? 0
-                : times[times.length / 2] - timed.calls().get(0).get(Arg.DELAY);
+        Trace trace = runner.vm().run(races, /* profile= */ true);
+        List<Integer> latencies = new ArrayList<>();
+        for (int sample = 0; sample < LATENCY_SAMPLES; sample++) {
+            int mmapIndex = 2 * sample + 1;
+            int interruptTime = trace.interrupt(mmapIndex);
+            if (interruptTime >= 0) {
+                latencies.add(interruptTime - LATENCY_DELAY);
+            }
+        }
+        Collections.sort(latencies);
+        return latencies.isEmpty() ? 0 : latencies.get(latencies.size() / 2);
     }
 }

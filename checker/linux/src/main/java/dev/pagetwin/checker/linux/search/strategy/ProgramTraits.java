@@ -1,0 +1,137 @@
+package dev.pagetwin.checker.linux.search.strategy;
+
+import dev.pagetwin.checker.linux.guest.calls.CallRow;
+import dev.pagetwin.checker.linux.guest.calls.CallRow.Condition;
+import dev.pagetwin.checker.linux.guest.calls.CallTable;
+import dev.pagetwin.checker.linux.guest.calls.Capabilities;
+import dev.pagetwin.checker.linux.search.state.Dice;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * The choices that hold for the whole of one random program.
+ *
+ * @param largeRange whether the test range has the size of PMDs
+ * @param wide whether mappings at the end of the test range get {@link Arg#WIDE}
+ * @param mapsFile whether the program maps its file
+ * @param guests whether KVM guests access the pages
+ * @param taggedInFour how many mappings in four have {@code PROT_MTE}
+ * @param fewValues whether the program stores few different values, so that KSM can merge its pages
+ * @param wholeFoliosInEight how many ranges in eight have the size of a folio
+ */
+record ProgramTraits(
+        boolean largeRange,
+        boolean wide,
+        boolean mapsFile,
+        MapWeights mapWeights,
+        boolean guests,
+        int taggedInFour,
+        boolean fewValues,
+        int wholeFoliosInEight) {
+    /** The most pages that one access uses. */
+    static final int MAX_ACCESS = 32;
+
+    /** The limit in a large range, where longer accesses would only cost time. */
+    private static final int MAX_ACCESS_IF_LARGE = 4;
+
+    private static final int MAX_SMALL_RANGE = 256;
+    private static final int NO_FILES = 0, FEW_FILES = 2, SOME_FILES = 6, MOSTLY_FILES = 40;
+
+    /** The weight of each value of {@link Arg#MAP}. */
+    record MapWeights(int anonymous, int sharedFile, int privateFile, int droppable) {
+        private static final MapWeights MOSTLY_PRIVATE_FILE = new MapWeights(1, 1, 12, 0);
+
+        int draw(Dice dice) {
+            return dice.weighted(anonymous, sharedFile, privateFile, droppable);
+        }
+    }
+
+    /** Draws the traits of a program. The features that its first calls use become likely. */
+    static ProgramTraits draw(Program start, Dice dice) {
+        Call setup = start.setup();
+        boolean largeRange = setup.get(Arg.PAGES) > MAX_SMALL_RANGE;
+        boolean wide = drawWide(start, dice);
+        int fileWeight = drawFileWeight(start, dice);
+        MapWeights mapWeights = drawMapWeights(setup, fileWeight, dice);
+        boolean guests = start.calls().stream().anyMatch(call -> call.type().byGuest());
+        int taggedInFour;
+        if (guests) {
+            taggedInFour = dice.of(0, 0, 0, 2);
+        } else if (largeRange) {
+            taggedInFour = dice.of(4, 2, 0, 0, 0);
+        } else {
+            taggedInFour = dice.of(4, 4, 4, 2, 1, 0, 0);
+        }
+        boolean alwaysTagged = taggedInFour == 4;
+        boolean fewValues = dice.oneIn(alwaysTagged ? 8 : 2);
+        int wholeFoliosInEight = 0;
+        if (setup.has(Arg.ORDER)) {
+            wholeFoliosInEight = largeRange ? dice.of(7, 5, 7) : dice.of(2, 5, 7);
+        }
+        return new ProgramTraits(
+                largeRange,
+                wide,
+                fileWeight != NO_FILES,
+                mapWeights,
+                guests,
+                taggedInFour,
+                fewValues,
+                wholeFoliosInEight);
+    }
+
+    private static boolean drawWide(Program start, Dice dice) {
+        if (start.uses(Arg.WIDE)) {
+            return true;
+        }
+        if (start.setup().has(Arg.LOW)) {
+            return false;
+        }
+        return dice.oneIn(start.setup().has(Arg.HUGETLB) ? 4 : 10);
+    }
+
+    private static int drawFileWeight(Program start, Dice dice) {
+        if (start.setup().has(Arg.FILE)) {
+            return MOSTLY_FILES;
+        }
+        if (start.uses(Arg.MAP)) {
+            return SOME_FILES;
+        }
+        return dice.of(NO_FILES, NO_FILES, NO_FILES, FEW_FILES, SOME_FILES, MOSTLY_FILES, MOSTLY_FILES);
+    }
+
+    private static MapWeights drawMapWeights(Call setup, int fileWeight, Dice dice) {
+        if (setup.is(Arg.FILE, "text")) {
+            return MapWeights.MOSTLY_PRIVATE_FILE;
+        }
+        int anonymous = 12;
+        int sharedFile = 2 * fileWeight;
+        int privateFile = dice.of(0, 1, 3) * fileWeight;
+        int droppable = dice.oneIn(12) ? 6 : 0;
+        return new MapWeights(anonymous, sharedFile, privateFile, droppable);
+    }
+
+    /** The most pages that one access of this program uses. */
+    int maxAccess() {
+        return largeRange ? MAX_ACCESS_IF_LARGE : MAX_ACCESS;
+    }
+
+    /** Draws the weight of each type of call, by its ordinal. The favoured types become common, unless they are slow or lack a guest. */
+    int[] drawCallWeights(Call setup, List<CallType> favoured, Capabilities kernel, Dice dice) {
+        Set<Condition> conditions = Condition.of(setup, kernel.pmdOrder(), mapsFile, fewValues, wide);
+        if (guests) {
+            conditions.add(Condition.GUEST);
+        }
+        int[] weights = CallWeights.draw(dice, conditions);
+        for (CallType type : favoured) {
+            boolean lacksGuest = type.byGuest() && !guests;
+            if (!lacksGuest && !CallTable.row(type).has(CallRow.Flag.SLOW)) {
+                weights[type.ordinal()] = Math.max(weights[type.ordinal()], CallWeights.COMMON);
+            }
+        }
+        return weights;
+    }
+}
