@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.csource;
 
+import dev.pagetwin.checker.common.csyntax.Lexer;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -20,7 +21,6 @@ final class CFile {
             Pattern.compile("^(?:static\\s+)?\\w+\\(\\s*(?:.*,\\s*)?(\\w+)\\s*[,)].*", Pattern.DOTALL);
     private static final Pattern VARIABLE =
             Pattern.compile("(\\w+)\\s*(?:\\[[^\\]]*\\]\\s*)*(?:=.*)?;\\s*$", Pattern.DOTALL);
-    private static final Pattern COMMENT = Pattern.compile("/\\*.*?\\*/|//[^\\n]*", Pattern.DOTALL);
 
     private final List<String> lines;
     private final List<Part> parts = new ArrayList<>();
@@ -59,8 +59,7 @@ final class CFile {
     }
 
     private void add(int from, int to, int headEnd, boolean function) {
-        String head =
-                COMMENT.matcher(String.join("\n", lines.subList(from, headEnd))).replaceAll("");
+        String head = Lexer.blank(String.join("\n", lines.subList(from, headEnd)), Lexer.Kind.COMMENT);
         Matcher matcher = function ? FUNCTION.matcher(head) : MACRO.matcher(head);
         if (function ? matcher.find() : matcher.matches()) {
             parts.add(new Part(from, to, head, String.valueOf(matcher.group(1)), function));
@@ -108,7 +107,7 @@ final class CFile {
                 boolean shared = !part.function() && !part.head().matches("(?s)\\s*(static\\b|\\w+\\().*");
                 if ((shared || wanted.contains(part.name())) && kept.add(part)) {
                     String text = String.join("\n", lines.subList(part.from(), part.to() + 1));
-                    WORD.matcher(COMMENT.matcher(text).replaceAll(""))
+                    WORD.matcher(Lexer.blank(text, Lexer.Kind.COMMENT))
                             .results()
                             .forEach(match -> wanted.add(match.group()));
                     more = true;

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.run;
 
+import dev.pagetwin.checker.common.csyntax.Lexer;
 import dev.pagetwin.checker.linux.series.patch.Series;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,8 +15,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param function the locking function or macro
  */
 record LockChange(String path, String function) {
-    private static final Pattern COMMENT_OR_LITERAL =
-            Pattern.compile("(?s)/\\*.*?\\*/|//[^\n]*|\"(?:[^\"\\\\\n]++|\\\\.)*+\"|'\\\\?.'");
+
     private static final Pattern CALL = Pattern.compile("\\b(\\w+)\\s*\\(");
 
     /** Whole words of a name, so that {@code mlock_folio} and {@code block_size} are none. */
@@ -64,11 +64,7 @@ record LockChange(String path, String function) {
 
     /** The lines of a file without their comments and literals. */
     private static List<String> code(String text) {
-        return COMMENT_OR_LITERAL
-                .matcher(text)
-                .replaceAll(match -> match.group().replaceAll("[^\n]", " "))
-                .lines()
-                .toList();
+        return Lexer.blank(text, Lexer.Kind.COMMENT, Lexer.Kind.LITERAL).lines().toList();
     }
 
     @Override

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.series.coverage;
 
+import dev.pagetwin.checker.common.csyntax.Lexer;
 import dev.pagetwin.checker.common.csyntax.SourceFile;
 import dev.pagetwin.checker.common.csyntax.SourceFunction;
 import dev.pagetwin.checker.common.csyntax.Token;
@@ -222,11 +223,10 @@ final class LastConditions {
 
     /** The source of a condition on one line, without comments and braces. */
     private String textOf(String path, Unit control) {
-        return tree.text(path)
+        return Lexer.blank(tree.text(path), Lexer.Kind.COMMENT)
                 .lines()
                 .skip(control.first() - 1)
                 .limit(control.last() - control.first() + 1)
-                .map(line -> line.replaceAll("/\\*.*?(\\*/|$)|//.*", ""))
                 .collect(Collectors.joining(" "))
                 .replaceAll("^[\\s}]+|[\\s{]+$", "")
                 .replaceAll("\\s+", " ");

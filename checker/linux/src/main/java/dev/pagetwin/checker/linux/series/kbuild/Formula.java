@@ -19,6 +19,9 @@ public sealed interface Formula {
     /** An option or a macro that must be on, or off. */
     record Literal(String name, boolean on) implements Formula {}
 
+    /** A test that no option is known to change: 0, 1, or an expression that is not understood. */
+    record Opaque(Truth truth) implements Formula {}
+
     /** A conjunction. */
     record All(List<Formula> parts) implements Formula {}
 
@@ -27,26 +30,58 @@ public sealed interface Formula {
 
     /** Returns the condition under which the expression with these tokens has this value. */
     static Formula parse(List<String> words, boolean value) {
+        if (indexOutsideParentheses(words, "?") >= 0) {
+            return new Opaque(Truth.UNKNOWN);
+        }
         for (String operator : List.of("||", "&&")) {
-            for (int i = 0; i < words.size(); i = closing(words, i) + 1) {
-                if (words.get(i).equals(operator)) {
-                    List<Formula> sides = List.of(
-                            parse(words.subList(0, i), value), parse(words.subList(i + 1, words.size()), value));
-                    // By De Morgan, a false || needs both sides, as a true && does.
-                    boolean needsBoth = operator.equals("&&") == value;
-                    return needsBoth ? new All(sides) : new Any(sides);
-                }
+            int at = indexOutsideParentheses(words, operator);
+            if (at >= 0) {
+                List<Formula> sides =
+                        List.of(parse(words.subList(0, at), value), parse(words.subList(at + 1, words.size()), value));
+                // By De Morgan, a false || needs both sides, as a true && does.
+                boolean needsBoth = operator.equals("&&") == value;
+                return needsBoth ? new All(sides) : new Any(sides);
             }
         }
         String first = words.isEmpty() ? "" : words.get(0);
-        if (first.matches("!|(el)?if(n?def)?|defined|IS_(ENABLED|BUILTIN|REACHABLE)|(un)?likely")) {
-            boolean negates = first.matches("!|.*ndef");
+        if (first.matches("!|if|defined|IS_(ENABLED|BUILTIN|REACHABLE)|(un)?likely")) {
+            boolean negates = first.equals("!");
             return parse(words.subList(1, words.size()), negates ? !value : value);
         }
         if (first.equals("(") && closing(words, 0) == words.size() - 1) {
             return parse(words.subList(1, words.size() - 1), value);
         }
-        return words.size() == 1 && Token.isName(first) ? new Literal(first, value) : TRUE;
+        if (words.size() == 1 && first.matches("[01]")) {
+            return new Opaque(Truth.of(first.equals("1") == value));
+        }
+        return words.size() == 1 && Token.isName(first) ? new Literal(first, value) : new Opaque(Truth.UNKNOWN);
+    }
+
+    /** Evaluates this formula under a config with these options on. A macro that is no option is unknown. */
+    default Truth evaluate(Set<String> options) {
+        if (this instanceof Opaque opaque) {
+            return opaque.truth;
+        }
+        if (this instanceof Literal literal) {
+            boolean on = options.contains(literal.name);
+            return on || literal.name.startsWith("CONFIG_") ? Truth.of(on == literal.on) : Truth.UNKNOWN;
+        }
+        if (this instanceof Any disjunction) {
+            return disjunction.parts.stream()
+                    .map(part -> part.evaluate(options))
+                    .reduce(Truth.NO, Truth::or);
+        }
+        All conjunction = (All) this;
+        return conjunction.parts.stream().map(part -> part.evaluate(options)).reduce(Truth.YES, Truth::and);
+    }
+
+    private static int indexOutsideParentheses(List<String> words, String operator) {
+        for (int i = 0; i < words.size(); i = closing(words, i) + 1) {
+            if (words.get(i).equals(operator)) {
+                return i;
+            }
+        }
+        return -1;
     }
 
     /** The parenthesis that closes the one at this index; for any other word, the same index. */
@@ -71,6 +106,9 @@ public sealed interface Formula {
      * @param literals gives the same answer for a single literal
      */
     default Optional<Set<String>> solve(Function<Literal, Optional<Set<String>>> literals) {
+        if (this instanceof Opaque) {
+            return Optional.of(Set.of());
+        }
         if (this instanceof Literal literal) {
             return literals.apply(literal);
         }

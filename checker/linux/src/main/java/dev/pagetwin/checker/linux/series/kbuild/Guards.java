@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.series.kbuild;
 
+import dev.pagetwin.checker.common.csyntax.IfSection;
 import dev.pagetwin.checker.common.csyntax.SourceFile;
 import dev.pagetwin.checker.common.csyntax.Unit;
 import dev.pagetwin.checker.linux.series.patch.Series;
@@ -80,44 +81,22 @@ public final class Guards {
     /** Returns the condition of the place just before a line, within its file. */
     public static Formula ofLine(SourceFile file, int line) {
         List<Formula> guards = new ArrayList<>();
-        for (Conditional conditional : openConditionals(file, line)) {
-            guards.addAll(conditional.selectingLastArm());
+        for (IfSection section : IfSection.in(file)) {
+            guards.addAll(selectingArmAt(section, line));
         }
         file.functionAt(line).ifPresent(function -> guards.addAll(branches(function.units(), line)));
         return new Formula.All(guards);
     }
 
-    /** An {@code #if}, with the tokens of each arm's condition so far. */
-    private record Conditional(List<List<String>> arms) {
-        List<Formula> selectingLastArm() {
-            List<Formula> guards = new ArrayList<>();
-            for (int i = 0; i < arms.size(); i++) {
-                guards.add(Formula.parse(arms.get(i), i == arms.size() - 1));
-            }
-            return guards;
+    /** Returns the condition of the arm just before a line, and the negations of the earlier arms. Empty outside the section. */
+    private static List<Formula> selectingArmAt(IfSection section, int line) {
+        if (section.arms().stream().noneMatch(arm -> arm.reaches(line))) {
+            return List.of();
         }
-    }
-
-    private static Deque<Conditional> openConditionals(SourceFile file, int line) {
-        Deque<Conditional> open = new ArrayDeque<>();
-        for (Unit unit : file.units()) {
-            if (!unit.is(Unit.Kind.CONDITIONAL) || unit.first() >= line) {
-                continue;
-            }
-            String directive = unit.words().get(1);
-            if (directive.startsWith("if") || open.isEmpty()) {
-                open.push(new Conditional(new ArrayList<>()));
-            }
-            List<String> condition = unit.words().stream()
-                    .map(String::strip)
-                    .filter(word -> !word.matches("#|else|"))
-                    .toList();
-            open.element().arms().add(condition);
-            if (directive.equals("endif")) {
-                open.pop();
-            }
-        }
-        return open;
+        return section.arms().stream()
+                .filter(arm -> arm.first() < line)
+                .map(arm -> Formula.parse(arm.condition(), arm.reaches(line)))
+                .toList();
     }
 
     /** Returns the {@code IS_ENABLED()} tests of a function that enclose a line, or that jump past it. */

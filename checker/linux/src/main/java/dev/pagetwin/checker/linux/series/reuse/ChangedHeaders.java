@@ -1,20 +1,19 @@
 package dev.pagetwin.checker.linux.series.reuse;
 
+import dev.pagetwin.checker.common.csyntax.IfSection;
+import dev.pagetwin.checker.common.csyntax.SourceFile;
+import dev.pagetwin.checker.common.csyntax.Token;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.UnaryOperator;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** The headers that a series changes, by their paths in the tree. */
 public final class ChangedHeaders {
-    private static final Pattern COMMENT_OR_LITERAL =
-            Pattern.compile("/\\*(?s:.*?)\\*/|//.*|\"(?:[^\"\\\\\n]|\\\\.)*+\"|'(?:[^'\\\\\n]|\\\\.)*+'");
-    private static final Pattern GUARDED = Pattern.compile("(?s)\\s*#ifndef (\\w+)\\s(.*)\n#endif\\s*");
-    private static final Pattern CONDITIONAL = Pattern.compile("(?m)^[ \t\f]*#\\s*(if|el|endif)");
 
     /** The pragmas that act on later code, and that {@code gcc -E} prints neither as code nor as a macro. */
     private static final Pattern HIDDEN_PRAGMA = Pattern.compile("GCC\\s+(poison|system_header)|(push|pop)_macro");
@@ -36,8 +35,8 @@ public final class ChangedHeaders {
 
     /** Adds a header with its text before and after the series. */
     public void add(String path, String before, String after) {
-        String guard = findGuard(before);
-        guards.put(path, guard.equals(findGuard(after)) ? guard : "");
+        String guard = findGuard(path, before);
+        guards.put(path, guard.equals(findGuard(path, after)) ? guard : "");
         hasNewFile |= before.isEmpty() && !after.isEmpty();
         if (HIDDEN_PRAGMA.matcher(before + after).find()) {
             withHiddenPragma.add(path);
@@ -70,25 +69,17 @@ public final class ChangedHeaders {
         return guards.getOrDefault(path, "");
     }
 
-    private static String findGuard(String header) {
-        String code = COMMENT_OR_LITERAL
-                .matcher(header.replace("\\\n", ""))
-                .replaceAll(match -> match.group().startsWith("/") ? " " : "literal");
-        Matcher guarded = GUARDED.matcher(code);
-        if (!guarded.matches()) {
+    private static String findGuard(String path, String header) {
+        SourceFile file = SourceFile.of(path, header.replace("\\\n", ""));
+        List<Token> tokens = file.tokens();
+        if (tokens.size() < 3
+                || !tokens.get(0).directive()
+                || !tokens.get(1).text().equals("ifndef")) {
             return "";
         }
-        Matcher conditional = CONDITIONAL.matcher(String.valueOf(guarded.group(2)));
-        int depth = 0;
-        while (conditional.find()) {
-            if ("if".equals(conditional.group(1))) {
-                depth++;
-            } else if (depth == 0) {
-                return "";
-            } else if ("endif".equals(conditional.group(1))) {
-                depth--;
-            }
-        }
-        return String.valueOf(guarded.group(1));
+        List<IfSection.Arm> arms = IfSection.in(file).get(0).arms();
+        boolean coversFile = arms.size() == 1
+                && arms.get(0).last() == tokens.get(tokens.size() - 1).line();
+        return coversFile ? tokens.get(2).text() : "";
     }
 }

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.series.reuse;
 
+import dev.pagetwin.checker.common.csyntax.Lexer;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -42,8 +43,8 @@ public final class ChangedMacros {
     }
 
     private static String macroName(String directive) {
-        int start = directive.indexOf(' ') + 1;
-        return directive.substring(start, Preprocessed.endOfWord(directive, start));
+        Lexer lexer = new Lexer(directive.substring(directive.indexOf(' ') + 1));
+        return lexer.next() ? lexer.text() : "";
     }
 
     /**

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.series.reuse;
 
+import dev.pagetwin.checker.common.csyntax.Lexer;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -8,7 +9,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
-import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The output of {@code gcc -E}, split into top-level declarations. */
@@ -18,8 +18,6 @@ public final class Preprocessed {
 
     private static final String OPERATORS = "+-<>=&|!/%^.:";
     private static final Pattern DIGRAPH = Pattern.compile("<[%:]|[%:]>");
-    private static final String[] CHARACTERS =
-            IntStream.range(0, 128).mapToObj(Character::toString).toArray(String[]::new);
 
     private final List<Declaration> declarations = new ArrayList<>();
     private final Set<String> files = new HashSet<>();
@@ -47,7 +45,7 @@ public final class Preprocessed {
         /**
          * Parses one output of the preprocessor.
          *
-         * @throws MustCompile if a literal or the last declaration does not end, or at a digraph or raw string
+         * @throws MustCompile if a literal or the last declaration does not end, or at a comment, digraph or raw string
          */
         public Preprocessed parse(String output) throws MustCompile {
             Preprocessed whole = new Preprocessed(this);
@@ -134,58 +132,35 @@ public final class Preprocessed {
         if (unfinished != null && !text.isBlank()) {
             unfinished.moveTo(file, line);
         }
-        int start = 0;
-        while (start < text.length()) {
-            start = text.charAt(start) <= ' ' ? start + 1 : readToken(text, start);
+        Lexer lexer = new Lexer(text);
+        while (lexer.next()) {
+            switch (lexer.kind()) {
+                case WORD -> {
+                    if (text.startsWith("R\"", lexer.end() - 1)) {
+                        throw new MustCompile("may have a raw string");
+                    }
+                    current().word(lexer.text());
+                }
+                case LITERAL -> current().literal(lexer.text());
+                case PUNCTUATION -> readPunctuation(lexer);
+                default -> throw new MustCompile("has a comment after preprocessing");
+            }
         }
     }
 
-    /** Reads the token at a position, and returns its end. Adjacent operators count as one token. */
-    private int readToken(String text, int start) throws MustCompile {
-        char first = text.charAt(start);
-        int end = start + 1;
-        if (isWordPart(first)) {
-            end = endOfWord(text, start);
-            if (text.startsWith("R\"", end - 1)) {
-                throw new MustCompile("may have a raw string");
-            }
-            current().word(text.substring(start, end));
-        } else if (first == '"' || first == '\'') {
-            end = endOfLiteral(text, start);
-            current().literal(text.substring(start, end));
-        } else {
-            while (end < text.length() && OPERATORS.indexOf(first) >= 0 && OPERATORS.indexOf(text.charAt(end)) >= 0) {
-                end++;
-            }
-            if (end > start + 1 && DIGRAPH.matcher(text).region(start, end).find()) {
-                throw new MustCompile("has a digraph");
-            }
-            if (current().punctuation(end == start + 1 ? CHARACTERS[first] : text.substring(start, end))) {
-                finishDeclaration();
-            }
+    private void readPunctuation(Lexer lexer) throws MustCompile {
+        // Adjacent operators count as one token, so that a space between them counts as a change.
+        lexer.joinAdjacent(OPERATORS);
+        String token = lexer.text();
+        if (token.charAt(0) == '"' || token.charAt(0) == '\'') {
+            throw new MustCompile("a literal does not end");
         }
-        return end;
-    }
-
-    static int endOfWord(String text, int start) {
-        int end = start;
-        while (end < text.length() && isWordPart(text.charAt(end))) {
-            end++;
+        if (token.length() > 1 && DIGRAPH.matcher(token).find()) {
+            throw new MustCompile("has a digraph");
         }
-        return end;
-    }
-
-    private static boolean isWordPart(char c) {
-        return c >= 'a' && c <= 'z' || c == '_' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9' || c == '$' || c > '~';
-    }
-
-    private static int endOfLiteral(String text, int start) throws MustCompile {
-        for (int i = start + 1; i < text.length(); i += text.charAt(i) == '\\' ? 2 : 1) {
-            if (text.charAt(i) == text.charAt(start)) {
-                return i + 1;
-            }
+        if (current().punctuation(token)) {
+            finishDeclaration();
         }
-        throw new MustCompile("a literal does not end");
     }
 
     private DeclarationBuilder current() {

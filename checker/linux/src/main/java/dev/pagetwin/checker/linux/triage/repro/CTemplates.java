@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.triage.repro;
 
+import dev.pagetwin.checker.common.csyntax.Lexer;
 import dev.pagetwin.checker.common.host.Resource;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
@@ -94,8 +95,9 @@ final class CTemplates {
 
     /** Whether code has an identifier that matches a pattern, outside its strings and comments. */
     static boolean uses(String code, String names) {
+        String withoutNotes = code.replaceAll("(?m)^-- .*", "");
         return Pattern.compile("\\b(" + names + ")\\b")
-                .matcher(code.replaceAll("(?m)\".*?\"|/\\*.*?\\*/|^-- .*", ""))
+                .matcher(Lexer.blank(withoutNotes, Lexer.Kind.COMMENT, Lexer.Kind.LITERAL))
                 .find();
     }
 

@@ -1,0 +1,174 @@
+package dev.pagetwin.checker.common.csyntax;
+
+import java.util.List;
+import java.util.stream.IntStream;
+
+/**
+ * A cursor over the tokens of C or assembly, before or after preprocessing. It accepts any text: a quote or a comment that
+ * does not end is punctuation. It allocates nothing for a token, since it reads megabytes for each object of a kernel.
+ */
+public final class Lexer {
+    public enum Kind {
+        /** An identifier, a keyword or a number. */
+        WORD,
+        /** A string or character literal, with its quotes. */
+        LITERAL,
+        /** A bracket or an operator. The {@code =} of a compound assignment is a token of its own. */
+        PUNCTUATION,
+        COMMENT,
+        /** The end of a line that no backslash continues. */
+        NEWLINE
+    }
+
+    private static final String[] ASCII =
+            IntStream.range(0, 128).mapToObj(Character::toString).toArray(String[]::new);
+
+    private final String source;
+
+    /** The same text. Without the optimising compiler, an array is faster to read than a string. */
+    private final char[] chars;
+
+    private Kind kind = Kind.NEWLINE;
+    private int start;
+    private int end;
+
+    /** Starts before the first token. */
+    public Lexer(String source) {
+        this.source = source;
+        this.chars = source.toCharArray();
+    }
+
+    /** Replaces the tokens of some kinds with spaces. All offsets and line numbers stay. */
+    public static String blank(String source, Kind... kinds) {
+        List<Kind> blanked = List.of(kinds);
+        char[] text = source.toCharArray();
+        Lexer lexer = new Lexer(source);
+        while (lexer.next()) {
+            if (blanked.contains(lexer.kind)) {
+                for (int at = lexer.start; at < lexer.end; at++) {
+                    text[at] = text[at] == '\n' ? '\n' : ' ';
+                }
+            }
+        }
+        return new String(text);
+    }
+
+    /** Moves to the next token, and returns whether there is one. */
+    public boolean next() {
+        start = skipSpace(end);
+        if (start == chars.length) {
+            return false;
+        }
+        char first = chars[start];
+        kind = Kind.PUNCTUATION;
+        end = start + 1;
+        if (isWordPart(first)) {
+            kind = Kind.WORD;
+            end = endOfWord(end);
+        } else if (first == '\n') {
+            kind = Kind.NEWLINE;
+        } else if (first == '"' || first == '\'') {
+            readLiteral(first);
+        } else if (first == '/') {
+            readComment();
+        } else if (end < chars.length && isOneOperator(first, chars[end])) {
+            end++;
+        }
+        return true;
+    }
+
+    public Kind kind() {
+        return kind;
+    }
+
+    /** The offset of the token's first character. */
+    public int start() {
+        return start;
+    }
+
+    /** The offset after the token's last character. */
+    public int end() {
+        return end;
+    }
+
+    public String text() {
+        char first = chars[start];
+        return end == start + 1 && first < ASCII.length ? ASCII[first] : source.substring(start, end);
+    }
+
+    /** If the token begins with one of these characters, makes those of them that directly follow a part of it. */
+    public void joinAdjacent(String characters) {
+        if (characters.indexOf(chars[start]) < 0) {
+            return;
+        }
+        while (end < chars.length && characters.indexOf(chars[end]) >= 0) {
+            end++;
+        }
+    }
+
+    private int endOfWord(int from) {
+        int at = from;
+        while (at < chars.length && isWordPart(chars[at])) {
+            at++;
+        }
+        return at;
+    }
+
+    private static boolean isWordPart(char c) {
+        return c >= 'a' && c <= 'z' || c == '_' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9' || c == '$' || c > '~';
+    }
+
+    private static boolean isOneOperator(char first, char second) {
+        return switch (first) {
+            case '+', '&', '|' -> second == first;
+            case '-' -> second == '-' || second == '>';
+            case '<', '>' -> second == first || second == '=';
+            case '=', '!' -> second == '=';
+            default -> false;
+        };
+    }
+
+    private int skipSpace(int from) {
+        int at = from;
+        while (at < chars.length) {
+            char c = chars[at];
+            if (c <= ' ' && c != '\n') {
+                at++;
+            } else if (c == '\\' && (source.startsWith("\n", at + 1) || source.startsWith("\r\n", at + 1))) {
+                at = source.indexOf('\n', at) + 1;
+            } else {
+                break;
+            }
+        }
+        return at;
+    }
+
+    private void readLiteral(char quote) {
+        for (int at = start + 1; at < chars.length; at++) {
+            char c = chars[at];
+            if (c == quote) {
+                kind = Kind.LITERAL;
+                end = at + 1;
+                return;
+            } else if (c == '\n') {
+                return;
+            } else if (c == '\\') {
+                at++;
+            }
+        }
+    }
+
+    private void readComment() {
+        if (source.startsWith("//", start)) {
+            int newline = source.indexOf('\n', start);
+            kind = Kind.COMMENT;
+            end = newline < 0 ? chars.length : newline;
+        } else if (source.startsWith("/*", start)) {
+            int closing = source.indexOf("*/", start + 2);
+            if (closing >= 0) {
+                kind = Kind.COMMENT;
+                end = closing + 2;
+            }
+        }
+    }
+}
