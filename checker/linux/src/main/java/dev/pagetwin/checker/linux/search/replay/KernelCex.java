@@ -112,6 +112,8 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
      * Parses the lines of a counterexample.
      *
      * @param position maps the number of a line to its number in the file, which differs in a mail
+     *
+     * @throws BadInput if the lines are malformed
      */
     public static KernelCex parse(String name, List<String> lines, IntUnaryOperator position) {
         Reader reader = new Reader(lines);

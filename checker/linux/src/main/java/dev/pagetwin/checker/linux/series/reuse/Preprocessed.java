@@ -155,12 +155,18 @@ public final class Preprocessed {
         if (token.charAt(0) == '"' || token.charAt(0) == '\'') {
             throw new MustCompile("a literal does not end");
         }
-        if (token.length() > 1 && DIGRAPH.matcher(token).find()) {
+        if (token.length() > 1 && hasDigraph(token)) {
             throw new MustCompile("has a digraph");
         }
         if (current().punctuation(token)) {
             finishDeclaration();
         }
+    }
+
+    private static boolean hasDigraph(String operators) {
+        // Few operators have these characters, and the pattern is slow.
+        boolean possible = operators.indexOf('%') >= 0 || operators.indexOf(':') >= 0;
+        return possible && DIGRAPH.matcher(operators).find();
     }
 
     private DeclarationBuilder current() {
