@@ -159,7 +159,7 @@ static long prepare_hibernation(const struct call *call)
 {
 	u64 size = call->no_room ? TINY_SWAP_PAGES * page_size : (u64)IMAGE_MEGABYTES << 20;
 
-	check(write_swap_header(IMAGE_DEVICE, size / page_size), "write to", IMAGE_DEVICE);
+	write_swap_header(IMAGE_DEVICE, size / page_size);
 	checked_echo("/sys/power/resume", IMAGE_DEVICE);
 	/* Otherwise the kernel first swaps the pages under test out. */
 	checked_echo("/sys/power/image_size", "%d", IMAGE_MEGABYTES << 20);

@@ -143,7 +143,7 @@ static void make_loop(const char *name, u64 size)
 	attach_loop(path, fd);
 }
 
-static long write_swap_header(const char *path, u32 pages)
+static void write_swap_header(const char *path, u32 pages)
 {
 	static const char magic[] = "SWAPSPACE2";
 	u32 header[] = { 1 /* version */, pages - 1, 0 /* bad pages */ };
@@ -152,9 +152,9 @@ static long write_swap_header(const char *path, u32 pages)
 	long result = status(fd) ?: status(sys(pwrite, fd, header, sizeof(header), 1024));
 
 	result = result ?: status(sys(pwrite, fd, magic, length, page_size - length));
-	result = result ?: sys(fsync, fd);
+	if (!check(result, "write to", path))
+		check(sys(fsync, fd), "fsync of", path);
 	sys(close, fd);
-	return result;
 }
 
 static void make_swap(int device)
@@ -174,7 +174,7 @@ static void make_swap(int device)
 		format(path, "/sys/block/%s/disksize", swap_devices[device]);
 		checked_echo(path, "%d", (int)(pages * page_size));
 	}
-	check(write_swap_header(swap_path(path, device), pages), "write to", path);
+	write_swap_header(swap_path(path, device), pages);
 }
 
 static long switch_swap(int device)
@@ -193,6 +193,14 @@ static long switch_swap(int device)
 	             device == ARG_SWAP_BRD ? SWAP_FLAG_DISCARD : 0);
 	shared->swap_is_on = !result;
 	return result;
+}
+
+static long prepare_swap(int device)
+{
+	const char *action = shared->swap_is_on ? "switch of swap to" : "swapon of";
+	char path[TEXT_SIZE];
+
+	return check(switch_swap(device), action, swap_path(path, device));
 }
 
 /* Writes a setting to its file unless it is in force. */
@@ -446,9 +454,10 @@ static long create_file(const struct call *setup)
 	long result;
 
 	shared->direct_file = setup->file && !text ? open(path, O_RDWR | O_CREAT | O_DIRECT) : -1;
-	shared->file =
-		setup->file ? open(path, O_RDWR | O_CREAT) : sys(memfd_create, "file", flags);
-	result = status(shared->file) ?: sys(ftruncate, shared->file, position_of(setup->pages));
+	shared->file = setup->file ? checked_open(path, O_RDWR | O_CREAT)
+	                           : checked_sys(memfd_create, "file", flags);
+	result = status(shared->file)
+	                 ?: checked_sys(ftruncate, shared->file, position_of(setup->pages));
 	if (text) {
 		sys(close, shared->file);
 		shared->file = open(path, O_RDONLY);
@@ -477,9 +486,7 @@ static long apply_setup(const struct call *setup)
 	if (setup->cpus > 1 && read_number("/sys/devices/system/cpu/online", "-") < 1)
 		return -ENOENT;
 	if (!shared->swap_is_on || shared->settings.swap != setup->swap)
-		result = result
-		                 ?: check(switch_swap(setup->swap), "swapoff and swapon for",
-		                          swap_devices[setup->swap]);
+		result = result ?: prepare_swap(setup->swap);
 	if (setup->hugetlb)
 		result = result ?: fill_hugetlb_pool(setup);
 	result = result ?: set_thp(setup);
@@ -547,8 +554,7 @@ static void settle(void)
 	}
 	/* Pages that reclaim leaves in the swap cache are no leak if swapoff frees them. */
 	if (swap_cached())
-		check(switch_swap(shared->settings.swap), "swapoff and swapon for",
-		      swap_devices[shared->settings.swap]);
+		prepare_swap(shared->settings.swap);
 	/* Any swapoff drains the swap slot cache. */
 	if (!check(sys(swapon, swap_path(path, SPARE_SWAP)), "swapon of", path))
 		check(sys(swapoff, path), "swapoff of", path);

@@ -386,6 +386,28 @@ class CheckLinuxTest {
     }
 
     @Test
+    void aKernelThatCannotForkFailsBeforeAnySearch() {
+        CliRun result = check(
+                patch("mm: refuse", "fork", seed("executor-error 12 fork on setup")),
+                patch("mm: count", "mmap", HARMLESS));
+
+        assertThat(result.words())
+                .contains("First failing patch: 1/2")
+                .doesNotContain("fixed", "works only", "searched")
+                .endsWith("FAIL: found 1 new failure: ENOMEM from the executor's fork");
+    }
+
+    @Test
+    void aRemovedKnobIsNamedAndDoesNotFail() {
+        Output.write(directory.resolve("series.mbox"), patch("mm: drop a knob", "mmap", seed("lacks /sys/knob")));
+
+        CliRun result = replay(directory.resolve("old/a.cex"));
+
+        assertThat(result.code()).as("%s", result).isEqualTo(ExitCode.PASS);
+        assertThat(result.words()).contains("write to /sys/knob");
+    }
+
+    @Test
     void aCallWithAnotherResultHasNoCostChange() {
         Output.write(
                 directory.resolve("series.mbox"),

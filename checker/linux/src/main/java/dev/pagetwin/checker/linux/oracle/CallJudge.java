@@ -72,6 +72,9 @@ final class CallJudge {
     Outcome judge() {
         Trace.Completion setup = trace.completion(0);
         if (setup == null || setup.seen().result() != 0) {
+            if (!trace.errors().isEmpty()) {
+                return abandonedByExecutor();
+            }
             boolean needsRam = program.setup().get(Arg.HUGETLB) == Arg.HUGETLB.max() && !program.uses(Arg.RAM);
             String error =
                     setup == null ? "" : " with " + Errno.text(setup.seen().result());

@@ -71,6 +71,16 @@ public final class FeatureProbe {
                 .toList();
     }
 
+    /**
+     * Whether the probe of a feature runs to its end. One that fails counts as a feature, so that the search reports the failure.
+     *
+     * @throws Runner.Crash if the kernel crashes before any call
+     * @throws GuestException if QEMU fails
+     */
+    public static boolean completes(Runner runner, Capabilities kernel, Feature feature) {
+        return runner.run(program(kernel, feature)).completed();
+    }
+
     private static Program program(Capabilities kernel, Feature feature) {
         Program probe = Program.parse(kernel.resolve(feature.probe()));
         return feature.probe().contains("swap=")
@@ -120,6 +130,10 @@ public final class FeatureProbe {
             if (refusal != null) {
                 return refusal;
             }
+        }
+        String abandoned = outcome.abandoned();
+        if (abandoned != null) {
+            return Reason.unavailable(abandoned);
         }
         // A probe that crashes the kernel has found the feature; the search will report the crash.
         if (!outcome.crashed() && !before.isEmpty() && before.equals(vmstatLine(runner, event))) {

@@ -74,9 +74,14 @@ public record Outcome(
         return failures.stream().anyMatch(Failure::crashed);
     }
 
+    /** Whether every call was made and judged, and nothing has failed. */
+    public boolean completed() {
+        return failures.isEmpty() && abandoned == null;
+    }
+
     /** Whether the program has passed so far, and can go on. */
     public boolean paused() {
-        return failures.isEmpty() && abandoned == null && trace.end() == Trace.End.PAUSED;
+        return completed() && trace.end() == Trace.End.PAUSED;
     }
 
     /** Returns this outcome with one failure in place of its own. */

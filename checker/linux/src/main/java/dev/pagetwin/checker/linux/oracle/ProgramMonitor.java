@@ -3,6 +3,7 @@ package dev.pagetwin.checker.linux.oracle;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.linux.guest.observe.LeakCounter;
 import dev.pagetwin.checker.linux.guest.observe.Usage;
+import dev.pagetwin.checker.linux.guest.vm.ExecutorError;
 import dev.pagetwin.checker.linux.guest.vm.GuestException;
 import dev.pagetwin.checker.linux.guest.vm.MmuTrace;
 import dev.pagetwin.checker.linux.guest.vm.Protocol;
@@ -14,9 +15,11 @@ import dev.pagetwin.spec.monitor.MmuEvent;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.IdentityHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.LongPredicate;
 import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -47,6 +50,7 @@ public final class ProgramMonitor {
     private final StringBuilder output = new StringBuilder();
     private final StringBuilder log = new StringBuilder();
     private final List<Failure> failures = new ArrayList<>();
+    private final Set<ExecutorError> errors = new LinkedHashSet<>();
     private @Nullable Breach breach;
 
     /** The console output that has not been searched for a crash yet. */
@@ -109,6 +113,9 @@ public final class ProgramMonitor {
         if (rules != null) {
             checked += "; BBM level " + bbmLevel;
         }
+        for (ExecutorError error : ExecutorError.added(runner.vm().bootTrace().errors(), List.copyOf(errors))) {
+            checked += "; " + error;
+        }
         if (checksLeaks && passes()) {
             checked += "; " + findLeaks(initial);
         }
@@ -170,6 +177,7 @@ public final class ProgramMonitor {
 
     /** Returns the end of the program, if this slice has it. */
     private Trace.@Nullable Completion judge(Trace slice, boolean last) {
+        errors.addAll(slice.errors());
         instructions += slice.instructions();
         states += slice.states().size();
         output.append(slice.text());

@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.linux.oracle;
 
+import dev.pagetwin.checker.linux.guest.calls.CallRow;
+import dev.pagetwin.checker.linux.guest.calls.CallTable;
 import dev.pagetwin.checker.linux.guest.vm.Protocol;
 import dev.pagetwin.checker.linux.guest.vm.Trace;
 import dev.pagetwin.spec.syscall.Arg;
@@ -20,7 +22,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public final class Regression {
     private Regression() {}
 
-    /** Whether the base has to be asked: from call {@code first} on, a run has a result or a read that no rule judges. */
+    /** Whether the base has to be asked: from call {@code first} on, a run ends early, or has a result or a read that no rule judges. */
     public static boolean possible(Outcome outcome, int first) {
         Program program = outcome.program();
         int last = Math.min(passed(outcome), Compatibility.comparableCalls(program));
@@ -39,7 +41,35 @@ public final class Regression {
                 return true;
             }
         }
-        return false;
+        return endsEarly(outcome);
+    }
+
+    /** Whether a run was abandoned, and no race, injected failure or shortage of memory can be the reason. */
+    private static boolean endsEarly(Outcome outcome) {
+        if (outcome.abandoned() == null) {
+            return false;
+        }
+        Program program = outcome.program();
+        List<Call> begun = program.calls()
+                .subList(0, Math.min(outcome.judged() + 1, program.calls().size()));
+        Trace.Completion setup = outcome.trace().completion(0);
+        // Whether the pool gets its huge pages depends on the frames that are free.
+        boolean lacksHugePages = program.setup().has(Arg.HUGETLB)
+                && setup != null
+                && Errno.text(setup.seen().result()).equals("ENOMEM");
+        boolean underPressure =
+                begun.stream().anyMatch(call -> CallTable.row(call.type()).has(CallRow.Flag.NOT_COMPARED));
+        return begun.size() <= Compatibility.comparableCalls(program) && !lacksHugePages && !underPressure;
+    }
+
+    /** Whether a failure says that a program completes only on the base. Its title is the reason for the early end. */
+    public static boolean isEarlyEnd(Failure failure) {
+        return failure.kind() == Failure.Kind.REGRESSION && failure.call() == 0;
+    }
+
+    private static Failure earlyEnd(Outcome patched) {
+        String reason = String.valueOf(patched.abandoned());
+        return new Failure(Failure.Kind.REGRESSION, reason, 0, "the program completes only on the base", "", null, 0);
     }
 
     /** Whether each call of a run has returned without an error or a signal. */
@@ -57,7 +87,7 @@ public final class Regression {
     public static @Nullable Failure between(Outcome base, Outcome patched) {
         Violation violation = Compatibility.regression(patched.program(), observations(base), observations(patched));
         if (violation == null) {
-            return null;
+            return base.completed() && endsEarly(patched) ? earlyEnd(patched) : null;
         }
         Violation.Mismatch value = violation.mismatch();
         if (baseReadsStaleMemory(value)) {
@@ -99,6 +129,9 @@ public final class Regression {
 
     /** Whether one kernel alone has the wrong value that a regression records. */
     public static boolean shownBy(Outcome outcome, Failure regression) {
+        if (isEarlyEnd(regression)) {
+            return regression.subject().equals(outcome.abandoned());
+        }
         Violation.Mismatch value = regression.mismatch();
         Trace.Completion completion = outcome.trace().completion(regression.call());
         if (regression.kind() != Failure.Kind.REGRESSION || value == null || completion == null) {

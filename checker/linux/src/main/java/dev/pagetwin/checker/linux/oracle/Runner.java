@@ -2,6 +2,7 @@ package dev.pagetwin.checker.linux.oracle;
 
 import dev.pagetwin.checker.linux.guest.observe.LeakCounter;
 import dev.pagetwin.checker.linux.guest.observe.Usage;
+import dev.pagetwin.checker.linux.guest.vm.ExecutorError;
 import dev.pagetwin.checker.linux.guest.vm.GuestException;
 import dev.pagetwin.checker.linux.guest.vm.Trace;
 import dev.pagetwin.checker.linux.guest.vm.Vm;
@@ -78,9 +79,21 @@ public final class Runner implements AutoCloseable {
         private static final long serialVersionUID = 1L;
         private final transient Failure failure;
 
+        private final transient List<ExecutorError> bootErrors;
+
         public Crash(Failure failure) {
+            this(failure, List.of());
+        }
+
+        private Crash(Failure failure, List<ExecutorError> bootErrors) {
             super(failure.text());
+            this.bootErrors = bootErrors;
             this.failure = failure;
+        }
+
+        /** The errors before a crash at boot. The kernel panics if one of them ends the executor. */
+        public List<ExecutorError> bootErrors() {
+            return bootErrors;
         }
 
         public Failure failure() {
@@ -152,6 +165,17 @@ public final class Runner implements AutoCloseable {
         return vm;
     }
 
+    /**
+     * Returns the executor's errors in the boot, which includes an empty program. Goes to the initial state.
+     *
+     * @throws Crash if the kernel crashes before any call
+     * @throws GuestException if QEMU fails
+     */
+    public List<ExecutorError> bootErrors() {
+        reset(PLAIN);
+        return vm().bootTrace().errors();
+    }
+
     private Vm boot(Call settings) {
         if (vms.size() == MAX_VMS) {
             Map.Entry<Call, Vm> oldest = vms.entrySet().iterator().next();
@@ -163,7 +187,7 @@ public final class Runner implements AutoCloseable {
         Failure failure = Crashes.find(vm.bootTrace(), 0, new Symbols("")::stack);
         if (failure != null) {
             vm.close();
-            throw new Crash(failure);
+            throw new Crash(failure, vm.bootTrace().errors());
         }
         return vm;
     }

@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.linux.run;
 
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
+import dev.pagetwin.checker.linux.guest.vm.ExecutorError;
 import dev.pagetwin.checker.linux.guest.vm.GuestException;
 import dev.pagetwin.checker.linux.guest.vm.Setting;
 import dev.pagetwin.checker.linux.guest.vm.VmConfig;
@@ -14,6 +15,7 @@ import dev.pagetwin.checker.linux.series.coverage.Stacks;
 import dev.pagetwin.checker.linux.series.kbuild.Build;
 import dev.pagetwin.checker.linux.verdict.GuestEvidence.UnprobedBase;
 import java.util.BitSet;
+import java.util.List;
 import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -22,14 +24,16 @@ final class BaseKernel {
     private final VmConfig vm;
     private final Runner runner;
     private final DeletedLines deletedLines;
+    private final List<ExecutorError> bootErrors;
 
     /** The base's features, or null until it is probed. */
     private @Nullable Capabilities features;
 
-    private BaseKernel(VmConfig vm, Runner runner, DeletedLines deletedLines) {
+    private BaseKernel(VmConfig vm, Runner runner, DeletedLines deletedLines, List<ExecutorError> bootErrors) {
         this.vm = vm;
         this.runner = runner;
         this.deletedLines = deletedLines;
+        this.bootErrors = bootErrors;
     }
 
     /** Boots the base. Returns null if it does not build or boot, and the summary then says so. */
@@ -56,7 +60,7 @@ final class BaseKernel {
                         .toList());
                 runner = guests.runner(vm);
             }
-            return new BaseKernel(vm, runner, new DeletedLines(coverage, reversed));
+            return new BaseKernel(vm, runner, new DeletedLines(coverage, reversed), runner.bootErrors());
         } catch (GuestException | Runner.Crash e) {
             session.summary().line(Topic.BASE, "does not boot: " + e.getMessage());
             return null;
@@ -69,6 +73,10 @@ final class BaseKernel {
 
     Runner runner() {
         return runner;
+    }
+
+    List<ExecutorError> bootErrors() {
+        return bootErrors;
     }
 
     DeletedLines deletedLines() {

@@ -85,7 +85,7 @@ final class Blame {
             return VerdictTable.judge(new FailureWithoutBase(test));
         }
         if (run == null) {
-            return ask(located(test), Symptom.ofBootCrash(), Hint.NONE, report::explainBoot);
+            return ask(located(test), Symptom.ofBoot(base.bootErrors()), Hint.NONE, report::explainBoot);
         }
         Finding finding = run.regressions().get(test.name());
         if (finding == null) {

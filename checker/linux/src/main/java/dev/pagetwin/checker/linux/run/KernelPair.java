@@ -4,8 +4,12 @@ import dev.pagetwin.checker.common.result.Budget;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
+import dev.pagetwin.checker.linux.guest.calls.Feature;
+import dev.pagetwin.checker.linux.guest.vm.GuestException;
 import dev.pagetwin.checker.linux.guest.vm.VmConfig;
+import dev.pagetwin.checker.linux.oracle.FeatureProbe;
 import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.report.Topic;
 import dev.pagetwin.checker.linux.search.state.State;
 import dev.pagetwin.checker.linux.series.coverage.CoverageGate;
 import dev.pagetwin.checker.linux.series.coverage.PatchCoverage;
@@ -139,8 +143,20 @@ record KernelPair(
         return ComparisonEvidence.ofFeatures(
                         baseFeatures(ofPatched), ofPatched, !session.knobs().isEmpty())
                 .stream()
+                .filter(difference -> !(difference instanceof ComparisonEvidence.GainedFeature gained)
+                        || works(gained.feature(), ofPatched))
                 .map(VerdictTable::judge)
                 .toList();
+    }
+
+    private boolean works(Feature feature, Capabilities ofPatched) {
+        try (Runner prober = new Runner(patched.image())) {
+            patched.close();
+            return FeatureProbe.completes(prober, ofPatched, feature);
+        } catch (GuestException | Runner.Crash e) {
+            session.summary().line(Topic.NOTE, "cannot tell whether " + feature + " is new: " + e.getMessage());
+            return false;
+        }
     }
 
     /** What the user's tests need to know of these kernels. */

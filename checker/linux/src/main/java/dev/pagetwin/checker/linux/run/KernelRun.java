@@ -5,6 +5,7 @@ import dev.pagetwin.checker.common.result.Baseline;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
+import dev.pagetwin.checker.linux.guest.vm.ExecutorError;
 import dev.pagetwin.checker.linux.guest.vm.GuestException;
 import dev.pagetwin.checker.linux.guest.vm.MemoryOptions;
 import dev.pagetwin.checker.linux.guest.vm.VmConfig;
@@ -22,6 +23,7 @@ import dev.pagetwin.checker.linux.triage.Judge;
 import dev.pagetwin.checker.linux.triage.Judgement;
 import dev.pagetwin.checker.linux.triage.timeline.StateTable;
 import dev.pagetwin.checker.linux.verdict.GuestEvidence.BootCrash;
+import dev.pagetwin.checker.linux.verdict.GuestEvidence.BootRegression;
 import dev.pagetwin.checker.linux.verdict.GuestEvidence.GuestError;
 import dev.pagetwin.checker.linux.verdict.GuestEvidence.Prerequisites;
 import dev.pagetwin.checker.linux.verdict.GuestEvidence.TestsPrevented;
@@ -76,8 +78,13 @@ record KernelRun(
             Consumer<KernelRun> command) {
         RunContext context = OverallProgress.in(given);
         KernelRun run = null;
+        List<ExecutorError> errorsOfBase = null;
         try {
             context.progress().at("booting", 0, 0);
+            errorsOfBase = base == null ? null : base.bootErrors();
+            if (reportBootErrors(errorsOfBase, runner.bootErrors(), context, summary)) {
+                return null;
+            }
             boot(target.vm(), runner, summary);
             Capabilities kernel = FeatureProbe.features(runner);
             List<Signature> baseline = baseline(target, context, summary);
@@ -110,11 +117,28 @@ record KernelRun(
         } catch (GuestException e) {
             summary.add(new GuestError("guest", e, context.stop().requested()));
         } catch (Runner.Crash crash) {
+            reportBootErrors(errorsOfBase, crash.bootErrors(), context, summary);
             BootCrash evidence = new BootCrash(crash.failure());
             summary.add(evidence);
             summary.add(new TestsPrevented(evidence));
         }
         return run;
+    }
+
+    /** Returns whether the errors fail the run. Any test would then show only their consequences. {@code ofBase} is null without a base. */
+    private static boolean reportBootErrors(
+            @Nullable List<ExecutorError> ofBase,
+            List<ExecutorError> errors,
+            RunContext context,
+            KernelSummary summary) {
+        errors.forEach(error -> summary.detail(Topic.GUEST, error.toString()));
+        List<ExecutorError> added = ofBase == null ? List.of() : ExecutorError.added(ofBase, errors);
+        if (added.isEmpty()) {
+            return false;
+        }
+        BootRegression regression = new BootRegression(added);
+        summary.add(regression);
+        return context.fails(VerdictTable.judge(regression));
     }
 
     private static void boot(VmConfig vm, Runner runner, KernelSummary summary) {
@@ -211,7 +235,9 @@ record KernelRun(
 
     /** Reports which of these failures of the base are gone. A patch that fails has fixed nothing. */
     void findFixed(List<Finding> ofBase) {
-        if (regressions.isEmpty() && !context.stop().requested()) {
+        if (regressions.isEmpty()
+                && summary.tests().stream().noneMatch(context::fails)
+                && !context.stop().requested()) {
             summary.fixed(ofBase.stream().flatMap(this::fixed).toList());
         }
     }
@@ -227,6 +253,7 @@ record KernelRun(
         }
         Judge reversed = new Judge(unpatched, features, runner, new BitSet(), baseline, context.stop());
         return reversed.judge(ofBase, true) instanceof Judgement.New fixed
+                        && fixed.finding().completesAlikeOn(runner, unpatched)
                 ? Stream.of(fixed.finding())
                 : Stream.empty();
     }

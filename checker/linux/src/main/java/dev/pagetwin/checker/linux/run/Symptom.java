@@ -2,6 +2,7 @@ package dev.pagetwin.checker.linux.run;
 
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
+import dev.pagetwin.checker.linux.guest.vm.ExecutorError;
 import dev.pagetwin.checker.linux.guest.vm.GuestException;
 import dev.pagetwin.checker.linux.oracle.FeatureProbe;
 import dev.pagetwin.checker.linux.oracle.Regression;
@@ -10,6 +11,7 @@ import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.oracle.finding.Timing;
 import dev.pagetwin.checker.linux.series.patch.Bisection.Mark;
 import dev.pagetwin.checker.linux.triage.compare.Change;
+import java.util.List;
 
 /** A failure or behaviour change, as a test for the kernels in the middle of a series. */
 @FunctionalInterface
@@ -42,9 +44,13 @@ interface Symptom {
         };
     }
 
-    static Symptom ofBootCrash() {
+    /** A crash before any test, or an error of the executor that the base does not have. */
+    static Symptom ofBoot(List<ExecutorError> ofBase) {
         return kernel -> {
             try {
+                if (!ExecutorError.added(ofBase, kernel.bootErrors()).stream().allMatch(ExecutorError::isMissingFile)) {
+                    return Mark.BAD;
+                }
                 FeatureProbe.features(kernel);
                 return Mark.GOOD;
             } catch (Runner.Crash crash) {

@@ -287,7 +287,9 @@ public final class Visit {
         Trace.Cost ours = now.outcome().trace().cost(callNumber());
         Trace.Cost theirs = was.outcome().trace().cost(callNumber());
         // A call with another result has done other work.
-        boolean comparable = !bare.move().has(CallRow.Flag.MACHINE_WIDE)
+        boolean comparable = now.outcome().completed()
+                && was.outcome().completed()
+                && !bare.move().has(CallRow.Flag.MACHINE_WIDE)
                 && !bare.move().has(CallRow.Flag.NOT_COMPARED)
                 && differences.stream()
                         .allMatch(difference ->

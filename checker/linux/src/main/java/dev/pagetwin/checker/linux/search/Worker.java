@@ -9,7 +9,6 @@ import dev.pagetwin.checker.linux.oracle.Outcome;
 import dev.pagetwin.checker.linux.oracle.Regression;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
-import dev.pagetwin.checker.linux.oracle.finding.ProgramSlice;
 import dev.pagetwin.checker.linux.search.state.Race;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
@@ -160,7 +159,7 @@ public final class Worker implements Stop {
         count(Counter.CHECKED_FOR_REGRESSIONS, 1);
         Failure regression = Regression.between(theirs, ours);
         if (regression != null) {
-            Finding finding = new Finding(ProgramSlice.through(ours.program(), regression.call()), regression);
+            Finding finding = new Finding(ours.program(), regression).cut();
             result.failures().add(new JobResult.Failed(finding));
         }
     }

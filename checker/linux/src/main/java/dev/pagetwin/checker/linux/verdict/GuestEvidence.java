@@ -3,9 +3,11 @@ package dev.pagetwin.checker.linux.verdict;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.guest.calls.Feature;
+import dev.pagetwin.checker.linux.guest.vm.ExecutorError;
 import dev.pagetwin.checker.linux.guest.vm.GuestException;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import java.util.List;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Observations of a kernel or of QEMU that need no test program. */
@@ -26,6 +28,40 @@ public sealed interface GuestEvidence extends Evidence {
         @Override
         public TestResult addDetails(TestResult result) {
             return result.withSignature("boot: " + crash.title()).withDetail(crash.explanation());
+        }
+    }
+
+    /** Requests of the executor's boot that fail only with the patch. There is at least one. */
+    record BootRegression(List<ExecutorError> errors) implements GuestEvidence {
+        boolean onlyFilesAreMissing() {
+            return errors.stream().allMatch(ExecutorError::isMissingFile);
+        }
+
+        /** The error that the others most likely follow from. */
+        private ExecutorError first() {
+            return errors.stream()
+                    .filter(error -> !error.isMissingFile())
+                    .findFirst()
+                    .orElse(errors.get(0));
+        }
+
+        @Override
+        public String test() {
+            return "executor";
+        }
+
+        @Override
+        public String message() {
+            return first() + ", which succeeds on the base";
+        }
+
+        @Override
+        public TestResult addDetails(TestResult result) {
+            String others = errors.stream()
+                    .filter(error -> !error.equals(first()))
+                    .map(error -> "also " + error)
+                    .collect(Collectors.joining("\n"));
+            return result.withSignature(first().toString()).withDetail(others);
         }
     }
 
@@ -70,7 +106,8 @@ public sealed interface GuestEvidence extends Evidence {
         @Override
         public String message() {
             if (!swaps()) {
-                return "the kernel cannot swap to zram, brd or loop (see --modules and setup --kconfig)";
+                return "the kernel cannot swap to zram, brd or loop (see --modules and setup --kconfig); with zram, "
+                        + kernel.missing().get(Feature.ZRAM);
             }
             return hasMte() ? "the kernel has swap and MTE" : "the kernel has no MTE (see setup --kconfig)";
         }

@@ -21,6 +21,7 @@ import dev.pagetwin.checker.linux.verdict.FailureEvidence.FailureWithoutBase;
 import dev.pagetwin.checker.linux.verdict.FailureEvidence.FixedFailure;
 import dev.pagetwin.checker.linux.verdict.FailureEvidence.TriagedFailure;
 import dev.pagetwin.checker.linux.verdict.GuestEvidence.BootCrash;
+import dev.pagetwin.checker.linux.verdict.GuestEvidence.BootRegression;
 import dev.pagetwin.checker.linux.verdict.GuestEvidence.GuestError;
 import dev.pagetwin.checker.linux.verdict.GuestEvidence.Prerequisites;
 import dev.pagetwin.checker.linux.verdict.GuestEvidence.TestsPrevented;
@@ -51,6 +52,9 @@ public final class VerdictTable {
             always(BootCrash.class).then(FAIL, "A kernel must boot."),
             always(TestsPrevented.class)
                     .then(INCONCLUSIVE, "A baseline may accept a crash at boot, but nothing was tested."),
+            when(BootRegression.class, "only files are missing", BootRegression::onlyFilesAreMissing)
+                    .then(SKIP, "A patch may remove a knob. The probes find lost features."),
+            otherwise(BootRegression.class).then(FAIL, "A request that works on the base must still work."),
             always(GuestError.class).then(INCONCLUSIVE, "A failure of QEMU says nothing about the kernel."),
             when(Prerequisites.class, "the kernel has swap and MTE", kernel -> kernel.swaps() && kernel.hasMte())
                     .then(PASS, "The tests can run."),

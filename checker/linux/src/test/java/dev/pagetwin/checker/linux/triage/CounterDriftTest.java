@@ -35,6 +35,20 @@ class CounterDriftTest {
                 });
     }
 
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "decrements of orig_data_size in zram0/mm_stat",
+                "huge_pages in zram2/mm_stat",
+                "bd_count in zram2/bd_stat",
+                "Used in swaps"
+            })
+    void theCountersOfASwapDeviceReturnToTheirStart(String counter) {
+        assertThat(failures("leak 4096 " + counter + " on munmap"))
+                .extracting(Failure::subject)
+                .containsExactly(counter);
+    }
+
     @Test
     void aLeakThatMovesManyCountersIsOneFailure() {
         String manyLeaks = "leak filp objects on mmap; leak pid objects on mmap; leak anon in memory.stat on mmap";

@@ -3,10 +3,13 @@ package dev.pagetwin.checker.linux.triage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.linux.guest.calls.Feature;
 import dev.pagetwin.checker.linux.guest.vm.FakeVm;
+import dev.pagetwin.checker.linux.oracle.FeatureProbe;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.search.FakeSearch;
 import dev.pagetwin.checker.linux.search.replay.KernelCex;
+import dev.pagetwin.checker.linux.triage.cex.CReproducer;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.List;
 import java.util.stream.Stream;
@@ -57,6 +60,66 @@ class RegressionsTest {
             """)
     void needsACallThatWorksOnTheBase(String patched, String base) {
         assertThat(judgement(patched, base)).isNull();
+    }
+
+    @Test
+    void aProgramThatCompletesOnlyOnTheBaseFails() {
+        String patched = "executor-error 12 fork on mlock";
+        Judgement judgement = judgement(patched, "");
+        Finding shrunk = judgement.finding();
+
+        assertThat(judgement).isInstanceOf(Judgement.New.class);
+        assertThat(shrunk.failure().title()).isEqualTo("ENOMEM from the executor's fork");
+        assertThat(shrunk.program().calls()).hasSize(1);
+        KernelCex cex = new KernelCex("0.0", FakeVm.PAGE_SIZE, "", shrunk);
+        assertThat(KernelCex.parse("", cex.print())).isEqualTo(cex);
+        assertThat(CReproducer.of(cex)).contains(".must_complete = 1");
+        assertThat(judgement(patched, patched)).isNull();
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            executor-error 12 fork on mlock | setup; mmap; mlock; munmap fail-nth=1 | true
+            executor-error 12 fork on mlock | setup; mmap; mlock fail-nth=1         | false
+            executor-error 12 fork on mlock | setup limit=24; mmap; mlock           | false
+            executor-error 12 fork on mlock | setup; mmap; kswapd; mlock            | false
+            returns-error 22 on setup       | setup hugetlb=4; mmap                 | true
+            returns-error 12 on setup       | setup hugetlb=4; mmap                 | false
+            """)
+    void onlyAShortageExcusesAnEarlyEnd(String patched, String program, boolean fails) {
+        assertThat(regression(patched, "", Program.parse(program)) != null).isEqualTo(fails);
+    }
+
+    @Test
+    void pagemapMustGiveEveryEntryAndOtherWalksMayCountOtherPages() {
+        Program program = Program.parse("setup tagged=yes; mmap; inspect walk=mincore; inspect");
+        String otherCount = "sets-bits 1 on inspect walk=mincore";
+
+        assertThat(regression(otherCount, "", program)).isNull();
+        assertThat(regression("returns-error 0 on inspect; " + otherCount, "", program)
+                        .failure()
+                        .text())
+                .isEqualTo("short read of pagemap at call 3: read 0 entries, and 1 on the base");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"'', true", "executor-error 12 fork on mmap, false", "wrong-result on madvise.pageout, false"})
+    void aFixNeedsACompletedRunWithEqualResults(String patched, boolean fixed) {
+        String base = "lost-data on madvise.pageout, load";
+        Finding bug = JudgeTest.finding(base, Program.parse("setup; mmap; store data=1; madvise.pageout; load"));
+
+        assertThat(bug.completesAlikeOn(JudgeTest.runner(patched), JudgeTest.runner(base)))
+                .isEqualTo(fixed);
+    }
+
+    @Test
+    void aProbeThatDoesNotCompleteShowsNoFeature() {
+        assertThat(FeatureProbe.features(JudgeTest.runner("executor-error 12 fork on mmap mte=yes"))
+                        .missing()
+                        .get(Feature.MTE))
+                .hasToString("ENOMEM from the executor's fork");
+        assertThat(FeatureProbe.completes(JudgeTest.runner("panic f on mmap"), FakeSearch.FEATURES, Feature.MTE))
+                .isFalse();
     }
 
     @Test

@@ -7,6 +7,7 @@ import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.guest.calls.Capabilities.Reason.Cause;
 import dev.pagetwin.checker.linux.guest.calls.Feature;
+import dev.pagetwin.checker.linux.guest.vm.ExecutorError;
 import dev.pagetwin.checker.linux.guest.vm.GuestException;
 import dev.pagetwin.checker.linux.oracle.Execution;
 import dev.pagetwin.checker.linux.oracle.Failure;
@@ -75,6 +76,8 @@ class VerdictTableTest {
     private static final List<Example> EXAMPLES = List.of(
             new Example("FAIL", new BootCrash(FAILURE)),
             new Example("INCONCLUSIVE", new TestsPrevented(new BootCrash(FAILURE))),
+            new Example("SKIP", new GuestEvidence.BootRegression(List.of(new ExecutorError("write to /sys/a", -2)))),
+            new Example("FAIL", new GuestEvidence.BootRegression(List.of(new ExecutorError("write to /sys/a", -22)))),
             new Example("INCONCLUSIVE", new GuestError("a", ERROR, false)),
             new Example("PASS", lacking(Feature.ZRAM, Feature.BRD)),
             new Example("INCONCLUSIVE", lacking(Feature.ZRAM, Feature.BRD, Feature.LOOP)),

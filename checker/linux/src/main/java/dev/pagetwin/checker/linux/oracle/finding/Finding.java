@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.oracle.finding;
 
+import dev.pagetwin.checker.linux.guest.vm.Trace;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Outcome;
 import dev.pagetwin.checker.linux.oracle.Regression;
@@ -110,6 +111,26 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
                 .findFirst()
                 .map(same -> new Finding(earlier, program, same))
                 .orElse(null);
+    }
+
+    /**
+     * Whether a kernel runs the program to its end, with the results that the failing kernel has before the failure. A kernel
+     * that refuses the calls does not get to the bug, and so has not fixed it.
+     */
+    public boolean completesAlikeOn(Runner fixed, Runner failing) {
+        Outcome after = fixed.run(earlier, program, /* profile= */ false);
+        Trace before = failing.run(earlier, program, /* profile= */ false).trace();
+        int calls = failure.call() == 0 ? program.calls().size() : failure.call() - 1;
+        for (int number = 1; number <= calls; number++) {
+            Trace.Completion was = before.completion(number);
+            Trace.Completion now = after.trace().completion(number);
+            if (was != null
+                    && now != null
+                    && (was.seen().result() != now.seen().result() || was.injected() != now.injected())) {
+                return false;
+            }
+        }
+        return after.completed();
     }
 
     /** This failure as a kernel shows it on exactly these programs, or null. */

@@ -11,6 +11,7 @@ import dev.pagetwin.checker.linux.guest.vm.Setting;
 import dev.pagetwin.checker.linux.guest.vm.VmConfig;
 import dev.pagetwin.checker.linux.guest.vm.VmHost;
 import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.oracle.Regression;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.search.replay.KernelCex;
 import dev.pagetwin.checker.linux.search.translate.StepReplay;
@@ -57,6 +58,7 @@ public final class CReproducer {
      * @param counters the rows of the leak counters to watch
      * @param blindSpot why the failure may be there although no check fails, or empty
      * @param dies whether the failure is the death of a process
+     * @param endsEarly whether the failure is that the program does not complete
      */
     private record Test(
             String name,
@@ -66,6 +68,7 @@ public final class CReproducer {
             String counters,
             String blindSpot,
             boolean dies,
+            boolean endsEarly,
             List<Setting> settings) {}
 
     private CReproducer() {}
@@ -91,7 +94,16 @@ public final class CReproducer {
             notes.add(KernelCexText.SENSITIVE);
         }
         return source(
-                new Test(failure.title(), cex.pageSize(), program, checks, counter, blindSpot, dies, cex.settings()),
+                new Test(
+                        failure.title(),
+                        cex.pageSize(),
+                        program,
+                        checks,
+                        counter,
+                        blindSpot,
+                        dies,
+                        Regression.isEarlyEnd(failure),
+                        cex.settings()),
                 notes);
     }
 
@@ -107,7 +119,10 @@ public final class CReproducer {
         }
         boolean dies = failure.kind() == Failure.Kind.PROCESS_DIED;
         return switch (failure.source()) {
-            case OBSERVATION, BASE -> hasValue || dies ? "" : "the counterexample records no value to check";
+            case OBSERVATION, BASE ->
+                hasValue || dies || Regression.isEarlyEnd(failure)
+                        ? ""
+                        : "the counterexample records no value to check";
             case PAGE_TABLES -> PAGE_TABLES;
             case INVARIANTS -> "a process cannot see the kernel's counts, flags and PTEs: use pagetwin replay";
             case MONITOR -> "a process cannot see what a TLB may hold: use pagetwin replay";
@@ -166,6 +181,7 @@ public final class CReproducer {
                         counters,
                         blindSpot,
                         /* dies= */ false,
+                        /* endsEarly= */ false,
                         List.of()),
                 notes);
     }
@@ -280,6 +296,7 @@ public final class CReproducer {
                 \t.name = "%s",
                 \t.page_size = %s,
                 \t.process_dies = %s,
+                \t.must_complete = %s,
                 \t.blind_spot = "%s",
                 };
 
@@ -314,6 +331,7 @@ public final class CReproducer {
                         name.substring(0, Math.min(name.length(), NAME_LENGTH)),
                         test.pageSize(),
                         test.dies() ? 1 : 0,
+                        test.endsEarly() ? 1 : 0,
                         test.blindSpot(),
                         settingRows(test),
                         programRows(test.program()),

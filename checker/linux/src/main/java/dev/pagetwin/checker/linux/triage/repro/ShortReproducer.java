@@ -3,6 +3,7 @@ package dev.pagetwin.checker.linux.triage.repro;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.linux.guest.vm.Trace;
 import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.oracle.Regression;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.search.replay.KernelCex;
 import dev.pagetwin.spec.syscall.Arg;
@@ -34,6 +35,9 @@ record ShortReproducer(String source, List<String> arguments) {
     static ShortReproducer of(KernelCex found, Runner runner) throws NoShortForm {
         if (!found.finding().earlier().isEmpty()) {
             throw new NoShortForm("it needs earlier programs");
+        }
+        if (Regression.isEarlyEnd(found.finding().failure())) {
+            throw new NoShortForm("it needs the executor's own requests");
         }
         KernelCex cex = Damage.visible(found, runner);
         Call setup = cex.finding().program().setup();

@@ -102,6 +102,8 @@ class UsageTest {
             /proc/vmstat, nr_file_pmdmapped %s, 0, 1, nr_file_pmdmapped in vmstat, 1
             /proc/vmstat, nr_unevictable %s, 9, 7, decrements of nr_unevictable in vmstat, 2
             /proc/vmstat, nr_made_up %s, 0, -3, decrements of nr_made_up in vmstat, 3
+            /proc/swaps, Filename Type Size Used Priority%n/dev/zram0 partition 64 %s -2, 0, 8, Used in swaps, 8
+            /sys/block/zram0/mm_stat, 4096 50 4096 0 4096 %s 0 0 0, 0, 2, same_pages in zram0/mm_stat, 2
             /proc/slabinfo, made_up %s 64 128, 1, 3, made_up objects, 2
             /cgroup/programs/memory.stat, anon_thp %s, 0, 4096, anon_thp in memory.stat, 4096
             """)

@@ -41,6 +41,8 @@ public record FakeBug(
         WRONG_RESULT,
         /** The call fails with the amount as its errno. */
         RETURNS_ERROR,
+        /** The request of the executor that the subject names fails with the amount as its errno, and the program ends. */
+        EXECUTOR_ERROR,
         /** The bits of the amount are set in the result. */
         SETS_BITS,
         SIGBUS,

@@ -11,9 +11,10 @@ import java.util.stream.Collectors;
 /**
  * The knobs of a fake guest, from further clauses of its image. {@code file PATH DEFAULT} takes 0 and 1. {@code if
  * PATH=VALUE CLAUSE} holds once that was written. With {@code runs N} the boot runs an instruction, and with
- * {@code warns} it warns.
+ * {@code warns} it warns. With {@code lacks PATH} the executor cannot write to a file.
  */
 final class FakeFiles {
+    private static final int ENOENT = 2;
     private static final long EINVAL = 22;
 
     private final Map<String, String> files = new TreeMap<>();
@@ -39,7 +40,7 @@ final class FakeFiles {
 
     FakeKernel kernel() {
         return FakeKernel.parse(clauses.stream()
-                .filter(clause -> !clause.matches("runs .*|warns"))
+                .filter(clause -> !clause.matches("runs .*|lacks .*|warns"))
                 .collect(Collectors.joining(";")));
     }
 
@@ -54,6 +55,9 @@ final class FakeFiles {
                 .filter(clause -> clause.startsWith("runs "))
                 .map(clause -> 1L << Integer.SIZE | Long.parseLong(clause.split(" ")[1]))
                 .forEach(block -> answer.messages.add(0, message(Protocol.Message.COVERAGE, 0, block)));
+        clauses.stream()
+                .filter(clause -> clause.startsWith("lacks "))
+                .forEach(clause -> answer.messages.add(0, FakeVm.error(ENOENT, clause.replace("lacks", "write to"))));
         answer.console.append(clauses.contains("warns") ? "WARNING: at made/up.c:1 store+0x10/0x20\n" : "");
         return answer;
     }

@@ -118,6 +118,10 @@ public final class FakeVm implements Vm {
             Observation seen = index == 0 ? new Observation(0, List.of()) : correct.next(calls.get(index));
             for (FakeBug bug : striking.getOrDefault(index, List.of())) {
                 strikes.merge(bug, 1, Integer::sum);
+                if (bug.effect() == Effect.EXECUTOR_ERROR) {
+                    answer.messages.add(error(bug.amount(), bug.subject()));
+                    return answer.ending(Protocol.Message.READY);
+                }
                 if (bug.effect() == Effect.PANIC || bug.effect() == Effect.STALL) {
                     answer.send(
                             Protocol.Message.COVERAGE,
@@ -167,6 +171,17 @@ public final class FakeVm implements Vm {
                 .forEach(armed::add);
         state = new State(strikes, armed, false);
         return answer.ending(Protocol.Message.READY);
+    }
+
+    static Message error(int errno, String request) {
+        byte[] text = request.getBytes(StandardCharsets.US_ASCII);
+        return new Message(
+                Protocol.Message.ERROR,
+                0,
+                Protocol.buffer(new byte[Long.BYTES + text.length])
+                        .putLong(-errno)
+                        .put(text)
+                        .array());
     }
 
     private static void monitor(Answer answer, int index, FakeBug bug) {
@@ -357,6 +372,11 @@ public final class FakeVm implements Vm {
                     values.merge(term.key(), term == counter.terms().get(0) ? term.factor() * growth : 0, Long::sum);
                 }
             }
+        }
+        if (values.keySet().stream().anyMatch(key -> key.startsWith("$"))) {
+            return LongStream.rangeClosed(1, 9)
+                    .mapToObj(column -> "  " + Long.toUnsignedString(values.getOrDefault("$" + column, 0L)))
+                    .collect(Collectors.joining());
         }
         return values.entrySet().stream()
                 .map(entry -> entry.getKey() + " " + Long.toUnsignedString(entry.getValue()) + "\n")

@@ -163,6 +163,7 @@ public class StartStatesTest {
             place=swap,half=place                   | madvise.pageout va=2 len=2
             place=swap,half=place,side=lower        | madvise.pageout va=0 len=2
             folio=contpte,ptes=clean,half=ptes      | store len=16 data=1 vary=by-page; madvise.free va=8 len=8
+            length=long-half-clean                  | madvise.populate-write len=544; madvise.dontneed len=272; madvise.populate-read len=272
             vma=uffd-wp,half=vma                    | uffd.register len=4 mode=wp; uffd.protect va=2 len=2 wp=yes
             sharing=forked,half=sharing             | madvise.dontfork len=2; fork child=B
             backing=shared,half=tags                | mmap va=2 off=2 len=2 map=shared mte=yes; mmap len=2 map=shared
