@@ -4,7 +4,6 @@ import dev.pagetwin.checker.linux.guest.observe.LeakCounter;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.search.replay.KernelCex;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 
 /** The C that looks for a failure which no call returns: a child makes the calls, and its parent then examines the kernel. */
@@ -41,10 +40,9 @@ final class ParentCheck {
     /** The part of a failure's subject that the kernel has printed itself, as far as it needs no quoting. */
     private static String logText(Failure failure) {
         String printed = failure.subject();
-        if (failure.kind() == Failure.Kind.REPORT) {
-            // The message is the kernel's headline. The subject follows it up to the first task, number or address.
-            int end = Arrays.mismatch(printed.toCharArray(), failure.message().toCharArray());
-            printed = end < 0 ? printed : printed.substring(0, end);
+        // A report's message is the kernel's headline, and its subject may go on with words of ours.
+        while (failure.kind() == Failure.Kind.REPORT && !failure.message().contains(printed)) {
+            printed = printed.substring(0, printed.length() - 1);
         }
         String text = printed.replaceFirst("[^\\w :.-].*", "");
         return text.isEmpty() ? "Call trace" : text;

@@ -40,7 +40,7 @@ class ShortReproducerTest {
         Failure failure =
                 Failure.titled(title.startsWith("leaked") ? Failure.Source.LEAK : Failure.Source.CRASH, title);
         if (failure.kind() == Failure.Kind.REPORT) {
-            String headline = title.replaceFirst(" at &.*", "");
+            String headline = "mm/a.c:1: " + title.replaceFirst(" at &.*", "");
             failure = new Failure(failure.kind(), title, 0, headline, "", null, 0);
         }
         return new KernelCex("6.12", 4096, "none", new Finding(Program.parse(text), failure));
