@@ -28,6 +28,7 @@ import dev.pagetwin.checker.linux.verdict.GuestEvidence.GuestError;
 import dev.pagetwin.checker.linux.verdict.GuestEvidence.Prerequisites;
 import dev.pagetwin.checker.linux.verdict.GuestEvidence.TestsPrevented;
 import dev.pagetwin.checker.linux.verdict.VerdictTable;
+import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Program;
@@ -246,7 +247,7 @@ record KernelRun(
     private Stream<Finding> fixed(Finding ofBase) {
         Runner unpatched = base;
         if (unpatched == null
-                || !PatchVerdict.canShowFix(ofBase)
+                || !canShowFix(ofBase)
                 || reported.stream().anyMatch(bug -> bug.finding().failure().sameAs(ofBase.failure()))
                 || ofBase.repeatedOn(runner) != null) {
             return Stream.empty();
@@ -256,5 +257,10 @@ record KernelRun(
                         && fixed.finding().completesAlikeOn(runner, unpatched)
                 ? Stream.of(fixed.finding())
                 : Stream.empty();
+    }
+
+    /** Whether a pass of this program shows a fix. Any patch moves the window of a race, so such a bug may still be there. */
+    static boolean canShowFix(Finding finding) {
+        return finding.programs().stream().noneMatch(program -> program.uses(Arg.RACE) || program.uses(Arg.KILL));
     }
 }

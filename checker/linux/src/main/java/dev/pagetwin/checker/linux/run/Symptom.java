@@ -11,6 +11,7 @@ import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.oracle.finding.Timing;
 import dev.pagetwin.checker.linux.series.patch.Bisection.Mark;
 import dev.pagetwin.checker.linux.triage.compare.Change;
+import dev.pagetwin.checker.linux.verdict.ComparisonEvidence;
 import java.util.List;
 
 /** A failure or behaviour change, as a test for the kernels in the middle of a series. */
@@ -60,10 +61,16 @@ interface Symptom {
     }
 
     static Symptom ofFeature(TestResult difference, Capabilities base) {
-        return kernel -> badIf(PatchVerdict.atBoot(difference, base, FeatureProbe.features(kernel)));
+        return kernel -> badIf(showsAtBoot(difference, base, FeatureProbe.features(kernel)));
     }
 
     private static Mark badIf(boolean shown) {
         return shown ? Mark.BAD : Mark.GOOD;
+    }
+
+    /** Whether a kernel that boots has a failure that needs no program. */
+    static boolean showsAtBoot(TestResult failure, Capabilities base, Capabilities kernel) {
+        return ComparisonEvidence.ofFeatures(base, kernel, /* knobsSet= */ false).stream()
+                .anyMatch(difference -> difference.test().equals(failure.name()));
     }
 }

@@ -70,16 +70,16 @@ class PatchVerdictTest {
         Capabilities less = FakeSearch.without(KERNEL, Feature.ZSWAP, "EINVAL");
         TestResult lost = compareFeatures(KERNEL, less).get(0);
         TestResult crash = TestResult.of("boot", Verdict.FAIL, "panic");
-        assertThat(Stream.of(KERNEL, less).map(kernel -> PatchVerdict.atBoot(lost, KERNEL, kernel)))
+        assertThat(Stream.of(KERNEL, less).map(kernel -> Symptom.showsAtBoot(lost, KERNEL, kernel)))
                 .containsExactly(false, true);
-        assertThat(Stream.of(KERNEL, less).map(kernel -> PatchVerdict.atBoot(crash, KERNEL, kernel)))
+        assertThat(Stream.of(KERNEL, less).map(kernel -> Symptom.showsAtBoot(crash, KERNEL, kernel)))
                 .containsExactly(false, false);
     }
 
     @Test
     void aRaceCannotShowAFix() {
-        assertThat(PatchVerdict.canShowFix(crash())).isTrue();
-        assertThat(PatchVerdict.canShowFix(
+        assertThat(KernelRun.canShowFix(crash())).isTrue();
+        assertThat(KernelRun.canShowFix(
                         new Finding(Program.parse("setup\nmmap\nstore race=1\nload"), crash().failure())))
                 .isFalse();
     }
