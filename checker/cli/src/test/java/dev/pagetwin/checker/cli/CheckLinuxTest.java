@@ -241,7 +241,7 @@ class CheckLinuxTest {
     @Test
     void theLastLineNamesAChangedBarrier() {
         Output.write(directory.resolve("series.mbox"), patch("mm: order", "mmap", "smp_rmb();"));
-        CliRun result = linux.run(directory, "replay", "--patch=series.mbox", "--out=new", "old/a.cex");
+        CliRun result = linux.run(directory, "replay", "--patch=series.mbox", directory.resolve("old/a.cex"));
         assertThat(result.code()).as("%s", result).isEqualTo(ExitCode.PASS);
         assertThat(result.out()).endsWith("; memory ordering was not tested (smp_rmb)\n");
     }
