@@ -233,6 +233,10 @@ public record Failure(
 
     /** The title, the call and the message on one line. */
     public String text() {
+        if (kind == Kind.REPORT && message.startsWith(subject)) {
+            // The title is the start of the kernel's own line.
+            return message + (call > 0 ? ", at call " + call : "");
+        }
         return title()
                 + (call > 0 ? " at call " + call : "")
                 + (kind == Kind.REPORT && subject.startsWith(message) ? "" : ": " + message);

@@ -7,13 +7,16 @@ import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.linux.guest.vm.Trace;
 import dev.pagetwin.checker.linux.guest.vm.Traces;
 import dev.pagetwin.checker.linux.triage.BaselineTraits;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The reports are made up, in the formats of Linux 6.1 to 7.3. */
+/** The reports in this file are made up, in the formats of Linux 6.1 to 7.3. */
 class CrashesTest {
     private static final String SYMBOLS = "ffff800000001000 T inner\ngarbage\nffff800000002000 t __arm64_sys_demo\n";
 
@@ -139,5 +142,36 @@ class CrashesTest {
         assertThat(Baseline.read(directory.resolve("baseline"), BaselineTraits::check)
                         .signatures())
                 .containsExactly(title);
+    }
+
+    /** The consoles were recorded from Linux 6.12, with bugs of our own seeded in munlock(). */
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            warn        | WARNING in seeded_bug
+            bug         | BUG in seeded_bug
+            oops        | oops in seeded_bug
+            schedule    | BUG: scheduling while atomic
+            might-sleep | BUG: sleeping function called from invalid context at mm/mlock.c
+            bad-page    | BUG: Bad page state
+            rss-counter | BUG: Bad rss-counter state
+            page-tables | BUG: non-zero pgtables_bytes on freeing
+            vm-bug      | BUG in seeded_bug
+            vm-warn     | WARNING in seeded_bug
+            dump-stack  | stack dump in seeded_bug
+            panic       | Kernel panic - not syncing: seeded by
+            """)
+    void aRecordedConsoleHasOneIdentityInAnyTask(String name, String title) throws IOException {
+        try (InputStream file = CrashesTest.class.getResourceAsStream("consoles/" + name + ".txt")) {
+            String console = new String(file.readAllBytes(), StandardCharsets.US_ASCII);
+            String elsewhere = console.replaceAll("\\binit\\b", "kworker/1:2")
+                    .replaceAll("\\b(41|4096)\\b", "8192")
+                    .replace("CPU: 0", "CPU: 1")
+                    .replace("ffffff80", "ffffff81");
+            Failure failure = find(Traces.printed(console));
+            assertThat(failure.title()).isEqualTo(title);
+            assertThat(failure.text()).containsOnlyOnce(title);
+            assertThat(elsewhere).isNotEqualTo(console);
+            assertThat(find(Traces.printed(elsewhere)).identity()).isEqualTo(failure.identity());
+        }
     }
 }
