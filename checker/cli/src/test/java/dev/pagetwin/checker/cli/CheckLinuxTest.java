@@ -398,6 +398,20 @@ class CheckLinuxTest {
     }
 
     @Test
+    void aProgramThatEndsEarlyHasNoBehaviourChangeAndNoCost() {
+        Output.write(
+                directory.resolve("series.mbox"),
+                patch(
+                        "mm: decline",
+                        "fork",
+                        seed("executor-error 22 kill on fork, madvise.pageout; slow 20000 on fork")));
+
+        assertThat(explore().words())
+                .endsWith("FAIL: found 1 new failure: EINVAL from the executor's kill")
+                .doesNotContain("costlier", "end of the program");
+    }
+
+    @Test
     void aRemovedKnobIsNamedAndDoesNotFail() {
         Output.write(directory.resolve("series.mbox"), patch("mm: drop a knob", "mmap", seed("lacks /sys/knob")));
 

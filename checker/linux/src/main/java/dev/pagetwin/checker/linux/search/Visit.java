@@ -262,7 +262,8 @@ public final class Visit {
         Subject.Observed now = worker.tested().observe(null, path, compared(after));
         Subject.Observed was = base.observe(null, path, compared(after));
         Transition transition = bare.with(judge(now.outcome(), was.outcome()));
-        if (!transition.failed() && was.outcome().failure() == null) {
+        // A run that ends early has not read the later observables.
+        if (now.outcome().completed() && was.outcome().completed()) {
             List<Behaviour.Difference> differences = now.behaviour().differencesFrom(was.behaviour());
             transition = new Transition(
                     state,
@@ -272,7 +273,7 @@ public final class Visit {
                             ? onBase(bare.reach(), was.outcome().trace(), /* differs= */ false)
                             : bare.reach(),
                     bare.steps(),
-                    now.outcome().paused() ? Result.COMPARED : Result.ABANDONED,
+                    Result.COMPARED,
                     now.behaviour().pages(),
                     differences,
                     costs(bare, now, was, differences));
@@ -287,9 +288,7 @@ public final class Visit {
         Trace.Cost ours = now.outcome().trace().cost(callNumber());
         Trace.Cost theirs = was.outcome().trace().cost(callNumber());
         // A call with another result has done other work.
-        boolean comparable = now.outcome().completed()
-                && was.outcome().completed()
-                && !bare.move().has(CallRow.Flag.MACHINE_WIDE)
+        boolean comparable = !bare.move().has(CallRow.Flag.MACHINE_WIDE)
                 && !bare.move().has(CallRow.Flag.NOT_COMPARED)
                 && differences.stream()
                         .allMatch(difference ->

@@ -270,6 +270,7 @@ final class MainFunction {
         String page = tagged(call.has(Arg.LEN) ? "PAGE({va:;{va} + }i)" : "PAGE({va})", call.get(Arg.VA_TAG));
         String granule = call.has(Arg.GRANULES) ? "g" : "{granule}";
 
+        values.put("pointer", tagged("PAGE({va})", rangeTag(call)));
         values.put("range", tagged("PAGE({va})", rangeTag(call)) + ", {len} * SIZE");
         values.put("target", tagged("PAGE({to})", call.get(Arg.TO_TAG)));
         values.put("at", call.has(Arg.GRANULE) || call.has(Arg.GRANULES) ? page + " + GRANULE(" + granule + ")" : page);
