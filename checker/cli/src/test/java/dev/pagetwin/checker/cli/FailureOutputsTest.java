@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** What the outputs of {@code check --linux} show of one failure, and what they keep private. */
 @Tag("slow")
@@ -76,27 +76,27 @@ class FailureOutputsTest {
     }
 
     /** The known bugs of releases have the title of this race. */
-    private Map<String, String> outputsOfRace(String call, String format) throws IOException {
+    private Map<String, String> outputsOfRace(String effect, String call, String format) throws IOException {
         return outputs(
-                patch("mm: race", "mmap", seed("wrong-data on " + call + " delay=777, read")),
-                "setup; mmap; " + call + " race=1 delay=777; load; read",
+                patch("mm: race", "mmap", seed(effect + " on " + call + " delay=777, read")),
+                "setup; mmap; store data=1; " + call + " race=1 delay=777; load; read",
                 format);
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"--verbose", "--json"})
-    void aRaceThatHasNotClearedTheBaseIsInNoOutput(String format) throws IOException {
-        assertThat(outputsOfRace("madvise.cold", format))
+    @CsvSource({"wrong-data, --verbose", "wrong-data, --json", "lost-data, --verbose"})
+    void aRaceThatHasNotClearedTheBaseIsInNoOutput(String effect, String format) throws IOException {
+        assertThat(outputsOfRace(effect, "madvise.cold", format))
                 .containsOnlyKeys("terminal", "pagetwin-report.txt", "html/index.html", "sarif", "junit", "ktap")
                 .allSatisfy((name, text) -> assertThat(text)
                         .as(name)
-                        .contains("wrong data")
+                        .contains(effect.replace('-', ' '))
                         .doesNotContain("madvise.cold", "delay", "shrinking:", "Found by", "at call"));
     }
 
     @Test
     void aRaceThatHasClearedTheBaseIsShownWithItsTriage() throws IOException {
-        Map<String, String> outputs = outputsOfRace("munlock", "--threads=1");
+        Map<String, String> outputs = outputsOfRace("wrong-data", "munlock", "--threads=1");
         assertThat(outputs.get("terminal")).contains("delay=777").doesNotContain("shrinking:");
         assertThat(outputs.get("failure.txt")).contains("delay=777");
         assertThat(outputs.get("pagetwin-report.txt")).contains("- shrinking:", "- base, nearby programs, retimed");

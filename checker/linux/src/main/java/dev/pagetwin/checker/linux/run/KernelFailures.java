@@ -78,7 +78,7 @@ record KernelFailures(KernelTarget target, Capabilities kernel, RunContext conte
     }
 
     private Exposure exposureOf(Bug bug) {
-        if (bug.harmsBase()) {
+        if (bug.harmsBase() || bug.isNew() && !bug.isBaseCleared()) {
             return Exposure.BUG_OF_BASE;
         }
         return isOfPatch(bug) || bug.isBoundedCache() ? Exposure.NONE : Exposure.SAME_FAILURE;

@@ -239,7 +239,7 @@ final class BaseInquiry {
     private Judgement nearbyPrograms() {
         if (finding.failure().kind() == Failure.Kind.BROKEN_PROMISE) {
             // The call runs in a thread and on a page of its own, so no other call can change its result.
-            return new New(finding);
+            return new New(finding, !timingHarmsBase);
         }
         if (sweepWithin(Question.NEARBY_PROGRAMS, nearbyBudget(), nearby(), variant -> hasBugOfBase(variant.program()))
                 != null) {
@@ -281,6 +281,10 @@ final class BaseInquiry {
 
     /** Whether the sweeps so far leave no reason to keep the failure private. */
     private boolean isCleared() {
+        // A replay tries other timings, so even the file of a harmless failure would show that bug.
+        if (timingHarmsBase) {
+            return false;
+        }
         if (!finding.failure().sensitive()) {
             return true;
         }
@@ -290,7 +294,7 @@ final class BaseInquiry {
                         && cut.earlier().isEmpty()
                         && finished(Question.OTHER_TIMING)
                         && finished(Question.NEARBY_TIMING);
-        return !timingHarmsBase && (!known.resembles(finding) || timingSwept && finished(Question.NEARBY_PROGRAMS));
+        return !known.resembles(finding) || timingSwept && finished(Question.NEARBY_PROGRAMS);
     }
 
     private boolean finished(Question question) {
