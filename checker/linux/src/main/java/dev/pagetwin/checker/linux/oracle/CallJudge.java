@@ -76,8 +76,7 @@ final class CallJudge {
                 return abandonedByExecutor();
             }
             boolean needsRam = program.setup().get(Arg.HUGETLB) == Arg.HUGETLB.max() && !program.uses(Arg.RAM);
-            String error =
-                    setup == null ? "" : " with " + Errno.text(setup.seen().result());
+            String error = setup == null ? "" : " (" + Errno.text(setup.seen().result()) + ")";
             return abandoned("the kernel refused the setup" + error + (needsRam ? "; it needs ram=gigantic" : ""));
         }
         List<Step> steps = program.steps();

@@ -133,7 +133,8 @@ public final class FeatureProbe {
         }
         String abandoned = outcome.abandoned();
         if (abandoned != null) {
-            return Reason.unavailable(abandoned);
+            // Without an error nothing speaks against the feature, and the search will report the early ends.
+            return outcome.trace().errors().isEmpty() ? null : new Reason(abandoned, Reason.Cause.UNFINISHED);
         }
         // A probe that crashes the kernel has found the feature; the search will report the crash.
         if (!outcome.crashed() && !before.isEmpty() && before.equals(vmstatLine(runner, event))) {

@@ -50,16 +50,16 @@ public final class Regression {
             return false;
         }
         Program program = outcome.program();
-        List<Call> begun = program.calls()
+        List<Call> startedCalls = program.calls()
                 .subList(0, Math.min(outcome.judged() + 1, program.calls().size()));
         Trace.Completion setup = outcome.trace().completion(0);
         // Whether the pool gets its huge pages depends on the frames that are free.
         boolean lacksHugePages = program.setup().has(Arg.HUGETLB)
                 && setup != null
                 && Errno.text(setup.seen().result()).equals("ENOMEM");
-        boolean underPressure =
-                begun.stream().anyMatch(call -> CallTable.row(call.type()).has(CallRow.Flag.NOT_COMPARED));
-        return begun.size() <= Compatibility.comparableCalls(program) && !lacksHugePages && !underPressure;
+        boolean underPressure = startedCalls.stream()
+                .anyMatch(call -> CallTable.row(call.type()).has(CallRow.Flag.NOT_COMPARED));
+        return startedCalls.size() <= Compatibility.comparableCalls(program) && !lacksHugePages && !underPressure;
     }
 
     /** Whether a failure says that a program completes only on the base. Its title is the reason for the early end. */

@@ -8,7 +8,6 @@ import dev.pagetwin.checker.linux.guest.vm.GuestException;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import java.util.List;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** Observations of a kernel or of QEMU that need no test program. */
 public sealed interface GuestEvidence extends Evidence {
@@ -90,8 +89,10 @@ public sealed interface GuestEvidence extends Evidence {
 
     /** The result of the probes for swap and MTE. */
     record Prerequisites(Capabilities kernel) implements GuestEvidence {
+        private static final List<Feature> SWAP_DEVICES = List.of(Feature.ZRAM, Feature.BRD, Feature.LOOP);
+
         boolean swaps() {
-            return Stream.of(Feature.ZRAM, Feature.BRD, Feature.LOOP).anyMatch(kernel::has);
+            return SWAP_DEVICES.stream().anyMatch(kernel::has);
         }
 
         boolean hasMte() {
@@ -105,6 +106,12 @@ public sealed interface GuestEvidence extends Evidence {
 
         @Override
         public String message() {
+            for (Feature feature : swaps() ? List.of(Feature.MTE) : SWAP_DEVICES) {
+                Capabilities.Reason reason = kernel.missing().get(feature);
+                if (reason != null && reason.cause() == Capabilities.Reason.Cause.UNFINISHED) {
+                    return "the probe of " + feature.text() + " did not complete: " + reason;
+                }
+            }
             if (!swaps()) {
                 return "the kernel cannot swap to zram, brd or loop (see --modules and setup --kconfig); with zram, "
                         + kernel.missing().get(Feature.ZRAM);

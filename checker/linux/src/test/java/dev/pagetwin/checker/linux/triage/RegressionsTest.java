@@ -3,13 +3,16 @@ package dev.pagetwin.checker.linux.triage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.guest.calls.Feature;
 import dev.pagetwin.checker.linux.guest.vm.FakeVm;
 import dev.pagetwin.checker.linux.oracle.FeatureProbe;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
+import dev.pagetwin.checker.linux.oracle.finding.Signature;
 import dev.pagetwin.checker.linux.search.FakeSearch;
 import dev.pagetwin.checker.linux.search.replay.KernelCex;
 import dev.pagetwin.checker.linux.triage.cex.CReproducer;
+import dev.pagetwin.checker.linux.verdict.GuestEvidence;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.List;
 import java.util.stream.Stream;
@@ -120,6 +123,22 @@ class RegressionsTest {
                 .hasToString("ENOMEM from the executor's fork");
         assertThat(FeatureProbe.completes(JudgeTest.runner("panic f on mmap"), FakeSearch.FEATURES, Feature.MTE))
                 .isFalse();
+    }
+
+    @Test
+    void aProbeThatDoesNotCompleteIsNoLackOfSwap() {
+        Capabilities kernel = FeatureProbe.features(JudgeTest.runner("executor-error 12 fork on setup"));
+
+        assertThat(new GuestEvidence.Prerequisites(kernel).message())
+                .endsWith("did not complete: ENOMEM from the executor's fork");
+    }
+
+    @Test
+    void theSignatureOfARefusedSetupCanBeReadFromABaseline() {
+        Signature signature =
+                regression("returns-error 22 on setup", "", PROGRAM).signature();
+
+        assertThat(Signature.parse(signature.toString())).isEqualTo(signature);
     }
 
     @Test

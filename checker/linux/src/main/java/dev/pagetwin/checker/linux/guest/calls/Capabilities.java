@@ -26,6 +26,8 @@ public record Capabilities(String release, int pageSize, Map<Feature, Reason> mi
             UNAVAILABLE,
             /** The kernel knows the request, and forbids it. */
             FORBIDDEN,
+            /** A request of the executor's own has failed, so the kernel may have the feature. */
+            UNFINISHED,
             /** The calls succeed, and do nothing. */
             NO_EFFECT
         }
