@@ -418,7 +418,7 @@ class CheckLinuxTest {
         CliRun result = replay(directory.resolve("old/a.cex"));
 
         assertThat(result.code()).as("%s", result).isEqualTo(ExitCode.PASS);
-        assertThat(result.words()).contains("write to /sys/knob");
+        assertThat(result.words()).contains("write to /sys/knob: only the base has that file");
     }
 
     @Test

@@ -104,6 +104,8 @@ public abstract class ProgressReporter implements Progress, AutoCloseable {
     }
 
     private static final class Bar extends ProgressReporter {
+        private static final int INDEFINITE = -1;
+
         private final String work;
         private @Nullable ProgressBar bar;
 
@@ -118,8 +120,12 @@ public abstract class ProgressReporter implements Progress, AutoCloseable {
                 shown = startBar();
                 bar = shown;
             }
-            shown.maxHint(100);
-            shown.stepTo(percent(done, total));
+            if (total == 0) {
+                shown.maxHint(INDEFINITE);
+            } else {
+                shown.maxHint(100);
+                shown.stepTo(percent(done, total));
+            }
             shown.setExtraMessage(" " + activity);
         }
 

@@ -30,9 +30,16 @@ final class Attribution {
     private static final int BUILDS_FOR_CHANGES = 1;
 
     private final RunContext context;
-    private final Map<String, Question> questionsByTest = new HashMap<>();
+    private final Map<Key, Question> questionsByTest = new HashMap<>();
     private final List<KernelReport.Note> notes = new ArrayList<>();
     private int builds;
+
+    /** A name alone is ambiguous: all failures of a replayed file have it, also the known and the private ones. */
+    private record Key(String test, String message) {
+        static Key of(TestResult result) {
+            return new Key(result.name(), result.message());
+        }
+    }
 
     /**
      * Asks which patch causes a result.
@@ -54,8 +61,8 @@ final class Attribution {
         this.context = context;
     }
 
-    void ask(String test, Question question) {
-        questionsByTest.putIfAbsent(test, question);
+    void ask(String test, String message, Question question) {
+        questionsByTest.putIfAbsent(new Key(test, message), question);
     }
 
     /** Returns the report with the answers. An interrupt or a failed build makes those less precise, and leaves the verdict. */
@@ -63,7 +70,7 @@ final class Attribution {
         List<Question> failures = new ArrayList<>();
         List<Question> changes = new ArrayList<>();
         for (TestResult test : report.tests()) {
-            Question question = questionsByTest.get(test.name());
+            Question question = questionsByTest.get(Key.of(test));
             if (question != null) {
                 List<Question> group = test.isNewFailure() || test.isInconclusive() ? failures : changes;
                 group.add(question);
@@ -138,7 +145,7 @@ final class Attribution {
     }
 
     private TestResult explain(TestResult test) {
-        Question question = questionsByTest.get(test.name());
+        Question question = questionsByTest.get(Key.of(test));
         return question == null
                 ? test
                 : question.explain().apply(test, question.bisection().culprit());

@@ -132,7 +132,8 @@ final class Blame {
     private TestResult ask(
             TestResult test, Symptom symptom, Hint hint, BiFunction<TestResult, Culprit, TestResult> explain) {
         Bisection bisection = new Bisection(session.series().patches(), hint);
-        session.attribution().ask(test.name(), new Attribution.Question(session, symptom, bisection, explain));
+        session.attribution()
+                .ask(test.name(), test.message(), new Attribution.Question(session, symptom, bisection, explain));
         return test;
     }
 

@@ -7,6 +7,7 @@ import dev.pagetwin.checker.linux.guest.vm.GuestException;
 import dev.pagetwin.checker.linux.guest.vm.Trace;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.finding.ProgramSlice;
+import dev.pagetwin.checker.linux.report.SearchReport;
 import dev.pagetwin.checker.linux.report.Topic;
 import dev.pagetwin.checker.linux.series.patch.Bisection;
 import dev.pagetwin.checker.linux.series.patch.Bisection.Hint;
@@ -28,6 +29,7 @@ record ChangeBlame(KernelPair pair) {
         session.attribution()
                 .ask(
                         KernelFailures.name(change.counterexample()),
+                        SearchReport.headline(change),
                         new Attribution.Question(session, Symptom.ofChange(change), bisection, ChangeBlame::explain));
         return () -> bisection.culprit().text();
     }

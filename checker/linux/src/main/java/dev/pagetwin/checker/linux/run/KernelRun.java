@@ -139,6 +139,10 @@ record KernelRun(
         }
         BootRegression regression = new BootRegression(added);
         summary.add(regression);
+        added.stream()
+                .filter(ExecutorError::isMissingFile)
+                .forEach(error -> summary.line(
+                        Topic.SKIPPED, "the executor's " + error.request() + ": only the base has that file"));
         return context.fails(VerdictTable.judge(regression));
     }
 

@@ -68,6 +68,7 @@ final class OverallProgress implements Progress {
     @Override
     public synchronized void at(String activity, long done, long total) {
         position = Math.max(position, from + (total == 0 ? 0 : length * Math.min(done, total) / total));
-        shown.at(activity, (long) (SCALE * position), SCALE);
+        // Work of unknown length may be the run's last, as after a failure, so any percentage could be far off.
+        shown.at(activity, (long) (SCALE * position), total > 1 ? SCALE : 0);
     }
 }

@@ -37,6 +37,7 @@ import dev.pagetwin.checker.linux.series.coverage.CoverageReport;
 import dev.pagetwin.checker.linux.series.coverage.Gap;
 import dev.pagetwin.checker.linux.series.coverage.HunkCoverage;
 import dev.pagetwin.checker.linux.series.coverage.Reason;
+import dev.pagetwin.checker.linux.series.patch.Bisection;
 import dev.pagetwin.checker.linux.series.patch.Culprit;
 import dev.pagetwin.checker.linux.series.patch.Overlay;
 import dev.pagetwin.checker.linux.series.patch.Series;
@@ -146,9 +147,26 @@ class KernelSummaryTest {
     }
 
     @Test
-    void progressNeverGoesBackwards() {
+    void aPatchIsNotBlamedForAnotherFailureOfTheSameFile() {
+        TestResult old = TestResult.of("a.cex", Verdict.FAIL, "wrong tags").asKnown();
+        TestResult added = TestResult.of("a.cex", Verdict.FAIL, "leaked pages");
+        Bisection bisection = new Bisection(List.of(new Series.Patch("mm: leak", Overlay.NONE)), Bisection.Hint.NONE);
+        Attribution attribution = new Attribution(context());
+        attribution.ask(
+                added.name(),
+                added.message(),
+                new Attribution.Question(null, null, bisection, (test, culprit) -> test.withDetail(culprit.text())));
+
+        KernelReport report = attribution.answer(new KernelSummary().report(List.of(old, added), context(), ""));
+
+        assertThat(report.tests()).extracting(TestResult::detail).containsExactly("", "1/1 mm: leak");
+    }
+
+    @Test
+    void progressNeverGoesBackwardsAndUnmeasuredWorkHasNoPercentage() {
         List<Long> percents = new ArrayList<>();
-        OverallProgress progress = new OverallProgress((activity, done, total) -> percents.add(100 * done / total));
+        OverallProgress progress =
+                new OverallProgress((activity, done, total) -> percents.add(total == 0 ? null : 100 * done / total));
         progress.stage(0.5);
         progress.at("building", 1, 2);
         progress.at("building, with more to do than expected", 1, 4);
@@ -159,8 +177,8 @@ class KernelSummaryTest {
         progress.at("searching", 120, 100);
         progress.stage(1);
         progress.at("searching", 100, 200);
-        assertThat(percents).containsExactly(25L, 25L, 50L, 50L, 50L, 75L, 87L);
-        OverallProgress.further(context().withProgress(progress), "again").at("booting", 0, 0);
+        assertThat(percents).containsExactly(25L, 25L, 50L, null, 50L, 75L, 87L);
+        OverallProgress.further(context().withProgress(progress), "again").at("searching", 0, 100);
         assertThat(percents).endsWith(0L);
     }
 
