@@ -3,6 +3,8 @@ package dev.pagetwin.checker.cli;
 import dev.pagetwin.checker.cli.options.Command;
 import dev.pagetwin.checker.cli.run.DesignTarget;
 import dev.pagetwin.checker.cli.run.Failures;
+import dev.pagetwin.checker.cli.serve.Opening;
+import dev.pagetwin.checker.cli.serve.StepServer;
 import dev.pagetwin.checker.common.report.Json;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.ExitCode;
@@ -43,21 +45,30 @@ import picocli.CommandLine.Parameters;
 /** {@code pagetwin show}. */
 @CommandLine.Command(
         name = "show",
-        header = "Print a counterexample, or convert it to HTML or a C reproducer.",
+        header = "Print or convert a counterexample, or step through it.",
         description = "Prints the description, the steps, the state changes and the failure.",
         footer = {
             "",
             "Examples:",
             "  pagetwin show unuse-forgets-restore",
+            "  pagetwin show unuse-forgets-restore --serve",
             "  pagetwin show a-saved-mail.txt --html unuse.html",
             "  pagetwin show unuse-forgets-restore --c unuse.c"
         })
 final class ShowCommand extends Command {
     @Parameters(
             paramLabel = "FILE",
-            description = "A counterexample file, a mail that has one in it, the name of a bug, "
-                    + "or - for standard input.")
-    private Path file = Path.of("");
+            arity = "0..1",
+            description =
+                    "A counterexample file, a mail that has one in it, the name of a bug, "
+                            + "or - for standard input. With --serve also model steps, a litmus test, or nothing for an empty machine.")
+    private @Nullable Path file;
+
+    @Option(
+            names = "--serve",
+            description =
+                    "Step through the model by hand, in a browser. Prints a local address, and runs until Ctrl-C.")
+    private boolean serve;
 
     @Mixin
     private DesignOptions choice = new DesignOptions();
@@ -86,6 +97,12 @@ final class ShowCommand extends Command {
      */
     @Override
     public Integer call() {
+        if (serve) {
+            return serve();
+        }
+        if (file == null) {
+            throw new BadInput("show: found no FILE, expected a counterexample, or --serve");
+        }
         CexFiles.Input input = CexFiles.input(file);
         Output.checkFile("--html", html);
         Output.checkFile("--itf", itf);
@@ -93,6 +110,21 @@ final class ShowCommand extends Command {
         Output.checkFile("--c", program);
         KernelCex kernel = KernelMail.find(input.name(), input.bytes());
         return kernel == null ? show(input.steps()) : show(kernel);
+    }
+
+    private int serve() {
+        reject("with --serve", "--html", "--itf", "--dot", "--c", "--json");
+        Design selected = choice.selected();
+        if (selected == null) {
+            reject("without --design", "--strict");
+        }
+        try (StepServer server = StepServer.start(Opening.of(file, selected, choice.compare()))) {
+            pollsStop();
+            out().println("Open " + server.address() + " in a browser. Ctrl-C stops the server.");
+            out().flush();
+            server.serveUntil(stop());
+        }
+        return ExitCode.PASS;
     }
 
     private int show(KernelCex cex) {

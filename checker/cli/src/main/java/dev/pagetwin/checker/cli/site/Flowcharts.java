@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.cli.site;
 
+import dev.pagetwin.checker.common.host.Resource;
 import dev.pagetwin.checker.model.diagram.Arrow;
 import dev.pagetwin.checker.model.diagram.ArrowTrace;
 import dev.pagetwin.checker.model.diagram.ArrowTraces;
@@ -16,7 +17,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The diagrams in Mermaid's language, which both forges and the site draw. */
-record Flowcharts(ArrowTraces traces, List<SeenOnLinux> kernels) {
+public record Flowcharts(ArrowTraces traces, List<SeenOnLinux> kernels) {
     /** More names than this on an arrow make a diagram hard to read. */
     private static final int NAMES_ON_ARROW = 2;
 
@@ -46,7 +47,7 @@ record Flowcharts(ArrowTraces traces, List<SeenOnLinux> kernels) {
     }
 
     /** An arrow is dotted if the diagram is compared with Linux, and Linux was not seen to take it. */
-    String mermaid(Diagram diagram) {
+    public String mermaid(Diagram diagram) {
         StringBuilder text = new StringBuilder("flowchart LR\n");
         for (DiagramState state : diagram.states()) {
             text.append("    " + state.id() + "(\"" + state.label().replace(", ", ",<br>") + "\")\n");
@@ -90,5 +91,14 @@ record Flowcharts(ArrowTraces traces, List<SeenOnLinux> kernels) {
                 .toList();
         int more = ranked.size() - names.size();
         return String.join("<br>", names) + (more == 0 ? "" : " +" + more);
+    }
+
+    /** The script that draws them, with its licence. */
+    public static String mermaidScript() {
+        String properties = Resource.text(Flowcharts.class, "/META-INF/maven/org.webjars.npm/mermaid/pom.properties");
+        String version = properties.replaceFirst("(?s).*version=(\\S+).*", "$1");
+        String webjar = "/META-INF/resources/webjars/mermaid/" + version;
+        return "/*\n" + Resource.text(Flowcharts.class, webjar + "/LICENSE") + "*/\n"
+                + Resource.text(Flowcharts.class, webjar + "/dist/mermaid.min.js");
     }
 }

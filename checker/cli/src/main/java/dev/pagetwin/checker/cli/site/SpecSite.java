@@ -67,24 +67,17 @@ public final class SpecSite {
     public static Map<String, String> files(Progress progress) {
         SpecSite site = new SpecSite(progress);
         site.addIndex();
-        site.files.put("assets/mermaid.min.js", mermaidScript());
-        for (String asset : List.of("site.js", "site.css")) {
-            site.files.put("assets/" + asset, Resource.text(SpecSite.class, asset));
-        }
+        site.files.put("assets/mermaid.min.js", Flowcharts.mermaidScript());
+        site.files.put("assets/site.js", Resource.text(SpecSite.class, "site.js"));
+        site.files.put(
+                "assets/site.css",
+                Resource.text(SpecSite.class, "drawing.css") + Resource.text(SpecSite.class, "site.css"));
         return site.files;
     }
 
     /** Whether a text is the {@link #INDEX} of this site, in any version. */
     public static boolean isIndex(String html) {
         return html.contains("<title>" + TITLE + "</title>");
-    }
-
-    private static String mermaidScript() {
-        String properties = Resource.text(SpecSite.class, "/META-INF/maven/org.webjars.npm/mermaid/pom.properties");
-        String version = properties.replaceFirst("(?s).*version=(\\S+).*", "$1");
-        String webjar = "/META-INF/resources/webjars/mermaid/" + version;
-        return "/*\n" + Resource.text(SpecSite.class, webjar + "/LICENSE") + "*/\n"
-                + Resource.text(SpecSite.class, webjar + "/dist/mermaid.min.js");
     }
 
     private void addIndex() {

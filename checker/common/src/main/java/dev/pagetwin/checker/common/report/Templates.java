@@ -34,9 +34,10 @@ public final class Templates {
         String style = Resource.text(Templates.class, "page.css");
         String code = script.isEmpty() ? "" : Resource.text(owner, script);
         Map<String, Object> variables = new HashMap<String, Object>(model);
+        variables.putIfAbsent("controls", "");
         variables.put("style", style);
         variables.put("script", code);
-        // The Content Security Policy allows only this stylesheet and script.
+        // The Content Security Policy allows only this stylesheet and script, unless the page has a server's controls.
         variables.put("styleHash", hash(style));
         variables.put("scriptHash", hash(code));
         return COMPILER.withLoader(

@@ -6,11 +6,13 @@ public final class CexException extends Exception {
 
     private final int line;
     private final int column;
+    private final String problem;
 
     CexException(String file, int line, int column, String found, String expected) {
         super(Texts.printable(file) + ":" + line + ":" + column + ": found " + found + ", expected " + expected);
         this.line = line;
         this.column = column;
+        this.problem = "found " + found + ", expected " + expected;
     }
 
     /** The line, from 1. */
@@ -21,5 +23,10 @@ public final class CexException extends Exception {
     /** The column, from 1, in characters. */
     public int column() {
         return column;
+    }
+
+    /** The message without its place. */
+    public String problem() {
+        return problem;
     }
 }

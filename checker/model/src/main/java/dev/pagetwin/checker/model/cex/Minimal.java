@@ -19,7 +19,9 @@ public record Minimal(int steps, @Nullable Integer from, Claim claim) {
         /** Removing any single step makes the failure disappear. */
         ONE_MINIMAL("no step can be dropped"),
         /** Shrinking stopped early. */
-        UNFINISHED("the minimiser ran out of budget");
+        UNFINISHED("the minimiser ran out of budget"),
+        /** The steps are as the user chose them, and need not all matter. */
+        BY_HAND("chosen by hand");
 
         private final String text;
 

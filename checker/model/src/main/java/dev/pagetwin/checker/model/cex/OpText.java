@@ -36,4 +36,22 @@ public final class OpText {
         boolean digit = arg.name().equals("tag") || arg.name().equals("data");
         return digit && value instanceof Integer n ? Integer.toHexString(n) : ValueText.text(value);
     }
+
+    /** What the operation does, such as "swapoff swaps in v0 of A". */
+    public static String phrase(Op op) {
+        OpKind kind = Ops.kindOf(op);
+        String text = kind.text();
+        for (OpKind.Arg arg : kind.args()) {
+            text = text.replace("{" + arg.name() + "}", ValueText.text(arg.of(op)));
+        }
+        if (op instanceof Raced raced) {
+            text += switch (raced.race().access()) {
+                        case LOAD -> " while a load marks ";
+                        case STORE -> " while a store marks ";
+                        case GUP -> " while GUP-fast reads ";
+                    }
+                    + raced.race().va();
+        }
+        return text;
+    }
 }

@@ -137,6 +137,9 @@ public final class Replay {
 
     private void minimal(Counterexample cex, Design design, FailureIdentity keep, List<String> findings) {
         differ("the number of steps", cex.steps().size(), cex.minimal().steps(), findings);
+        if (cex.minimal().claim() == Minimal.Claim.BY_HAND) {
+            return;
+        }
         for (int i = 0; i < cex.steps().size(); i++) {
             List<Op> rest = new ArrayList<>(cex.ops());
             rest.remove(i);

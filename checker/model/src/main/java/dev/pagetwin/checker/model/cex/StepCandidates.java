@@ -16,11 +16,14 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Completes the arguments of a hand-written step, and lists the steps that a state allows. */
-final class StepCandidates {
+public final class StepCandidates {
     /** The arguments that default to their first value, whether or not the step is then possible. */
     private static final Set<String> FIXED =
             Set.of("mm", "va", "len", "granule", "tag", "data", "mte", "busy", "races");
@@ -73,6 +76,45 @@ final class StepCandidates {
         }
         Word race = step.arguments().get(Raced.ARGUMENT);
         return new StepCandidates(step.kind(), domains, race == null ? null : RaceReader.read(race, bounds));
+    }
+
+    /**
+     * Reads one step as a {@link StepFile} has it, and chooses the arguments that it omits. The step need not be possible.
+     *
+     * @throws CexException if the text is no step within the machine's bounds
+     */
+    public static Op read(String text, Machine machine) throws CexException {
+        Words words = new Line("", Texts.printable(text), List.of(new Line.Piece(0, 1, 0))).words();
+        Word name = words.next();
+        WrittenStep step = WrittenStep.parse(1, /* numbered= */ true, name, words);
+        if (step.expected() != null) {
+            throw name.unexpected("a result", "only a step");
+        }
+        return of(step, machine.bounds(), "").choose(machine, null, op -> true);
+    }
+
+    /** The steps of a kind whose arguments have these values, in order of preference. */
+    public static StepCandidates of(OpKind kind, Function<OpKind.Arg, List<@Nullable Object>> values) {
+        List<List<@Nullable Object>> domains = new ArrayList<>();
+        for (OpKind.Arg arg : kind.args()) {
+            domains.add(values.apply(arg));
+        }
+        return new StepCandidates(kind, domains, null);
+    }
+
+    /** The candidates that are possible. If none is, the one that comes nearest; and nothing if there is no candidate. */
+    public List<Op> possibleOrNearest(Machine machine) {
+        List<Op> possible = candidates().filter(op -> op.guard(machine) == null).toList();
+        if (!possible.isEmpty() || domains.stream().anyMatch(List::isEmpty)) {
+            return possible;
+        }
+        return List.of(choose(machine, null, op -> true));
+    }
+
+    /** The line for exactly this step. The name of a call alone would stand for all of that call. */
+    public static String line(Op op) {
+        String name = Ops.kindOf(op).name();
+        return (name + (WholeCalls.named(name) == null ? "" : WrittenStep.BEGIN) + " " + OpText.args(op)).strip();
     }
 
     private static List<@Nullable Object> defaults(OpKind.Arg arg, Bounds bounds) {
@@ -142,19 +184,17 @@ final class StepCandidates {
         return text.toString();
     }
 
-    /** The first matching candidate among at most {@link ReplayCost#MAX_OPERATIONS}, or null. */
     private @Nullable Op first(Predicate<Op> test) {
+        return candidates().filter(test).findFirst().orElse(null);
+    }
+
+    /** At most {@link ReplayCost#MAX_OPERATIONS} candidates. */
+    private Stream<Op> candidates() {
         long count = 1;
         for (List<@Nullable Object> domain : domains) {
             count = Math.min(count * domain.size(), ReplayCost.MAX_OPERATIONS);
         }
-        for (int index = 0; index < count; index++) {
-            Op op = candidate(index);
-            if (test.test(op)) {
-                return op;
-            }
-        }
-        return null;
+        return IntStream.range(0, (int) count).mapToObj(this::candidate);
     }
 
     /** The candidate of this number. The last argument varies fastest, but a smaller folio is tried only after all frames. */

@@ -14,7 +14,7 @@ import java.util.Locale;
 import java.util.Map;
 
 /** Each step with all its arguments and its result, and as comments the pages that it changes. The text is itself a file of steps. */
-final class Transcript {
+public final class Transcript {
     /** With more addresses than this in all processes, the pages are shown only at the end. */
     private static final int MAX_FOLLOWED_PAGES = 256;
 
@@ -30,6 +30,16 @@ final class Transcript {
         Bounds bounds = twin.machine().bounds();
         text.append("bounds ").append(Printer.bounds(bounds)).append('\n');
         text.append("profile ").append(Printer.profile(bounds.profile())).append('\n');
+    }
+
+    /** Takes steps that pass on a twin that has just booted, and returns their file. */
+    public static String of(Twin twin, List<Op> ops) {
+        Transcript transcript = new Transcript(twin);
+        for (Op op : ops) {
+            twin.step(op);
+            transcript.add(op);
+        }
+        return transcript.text();
     }
 
     /** Adds the step that the twin has just taken. */

@@ -8,6 +8,7 @@ import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.checker.model.report.CexText;
 import dev.pagetwin.checker.model.report.Lane;
 import dev.pagetwin.checker.model.report.Lanes;
+import dev.pagetwin.checker.model.report.RecordedRun;
 import dev.pagetwin.checker.model.report.StepsText;
 import dev.pagetwin.checker.model.twin.Difference;
 import dev.pagetwin.checker.model.twin.Divergence;
@@ -63,7 +64,51 @@ public final class CexPage {
 
     /** Renders a run without a failure. */
     static String ofTrace(CexReportData report, String title, Map<String, String> about) {
-        return new CexPage(report).render(Map.of("failure", false, "title", title, "about", about.entrySet()));
+        return new CexPage(report)
+                .render(Map.of(
+                        "failure",
+                        false,
+                        "design",
+                        "the reference implementation",
+                        "title",
+                        title,
+                        "about",
+                        about.entrySet()));
+    }
+
+    /** Renders a failure for a server, which adds the HTML of its controls. */
+    public static String served(Counterexample cex, RecordedRun recording, String controls) {
+        CexPage page = new CexPage(CexReportData.served(cex, cex.steps(), recording, List.of()));
+        Map<String, Object> model = page.failure(cex);
+        model.put("controls", controls);
+        return page.render(model);
+    }
+
+    /**
+     * Renders steps that pass for a server, which adds the HTML of its controls.
+     *
+     * @param history a sentence for each step
+     */
+    public static String served(
+            String design,
+            List<Counterexample.Step> steps,
+            RecordedRun recording,
+            List<String> history,
+            String controls) {
+        List<History.Sentence> sentences = new ArrayList<>();
+        history.forEach(text -> sentences.add(new History.Sentence(sentences.size() + 1, text)));
+        Map<String, Object> model = new HashMap<>();
+        model.put("failure", false);
+        model.put("design", design);
+        model.put(
+                "title", steps.isEmpty() ? "An empty machine" : "No failure in " + Phrases.count(steps.size(), "step"));
+        model.put(
+                "about",
+                CexText.aboutMachine(
+                                "by-hand", recording.after(0).spec().machine().bounds())
+                        .entrySet());
+        model.put("controls", controls);
+        return new CexPage(CexReportData.served(null, steps, recording, sentences)).render(model);
     }
 
     private Map<String, Object> failure(Counterexample cex) {

@@ -71,6 +71,23 @@ public record CexReportData(
                 run.preset().alphabet());
     }
 
+    /** The data of a served page, whose controls list the enabled operations. A failure has a history of its own. */
+    static CexReportData served(
+            @Nullable Counterexample cex,
+            List<Counterexample.Step> taken,
+            RecordedRun recording,
+            List<History.Sentence> history) {
+        List<Lane> lanes = Lanes.of(recording);
+        return of(
+                cex,
+                taken,
+                recording,
+                List.of(),
+                lanes,
+                cex == null ? history : History.of(cex, shown(lanes, recording)),
+                List.of());
+    }
+
     private static CexReportData of(
             @Nullable Counterexample cex,
             List<Counterexample.Step> taken,

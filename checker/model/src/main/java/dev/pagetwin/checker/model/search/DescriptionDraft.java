@@ -4,12 +4,9 @@ import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.model.cex.Counterexample.End;
 import dev.pagetwin.checker.model.cex.Counterexample.Step;
-import dev.pagetwin.checker.model.twin.ValueText;
+import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.op.OpKind;
-import dev.pagetwin.spec.op.Ops;
-import dev.pagetwin.spec.op.Raced;
 import java.util.ArrayList;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -51,19 +48,7 @@ final class DescriptionDraft {
     }
 
     private static String phrase(Op op, Result result) {
-        OpKind kind = Ops.kindOf(op);
-        String text = kind.text();
-        for (OpKind.Arg arg : kind.args()) {
-            text = text.replace("{" + arg.name() + "}", ValueText.text(arg.of(op)));
-        }
-        if (op instanceof Raced raced) {
-            text += switch (raced.race().access()) {
-                        case LOAD -> " while a load marks ";
-                        case STORE -> " while a store marks ";
-                        case GUP -> " while GUP-fast reads ";
-                    }
-                    + raced.race().va();
-        }
+        String text = OpText.phrase(op);
         if (result instanceof Result.Failed) {
             return text + " (fails)";
         }

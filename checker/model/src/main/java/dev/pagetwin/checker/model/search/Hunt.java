@@ -103,6 +103,26 @@ public final class Hunt {
         return bug == null ? raw : about(bug, raw);
     }
 
+    /**
+     * Describes a failing run whose steps the user has chosen, and keeps them all. {@code bug} is null unless the bug is seeded.
+     *
+     * @throws ReferenceBug if the reference implementation fails the same steps
+     */
+    public static Counterexample byHand(Design design, Compare compare, @Nullable String bug, Bounds bounds, Run run) {
+        ReferenceBug.ruleOut(bounds, design, run.ops());
+        String suffix = "by-hand";
+        String id = name(bug == null ? design.name() : bug, LONGEST - suffix.length() - 1) + "-" + suffix;
+        Minimal minimal = new Minimal(run.ops().size(), null, Minimal.Claim.BY_HAND);
+        Counterexample raw = Counterexample.found(
+                id, name(design.name(), LONGEST), suffix, bounds, compare, run, minimal, "pagetwin show --serve");
+        End end = End.of(raw, design);
+        SeededBug seeded = bug == null ? null : SeededBugs.named(bug);
+        return raw.named(id, seeded == null ? raw.title() : seeded.title())
+                .withBug(bug)
+                .withEnd(end)
+                .withDescription(DescriptionDraft.of(raw.steps(), end), "");
+    }
+
     private static Counterexample proven(
             String id, Design design, Compare compare, Preset preset, List<Op> ops, List<String> mustBreak) {
         Run run;

@@ -1,11 +1,16 @@
 "use strict";
 // Reads the data block; its form is described in schema.json. Nothing is loaded, and nothing is stored.
-(() => {
+// A served page calls this again for each new run. There `lowest` is 0, since a run may begin anew from boot.
+function showRun(lowest) {
+  showRun.listeners?.abort();
+  showRun.listeners = new AbortController();
+  const listen = (target, type, handler) => target.addEventListener(type, handler, {signal: showRun.listeners.signal});
   const data = JSON.parse(document.getElementById("data").textContent);
   const text = i => data.texts[i];
   const WINDOW = 80;
   const count = data.steps.length;
   const first = Math.min(count, data.statesFrom + 1);
+  lowest ??= first;
   const byId = id => document.getElementById(id);
   const kinds = Object.fromEntries([...document.querySelectorAll("#lanes tbody tr")].map((row, i) =>
     [i, row.querySelector(".kind").textContent]));
@@ -153,6 +158,7 @@
   function highlight() {
     document.querySelectorAll("[aria-current]").forEach(e => e.removeAttribute("aria-current"));
     document.querySelectorAll(".now").forEach(e => e.classList.remove("now"));
+    if (at === 0) return;
     const item = byId("step-" + at);
     if (item) item.setAttribute("aria-current", "step");
     for (const table of [byId("lanes"), byId("marks")]) {
@@ -182,8 +188,8 @@
   }
 
   function show(step) {
-    at = Math.min(Math.max(step, first), count);
-    if (at < from || at > to) {
+    at = Math.min(Math.max(step, lowest), count);
+    if (Math.max(at, first) < from || at > to) {
       from = Math.max(first, Math.min(at - WINDOW / 2, count - WINDOW + 1));
       to = Math.min(count, from + WINDOW - 1);
       draw();
@@ -194,13 +200,15 @@
     byId("at").textContent = `step ${at} of ${count}`;
     byId("here").href = "#step-" + at;
     document.querySelectorAll("[data-step]").forEach(e => { e.textContent = at; });
-    document.querySelectorAll("[data-go=first],[data-go=back]").forEach(b => { b.disabled = at === first; });
+    document.querySelectorAll("[data-go=first],[data-go=back]").forEach(b => { b.disabled = at === lowest; });
     document.querySelectorAll("[data-go=last],[data-go=on]").forEach(b => { b.disabled = at === count; });
     filter();
+    document.dispatchEvent(new CustomEvent("step", {detail: at}));
   }
 
   // Browsers complain when the address changes at every repeat of a key.
   let later = 0;
+  showRun.listeners.signal.addEventListener("abort", () => clearTimeout(later));
   function go(step) {
     show(step);
     clearTimeout(later);
@@ -245,33 +253,35 @@
 
   // ---- input handling
 
-  const GO = {first: () => 1, back: () => at - 1, on: () => at + 1, last: () => count};
-  document.querySelectorAll("[data-go]").forEach(b => b.addEventListener("click", () => go(GO[b.dataset.go]())));
-  document.addEventListener("click", e => {
+  const GO = {first: () => lowest, back: () => at - 1, on: () => at + 1, last: () => count};
+  document.querySelectorAll("[data-go]").forEach(b => listen(b, "click", () => go(GO[b.dataset.go]())));
+  listen(document, "click", e => {
     const link = e.target.closest && e.target.closest("a[href^='#step-']");
     if (link && !e.ctrlKey && !e.metaKey && !e.shiftKey && e.button === 0) {
       e.preventDefault();
       go(wanted(link.hash));
     }
   });
-  document.addEventListener("keydown", e => {
+  listen(document, "keydown", e => {
     if (e.ctrlKey || e.metaKey || e.altKey) return;
     if (e.target === byId("find")) {
       if (e.key === "Enter") { e.preventDefault(); next(); }
       if (e.key === "Escape") { byId("find").value = ""; filter(); byId("find").blur(); }
       return;
     }
+    if (e.target.value) return;
     if (e.key === "ArrowLeft") { e.preventDefault(); go(at - 1); }
     if (e.key === "ArrowRight") { e.preventDefault(); go(at + 1); }
     if (e.key === "/") { e.preventDefault(); byId("find").focus(); }
   });
-  byId("find").addEventListener("input", filter);
-  window.addEventListener("hashchange", () => {
+  listen(byId("find"), "input", filter);
+  listen(window, "hashchange", () => {
     const step = wanted(location.hash);
     clearTimeout(later);
-    if (step) show(step);
+    if (step !== null) show(step);
   });
-  window.addEventListener("beforeprint", () => document.querySelectorAll("details").forEach(d => { d.open = true; }));
+  listen(window, "beforeprint", () => document.querySelectorAll("details").forEach(d => { d.open = true; }));
   document.querySelector(".bar").hidden = false;
-  show(wanted(location.hash) || count);
-})();
+  show(wanted(location.hash) ?? count);
+}
+showRun();

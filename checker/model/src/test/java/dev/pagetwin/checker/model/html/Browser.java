@@ -58,6 +58,10 @@ public final class Browser implements AutoCloseable {
                         "--headless",
                         "--no-sandbox",
                         "--disable-gpu",
+                        "--disable-background-networking",
+                        "--disable-component-update",
+                        "--disable-dev-shm-usage",
+                        "--no-first-run",
                         "--hide-scrollbars",
                         "--remote-debugging-port=0",
                         "--user-data-dir=" + directory)
@@ -168,7 +172,7 @@ public final class Browser implements AutoCloseable {
     }
 
     /** Types text into the focused element. */
-    void type(String text) {
+    public void type(String text) {
         call("Input.insertText", "{\"text\": " + quoted(text) + "}");
     }
 
@@ -255,5 +259,13 @@ public final class Browser implements AutoCloseable {
                 .stream()
                 .map(JsonElement::getAsString)
                 .toList();
+    }
+
+    /** Saves downloads in this directory, without asking. */
+    public void downloadTo(Path directory) {
+        call(
+                "",
+                "Browser.setDownloadBehavior",
+                "{\"behavior\": \"allow\", \"downloadPath\": " + quoted(directory.toString()) + "}");
     }
 }

@@ -129,9 +129,12 @@ public final class DesignColumn implements Column {
 
     @Override
     public String describeRun(Litmus.Case testCase, Answer outcome) {
+        if (resultOf(testCase).outcomes().size() == 1) {
+            return "";
+        }
         return resultOf(testCase).witnesses().entrySet().stream()
                 .filter(witness -> testCase.choice().asWritten(witness.getKey()).equals(outcome))
-                .map(Map.Entry::getValue)
+                .map(witness -> witness.getValue().ops())
                 .min(Comparator.comparingInt(List::size))
                 .map(ops -> ops.stream()
                         .map(op -> Ops.kindOf(op).name())

@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.model.litmus.run;
 
 import dev.pagetwin.checker.model.litmus.Answer;
+import dev.pagetwin.checker.model.shrink.SizedRun;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.Op;
@@ -13,7 +14,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param skipReason the call, argument or setting that the model or the design lacks; null if the case has run
  * @param outcomes the number of runs with each outcome. A run that has failed has no outcome
- * @param witnesses the fewest steps that lead to each outcome; empty if there is only one outcome
+ * @param witnesses the fewest steps that lead to each outcome
  * @param failures the first run with each kind of divergence
  * @param failedRuns the number of all runs that have diverged
  * @param injectedRuns the number of runs with an injected failure
@@ -23,7 +24,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public record CaseResult(
         @Nullable String skipReason,
         Map<Answer, Integer> outcomes,
-        Map<Answer, List<Op>> witnesses,
+        Map<Answer, SizedRun> witnesses,
         List<FailedRun> failures,
         int failedRuns,
         int injectedRuns,

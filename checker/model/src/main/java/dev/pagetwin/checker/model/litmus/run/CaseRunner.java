@@ -3,6 +3,7 @@ package dev.pagetwin.checker.model.litmus.run;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.model.litmus.Answer;
 import dev.pagetwin.checker.model.litmus.Litmus;
+import dev.pagetwin.checker.model.shrink.SizedRun;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.ModelSize;
@@ -10,8 +11,6 @@ import dev.pagetwin.checker.model.twin.Observer;
 import dev.pagetwin.checker.model.twin.Thrown;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.spec.Bounds;
-import dev.pagetwin.spec.op.Op;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -57,10 +56,32 @@ public final class CaseRunner {
         }
     }
 
+    /**
+     * The steps of one run of a case: one that fails if there is any, else one that meets the test's assumptions.
+     *
+     * @throws Unsupported if the model lacks something of the case, or the assumptions leave no run
+     */
+    public SizedRun example(Litmus test, Litmus.Case testCase) {
+        CaseResult result = run(test, testCase);
+        if (result.skipReason() != null) {
+            throw new Unsupported(test.name() + ": " + result.skipReason());
+        }
+        if (!result.failures().isEmpty()) {
+            return new SizedRun(
+                    result.failures().get(0).bounds(), result.failures().get(0).ops());
+        }
+        for (Map.Entry<Answer, SizedRun> witness : result.witnesses().entrySet()) {
+            if (!test.rulesOut(testCase, testCase.choice().asWritten(witness.getKey()))) {
+                return witness.getValue();
+            }
+        }
+        throw new Unsupported(test.name() + ": no run of its first case meets the assumptions");
+    }
+
     private CaseResult explore(Litmus test, Litmus.Case testCase, Bounds bounds) throws ModelLacks {
         Map<Answer, Integer> outcomes = new LinkedHashMap<>();
         Map<String, CaseResult.FailedRun> failures = new LinkedHashMap<>();
-        Map<Answer, List<Op>> witnesses = new HashMap<>();
+        Map<Answer, SizedRun> witnesses = new LinkedHashMap<>();
         int failedRuns = 0;
         Decisions decisions = new Decisions();
         SetupEffects effects = new SetupEffects(testCase.program(), test.namesSwap());
@@ -91,7 +112,10 @@ public final class CaseRunner {
                 failures.putIfAbsent(failure.divergence().brief(), failure);
             } else {
                 outcomes.merge(outcome, 1, Integer::sum);
-                witnesses.merge(outcome, steps.ofCalls(), (first, next) -> next.size() < first.size() ? next : first);
+                witnesses.merge(
+                        outcome,
+                        new SizedRun(bounds, steps.ofCalls()),
+                        (first, next) -> next.ops().size() < first.ops().size() ? next : first);
             }
             work += (1L + steps.count()) * (BASE_WORK + ModelSize.entries(bounds));
         }
@@ -99,7 +123,7 @@ public final class CaseRunner {
         return new CaseResult(
                 null,
                 outcomes,
-                outcomes.size() > 1 ? witnesses : Map.of(),
+                witnesses,
                 List.copyOf(failures.values()),
                 failedRuns,
                 effects.injectedRuns(),

@@ -7,8 +7,10 @@ import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.HiddenState;
+import dev.pagetwin.checker.model.twin.Observer;
 import dev.pagetwin.checker.model.twin.Stall;
 import dev.pagetwin.checker.model.twin.StepChecker;
+import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.Snapshot;
 import dev.pagetwin.spec.Bounds;
@@ -46,7 +48,8 @@ final class PairExpander extends MachineExpander {
     private final Design design;
     private final Kernel kernel;
     private final StepChecker judge;
-    private final Snapshot boot;
+    private final Machine startMachine;
+    private final Snapshot startSnapshot;
 
     /** For each action, the ordinal of its rejection in the loaded state. */
     private final int[] reasons;
@@ -85,22 +88,33 @@ final class PairExpander extends MachineExpander {
         Bounds bounds = question.preset().bounds();
         this.design = design;
         this.kernel = design.boot(bounds);
+        this.startMachine = runStart(question, design, kernel);
         this.judge = new StepChecker(kernel, bounds);
-        this.boot = kernel.snapshot();
+        this.startSnapshot = kernel.snapshot();
         this.reasons = new int[moves.size()];
         this.bootDesignWords = kernel.designState().save().length;
         this.recordWords = 1 + (bounds.granules() + 15) / 16;
-        this.snapshot = boot;
+        this.snapshot = startSnapshot;
         this.hasRaces = question.preset().hasRaces();
         this.loadsSetFlags = question.preset().isOn("age");
         this.refines = question.compare() == Compare.REFINEMENT || question.compare() == Compare.PROGRESS;
     }
 
+    private static Machine runStart(Question question, Design design, Kernel kernel) {
+        Twin twin = new Twin(question.preset().bounds(), kernel, question.compare(), Observer.NONE);
+        for (Op op : question.start()) {
+            if (twin.step(op) != null) {
+                throw design.notRepeated();
+            }
+        }
+        return twin.machine();
+    }
+
     @Override
     public void initial(Sink sink) {
         depth = -1;
-        kernel.restore(boot);
-        next(0, Machine.boot(question.preset().bounds()), boot, sink);
+        kernel.restore(startSnapshot);
+        next(0, startMachine, startSnapshot, sink);
     }
 
     @Override

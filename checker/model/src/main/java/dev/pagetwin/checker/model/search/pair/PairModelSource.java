@@ -6,6 +6,7 @@ import dev.pagetwin.checker.model.engine.ModelSource;
 import dev.pagetwin.checker.model.search.DesignName;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
+import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -49,7 +50,8 @@ public record PairModelSource(
                 symmetry,
                 depth,
                 maxStates,
-                unused -> true);
+                unused -> true,
+                List.of());
         String bug = bugId;
         return bug == null ? unbounded : unbounded.onlyMatching(DesignName.named(bug)::shownBy);
     }

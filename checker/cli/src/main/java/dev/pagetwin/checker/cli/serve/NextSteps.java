@@ -1,0 +1,176 @@
+package dev.pagetwin.checker.cli.serve;
+
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.model.cex.OpText;
+import dev.pagetwin.checker.model.cex.StepCandidates;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.OpKind;
+import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.syscall.CallType;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** The calls and steps that a state offers, grouped by who acts, and the reason for each one that it does not. */
+final class NextSteps {
+    /** The rest can be typed. */
+    private static final int MOST_FORMS = 8;
+
+    private static final String RECLAIM = "Reclaim";
+    private static final String SWAP = "swapoff and the swap cache";
+    private static final String MIGRATION = "Migration and split";
+
+    /** Who takes a step, by its name or its kernel path. For all others that is the process in its first argument. */
+    private static final Map<String, Set<String>> ACTORS = Map.of(
+            RECLAIM,
+            Set.of(
+                    "reclaim",
+                    "pageout",
+                    "large.writeback-fails",
+                    "lazy-free.discard",
+                    "batch.discard",
+                    "age.reference"),
+            SWAP,
+            Set.of("swapon", "swapoff", "unuse", "shmem.unuse", "readahead", "free-swap", "flush-slot"),
+            MIGRATION,
+            Set.of(
+                    "migrate",
+                    "migrate-alloc",
+                    "split",
+                    "soft-offline",
+                    "pmd.split",
+                    "pmd.unmap",
+                    "pmd.remap",
+                    "zero-page.remap"),
+            "ksmd and khugepaged",
+            Set.of("ksm", "collapse"),
+            "A device or a tracer",
+            Set.of("dma", "smmu", "ptrace"),
+            "The shmem file",
+            Set.of("punch", "shmem.add"));
+
+    /**
+     * A call or a step that can be taken.
+     *
+     * @param line what the user would type
+     * @param function the kernel function of a step; empty for a call, and for an access by hardware
+     * @param usual whether this is the first of its name. The page shows the others once the user types
+     */
+    record Offer(String name, String line, String function, String effect, boolean usual) {}
+
+    /** What one actor can do. */
+    record Group(String actor, List<Offer> calls, List<Offer> steps) {}
+
+    private final Map<String, Group> groups = new LinkedHashMap<>();
+    private final List<String> refusals = new ArrayList<>();
+
+    private NextSteps() {}
+
+    static NextSteps of(Surroundings near) {
+        NextSteps next = new NextSteps();
+        Machine machine = near.machine();
+        List<MmId> processes = new ArrayList<>(machine.mms().keys());
+        processes.sort(Comparator.comparing(mm -> !mm.equals(near.mm())));
+        Stream.of(RECLAIM, SWAP, MIGRATION).forEach(next::group);
+        for (MmId mm : processes) {
+            next.group(process(mm));
+            for (CallType type : CallType.values()) {
+                next.addCalls(WholeCall.forms(type, mm, near), mm, machine);
+            }
+        }
+        Map<String, List<@Nullable Object>> values = new HashMap<>();
+        for (OpKind kind : Ops.KINDS) {
+            StepCandidates candidates = StepCandidates.of(
+                    kind,
+                    arg -> values.computeIfAbsent(arg.name() + arg.type() + arg.nullable(), key -> near.valuesOf(arg)));
+            candidates.possibleOrNearest(machine).forEach(op -> next.addStep(op, machine));
+        }
+        return next;
+    }
+
+    private void addCalls(List<WholeCall> forms, MmId mm, Machine machine) {
+        for (WholeCall form : forms) {
+            try {
+                String steps = Phrases.first(
+                        4,
+                        form.steps(machine).stream()
+                                .map(op -> Ops.kindOf(op).name())
+                                .distinct()
+                                .toList());
+                add(
+                        group(process(mm)).calls(),
+                        form.call().type().text(),
+                        form.call().toString(),
+                        "",
+                        "the whole call: " + steps);
+            } catch (BadInput refused) {
+                refusals.addAll(refused.lines());
+            }
+        }
+    }
+
+    private void addStep(Op op, Machine machine) {
+        String line = StepCandidates.line(op);
+        Rejection reason = op.guard(machine);
+        if (reason == null) {
+            add(
+                    group(actorOf(op)).steps(),
+                    Ops.kindOf(op).name(),
+                    line,
+                    Ops.kindOf(op).kernelFunction(),
+                    OpText.phrase(op));
+        } else {
+            refusals.add(line + " is not possible: " + reason.description());
+        }
+    }
+
+    private static void add(List<Offer> offers, String name, String line, String function, String effect) {
+        long earlier =
+                offers.stream().filter(offer -> offer.name().equals(name)).count();
+        if (earlier < MOST_FORMS) {
+            offers.add(new Offer(name, line, function, effect, earlier == 0));
+        }
+    }
+
+    /** @throws IllegalStateException if the step names no process, and {@link #ACTORS} lacks it */
+    static String actorOf(Op op) {
+        OpKind kind = Ops.kindOf(op);
+        for (Map.Entry<String, Set<String>> actor : ACTORS.entrySet()) {
+            if (actor.getValue().contains(kind.name()) || actor.getValue().contains(kind.path())) {
+                return actor.getKey();
+            }
+        }
+        if (kind.args().get(0).of(op) instanceof MmId mm) {
+            return process(mm);
+        }
+        throw new IllegalStateException(kind + " has no actor");
+    }
+
+    private static String process(MmId mm) {
+        return "Process " + mm;
+    }
+
+    private Group group(String actor) {
+        return groups.computeIfAbsent(actor, name -> new Group(name, new ArrayList<>(), new ArrayList<>()));
+    }
+
+    List<Group> groups() {
+        return groups.values().stream()
+                .filter(group -> !group.calls().isEmpty() || !group.steps().isEmpty())
+                .toList();
+    }
+
+    List<String> refusals() {
+        return refusals;
+    }
+}

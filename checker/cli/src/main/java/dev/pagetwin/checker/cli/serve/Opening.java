@@ -1,0 +1,192 @@
+package dev.pagetwin.checker.cli.serve;
+
+import dev.pagetwin.checker.cli.run.DesignTarget;
+import dev.pagetwin.checker.cli.run.StepFileRunner;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.linux.triage.cex.KernelMail;
+import dev.pagetwin.checker.model.cex.CexException;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.cex.StepFile;
+import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.input.CexFiles;
+import dev.pagetwin.checker.model.litmus.Litmus;
+import dev.pagetwin.checker.model.litmus.design.DesignColumn;
+import dev.pagetwin.checker.model.litmus.run.CaseRunner;
+import dev.pagetwin.checker.model.shrink.SizedRun;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.ModelSize;
+import dev.pagetwin.checker.model.twin.Observer;
+import dev.pagetwin.checker.model.twin.Run;
+import dev.pagetwin.checker.model.twin.Thrown;
+import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Profile;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.state.SlotId;
+import dev.pagetwin.spec.state.Va;
+import dev.pagetwin.spec.tagstorage.Region;
+import java.nio.file.Path;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * What the command line has chosen. A request can change only the steps.
+ *
+ * @param bug the id of the design's seeded bug, or null
+ * @param steps the steps of the first page
+ */
+public record Opening(Design design, @Nullable String bug, Compare compare, Bounds bounds, List<Op> steps) {
+    private static final int MOST_STEPS = 1_000;
+
+    /** A page has the state after each step. This limits their PTEs, frames and slots together. */
+    private static final int MOST_ENTRIES = 150_000;
+
+    /** Small enough to read, with room for three processes, a shmem file and folios of four pages. */
+    private static final Bounds EMPTY_MACHINE =
+            new Bounds(3, 12, 24, 8, 2, 16, 16, Profile.DEFAULT).withOrder(2).withOffsets(2);
+
+    /**
+     * Reads a counterexample, a file of steps or a litmus test; without a file, the machine is empty.
+     *
+     * @param selected null for the design of a counterexample, and else for the reference
+     * @throws BadInput if the file is malformed, or does not suit the design
+     * @throws Unsupported if the run is too long for a page, or the model lacks a call of the test
+     */
+    public static Opening of(@Nullable Path file, @Nullable Design selected, Compare compare) {
+        Design design = selected == null ? Designs.reference() : selected;
+        if (file == null) {
+            return new Opening(design, null, compare, emptyMachine(design), List.of()).checked();
+        }
+        if (file.toString().endsWith(Litmus.ENDING)) {
+            return ofLitmus(Litmus.read(CexFiles.named(file)), design, compare)
+                    .checked()
+                    .withRoom();
+        }
+        CexFiles.Input input = CexFiles.input(file);
+        Opening opening = StepFileRunner.accepts(file)
+                ? ofSteps(input, design, compare)
+                : ofCounterexample(input, selected, compare);
+        return opening.checked().withRoom();
+    }
+
+    private static Bounds emptyMachine(Design design) {
+        Bounds plain = EMPTY_MACHINE.withProfile(design.profile(Profile.DEFAULT));
+        if (design.managesTagStorage()) {
+            return plain.withRegions(List.of(new Region(4, 16, 0, 4, 1, 4)));
+        }
+        return design.skipReason(plain.withCont(4)) == null ? plain.withCont(4) : plain;
+    }
+
+    private static Opening ofLitmus(Litmus written, Design design, Compare compare) {
+        Litmus test = written.forPageSize(DesignColumn.PAGE_SIZE);
+        Litmus.Case first = test.cases().get(0);
+        SizedRun run = new CaseRunner(design, compare).example(test, first.withProgram(first.withoutReadBack()));
+        return new Opening(design, null, compare, run.bounds(), run.ops());
+    }
+
+    private static Opening ofSteps(CexFiles.Input input, Design design, Compare compare) {
+        try {
+            StepFile file = StepFile.parse(input.name(), input.bytes());
+            String skipReason = file.skipReason(design);
+            if (skipReason != null) {
+                throw new BadInput(input.name() + ": " + skipReason);
+            }
+            Twin twin = new Opening(design, null, compare, file.bounds(design), List.of()).boot(compare);
+            return new Opening(
+                    design,
+                    null,
+                    compare,
+                    file.bounds(design),
+                    file.runOn(twin).run().ops());
+        } catch (CexException e) {
+            throw new BadInput(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private static Opening ofCounterexample(CexFiles.Input input, @Nullable Design selected, Compare compare) {
+        if (KernelMail.find(input.name(), input.bytes()) != null) {
+            throw new BadInput(input.name()
+                    + ": found a kernel's counterexample, expected the model's; put its calls into a litmus test");
+        }
+        Counterexample cex = input.steps().counterexample();
+        if (selected != null) {
+            Bounds bounds =
+                    cex.bounds().withProfile(selected.profile(cex.bounds().profile()));
+            return new Opening(
+                    selected, null, cex.compare() == Compare.PROGRESS ? Compare.PROGRESS : compare, bounds, cex.ops());
+        }
+        Design design = DesignTarget.designOf(cex, null);
+        if (design == null) {
+            throw new BadInput(input.name() + ": " + DesignTarget.unknown(cex));
+        }
+        // A divergence is to show at once, and not only in some later result.
+        return new Opening(
+                design,
+                cex.bug(),
+                cex.compare() == Compare.RESULTS ? Compare.STATE : cex.compare(),
+                cex.bounds(),
+                cex.ops());
+    }
+
+    /** This opening up to its divergence, if the design and the page can take it. */
+    private Opening checked() {
+        String skipReason = design.skipReason(bounds);
+        if (skipReason != null) {
+            throw new BadInput("design " + design.name() + ": " + skipReason);
+        }
+        if (steps.size() > mostSteps()) {
+            throw new Unsupported("--serve: found " + steps.size() + " steps, expected at most " + mostSteps()
+                    + " on a machine of this size; use --html");
+        }
+        boot(compare);
+        return new Opening(design, bug, compare, bounds, run().ops());
+    }
+
+    /** A shrunk machine has no room for "and if it forks here?". This adds some, unless the steps then end differently. */
+    private Opening withRoom() {
+        int folio = 1 << bounds.order();
+        int block = Math.max(folio, bounds.contPtes());
+        Bounds wider = new Bounds(
+                Math.max(bounds.mms(), Math.min(bounds.mms() + 1, EMPTY_MACHINE.mms())),
+                Math.min(Va.MAX, bounds.vas() + block),
+                // Calls allocate from the lower half of the frames, which is their NUMA node.
+                ModelSize.isLarge(bounds) ? bounds.pages() : 2 * (bounds.pages() + folio),
+                bounds.devices() == 1 ? Math.min(SlotId.MAX, bounds.slots() + folio) : bounds.slots(),
+                bounds.granules(),
+                EMPTY_MACHINE.tags(),
+                EMPTY_MACHINE.data(),
+                bounds.profile(),
+                bounds.offsets(),
+                bounds.order(),
+                bounds.devices(),
+                bounds.cont(),
+                bounds.regions());
+        Opening roomy = new Opening(design, bug, compare, wider, steps);
+        boolean fits = design.skipReason(wider) == null && steps.size() < roomy.mostSteps();
+        return fits && roomy.run().equals(run()) ? roomy : this;
+    }
+
+    private Run run() {
+        return Twin.run(bounds, design, compare, steps);
+    }
+
+    Twin boot(Compare comparison) {
+        try {
+            return new Twin(bounds, design, comparison, Observer.NONE);
+        } catch (BadInput | Unsupported e) {
+            throw e;
+        } catch (RuntimeException | LinkageError e) {
+            throw new BadInput("design " + design.name() + ": does not boot, " + Thrown.describe(e));
+        }
+    }
+
+    int mostSteps() {
+        return Math.min(MOST_STEPS, MOST_ENTRIES / ModelSize.entries(bounds));
+    }
+
+    String designName() {
+        return design.name() + (bug == null ? "" : " with the seeded bug " + bug);
+    }
+}

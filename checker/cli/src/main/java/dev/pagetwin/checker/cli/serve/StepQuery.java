@@ -1,0 +1,92 @@
+package dev.pagetwin.checker.cli.serve;
+
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.model.cex.OpText;
+import dev.pagetwin.checker.model.twin.Compare;
+import java.net.URLDecoder;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** The part of an address after the question mark. It is all that a request can say. */
+final class StepQuery {
+    /** In characters, as sent. */
+    static final int LONGEST = 100_000;
+
+    private static final int LONGEST_LINE = 200;
+    private static final List<String> KEYS = List.of("steps", "page", "progress", "line");
+
+    private final Map<String, String> values = new HashMap<>();
+
+    private StepQuery() {}
+
+    /** @throws BadInput if the query is too long, or has an unknown or repeated key */
+    static StepQuery parse(@Nullable String raw) {
+        StepQuery query = new StepQuery();
+        if (raw == null || raw.isEmpty()) {
+            return query;
+        }
+        requireAtMost(LONGEST, raw, "the address");
+        for (String pair : raw.split("&")) {
+            String[] parts = pair.split("=", 2);
+            String value = parts.length == 1 ? "" : URLDecoder.decode(parts[1], StandardCharsets.UTF_8);
+            if (!KEYS.contains(parts[0]) || query.values.put(parts[0], value) != null) {
+                throw new BadInput("the address: found '" + requireAtMost(LONGEST_LINE, parts[0], "a key")
+                        + "', expected each of " + String.join(", ", KEYS) + " at most once");
+            }
+        }
+        return query;
+    }
+
+    private static String requireAtMost(int longest, String text, String where) {
+        if (text.length() > longest) {
+            throw new BadInput(where + ": found " + text.length() + " characters, expected at most " + longest);
+        }
+        return text;
+    }
+
+    /** A run that is still at boot. A search that has found a deadlock asks for the progress check, which is slower. */
+    ChosenRun boot(Opening opening) {
+        return new ChosenRun(opening, values.containsKey("progress") ? Compare.PROGRESS : opening.compare());
+    }
+
+    /** Takes the query's steps, or without any the opening's. At a bad step, the run keeps those before it. */
+    ChosenRun replayOn(ChosenRun run) {
+        String steps = values.get("steps");
+        if (steps == null) {
+            run.opening().steps().forEach(run::take);
+        } else if (!steps.isEmpty()) {
+            for (String step : steps.split(";")) {
+                run.replay(requireAtMost(LONGEST_LINE, step, "a step"));
+            }
+        }
+        return run;
+    }
+
+    /** The name of the chosen page; empty if the user has chosen none. */
+    String page() {
+        return requireAtMost(LONGEST_LINE, values.getOrDefault("page", ""), "page");
+    }
+
+    /** The call or step to take next. */
+    String line() {
+        return requireAtMost(LONGEST_LINE, values.getOrDefault("line", ""), "the step")
+                .strip()
+                .replaceAll("\\s+", " ");
+    }
+
+    /** The relative address of a run's page, with the same chosen page. */
+    String addressOf(ChosenRun run) {
+        String steps = run.ops().stream().map(op -> encode(OpText.of(op))).collect(Collectors.joining(";"));
+        return "./?steps=" + steps + (page().isEmpty() ? "" : "&page=" + encode(page()))
+                + (run.compare() == run.opening().compare() ? "" : "&progress");
+    }
+
+    private static String encode(String text) {
+        return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("%3D", "=");
+    }
+}

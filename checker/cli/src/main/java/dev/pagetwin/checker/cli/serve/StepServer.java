@@ -1,0 +1,262 @@
+package dev.pagetwin.checker.cli.serve;
+
+import static java.net.HttpURLConnection.HTTP_BAD_METHOD;
+import static java.net.HttpURLConnection.HTTP_BAD_REQUEST;
+import static java.net.HttpURLConnection.HTTP_FORBIDDEN;
+import static java.net.HttpURLConnection.HTTP_INTERNAL_ERROR;
+import static java.net.HttpURLConnection.HTTP_NOT_FOUND;
+import static java.net.HttpURLConnection.HTTP_OK;
+import static java.net.HttpURLConnection.HTTP_SEE_OTHER;
+import static java.net.HttpURLConnection.HTTP_UNAVAILABLE;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.sun.net.httpserver.Headers;
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import dev.pagetwin.checker.cli.site.Flowcharts;
+import dev.pagetwin.checker.common.host.Resource;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.checker.model.cex.StepFile;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.net.InetSocketAddress;
+import java.security.MessageDigest;
+import java.security.SecureRandom;
+import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+
+/**
+ * Serves the step-by-step page on the loopback interface. It keeps no state: each request has all its steps, and replays them.
+ *
+ * <p>Other users of the machine lack the token in the address. A web site that has its own name resolve to this machine sends
+ * another {@code Host}.
+ */
+public final class StepServer implements AutoCloseable {
+    private static final int THREADS = 4;
+    private static final int TOKEN_BYTES = 16;
+    private static final String PLAIN = "text/plain";
+    private static final String HTML = "text/html";
+
+    /** How long a search waits for a cancelled one to notice. */
+    private static final int SECONDS_TO_CANCEL = 3;
+
+    private final Opening opening;
+    private final ServedPages pages;
+    private final HttpServer server;
+    private final String root;
+    private final ExecutorService threads = Executors.newFixedThreadPool(THREADS);
+    private final Semaphore searching = new Semaphore(1);
+
+    private StepServer(Opening opening, HttpServer server) {
+        byte[] token = new byte[TOKEN_BYTES];
+        new SecureRandom().nextBytes(token);
+        this.opening = opening;
+        this.pages = new ServedPages(opening.bounds());
+        this.server = server;
+        this.root = "/" + HexFormat.of().formatHex(token) + "/";
+    }
+
+    /**
+     * Listens on a free port.
+     *
+     * @throws BadInput if no port can be opened
+     */
+    public static StepServer start(Opening opening) {
+        // Otherwise each answer waits 40 ms for an ACK, and half a request holds a thread for ever.
+        System.setProperty("sun.net.httpserver.nodelay", "true");
+        System.setProperty("sun.net.httpserver.maxReqTime", "60");
+        try {
+            HttpServer server = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+            StepServer started = new StepServer(opening, server);
+            server.createContext("/", started::handle);
+            server.setExecutor(started.threads);
+            server.start();
+            return started;
+        } catch (IOException e) {
+            throw new BadInput("--serve: cannot listen on 127.0.0.1, " + Output.reason(e));
+        }
+    }
+
+    /** The address of the first page, with the token. */
+    public String address() {
+        return "http://" + server.getAddress().getHostString() + ":"
+                + server.getAddress().getPort() + root;
+    }
+
+    /** Waits for the stop, while other threads answer. */
+    public void serveUntil(Stop stop) {
+        while (!stop.requested()) {
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(100));
+        }
+    }
+
+    @Override
+    public void close() {
+        server.stop(0);
+        threads.shutdownNow();
+    }
+
+    private void handle(HttpExchange exchange) throws IOException {
+        try (exchange) {
+            String path = String.valueOf(exchange.getRequestURI().getRawPath());
+            // Any port will do, since ssh may forward another one.
+            String host = String.join(",", exchange.getRequestHeaders().getOrDefault("Host", List.of()));
+            if (!host.matches("(127\\.0\\.0\\.1|localhost)(:\\d+)?")) {
+                send(exchange, HTTP_FORBIDDEN, PLAIN, "Host: found another name, expected 127.0.0.1 or localhost");
+            } else if (!MessageDigest.isEqual(
+                    root.getBytes(UTF_8), Arrays.copyOf(path.getBytes(UTF_8), root.length()))) {
+                send(
+                        exchange,
+                        HTTP_FORBIDDEN,
+                        PLAIN,
+                        "found no valid token, expected the address that pagetwin has printed");
+            } else if (!exchange.getRequestMethod().equals("GET")) {
+                send(exchange, HTTP_BAD_METHOD, PLAIN, "found another method, expected GET");
+            } else {
+                answerOrExplain(exchange, path.substring(root.length()));
+            }
+        }
+    }
+
+    private void answerOrExplain(HttpExchange exchange, String name) throws IOException {
+        try {
+            answer(exchange, name, StepQuery.parse(exchange.getRequestURI().getRawQuery()));
+        } catch (RuntimeException | LinkageError | VirtualMachineError e) {
+            send(exchange, isRefusal(e) ? HTTP_BAD_REQUEST : HTTP_INTERNAL_ERROR, PLAIN, lineOf(e));
+        }
+    }
+
+    private static boolean isRefusal(Throwable e) {
+        return e instanceof BadInput || e instanceof Unsupported;
+    }
+
+    private static String lineOf(Throwable e) {
+        return Output.oneLine(isRefusal(e) ? String.valueOf(e.getMessage()) : "internal error of pagetwin, " + e);
+    }
+
+    private void answer(HttpExchange exchange, String name, StepQuery query) throws IOException {
+        switch (name) {
+            case "" -> sendPage(exchange, query);
+            case "next" -> {
+                ChosenRun run = replay(query);
+                send(exchange, HTTP_OK, HTML, ServedPages.next(run, Surroundings.of(run, query.page())));
+            }
+            case "take" -> {
+                ChosenRun run = replay(query);
+                run.choose(query.line());
+                exchange.getResponseHeaders().set("Location", query.addressOf(run));
+                send(exchange, HTTP_SEE_OTHER, PLAIN, "taken");
+            }
+            case "search" -> search(exchange, query);
+            case "download" -> download(exchange, replay(query));
+            case "controls.js" ->
+                send(exchange, HTTP_OK, "text/javascript", Resource.text(StepServer.class, "controls.js"));
+            case "controls.css" ->
+                send(
+                        exchange,
+                        HTTP_OK,
+                        "text/css",
+                        Resource.text(Flowcharts.class, "drawing.css")
+                                + Resource.text(StepServer.class, "controls.css"));
+            case "mermaid.js" -> send(exchange, HTTP_OK, "text/javascript", Flowcharts.mermaidScript());
+            default ->
+                send(
+                        exchange,
+                        HTTP_NOT_FOUND,
+                        PLAIN,
+                        "found no such page, expected the address that pagetwin has printed");
+        }
+    }
+
+    private ChosenRun replay(StepQuery query) {
+        return query.replayOn(query.boot(opening));
+    }
+
+    /** An address with a bad step still shows the steps before it. */
+    private void sendPage(HttpExchange exchange, StepQuery query) throws IOException {
+        ChosenRun run = query.boot(opening);
+        String error = "";
+        try {
+            query.replayOn(run);
+        } catch (BadInput e) {
+            error = lineOf(e);
+        }
+        send(exchange, HTTP_OK, HTML, pages.page(run, error));
+    }
+
+    private static void download(HttpExchange exchange, ChosenRun run) throws IOException {
+        Counterexample cex = run.hasFailed() ? run.counterexample() : null;
+        String name = cex == null ? "by-hand" + StepFile.ENDING : cex.id() + Counterexamples.ENDING;
+        String text = cex == null ? run.stepFile() : Counterexamples.print(cex);
+        exchange.getResponseHeaders().set("Content-Disposition", "attachment; filename=" + name);
+        send(exchange, HTTP_OK, PLAIN, text);
+    }
+
+    /**
+     * Sends a line whenever the search reports. Each begins with {@code progress}, {@code found}, {@code result} or {@code error}. The
+     * page cancels by closing the connection, which makes the next line fail.
+     */
+    private void search(HttpExchange exchange, StepQuery query) throws IOException {
+        ChosenRun run = replay(query);
+        Surroundings near = Surroundings.of(run, query.page());
+        if (!maySearch()) {
+            send(exchange, HTTP_UNAVAILABLE, PLAIN, "another search is running; cancel it first");
+            return;
+        }
+        PrintWriter lines = new PrintWriter(exchange.getResponseBody(), /* autoFlush= */ true, UTF_8);
+        try {
+            sendHeaders(exchange, HTTP_OK, PLAIN, 0);
+            NearestFailure nearest = NearestFailure.search(
+                    run,
+                    near,
+                    NearestFailure.MOST_ENTRIES,
+                    text -> lines.println("progress " + text),
+                    lines::checkError);
+            ChosenRun failed = nearest.failed();
+            if (failed != null) {
+                lines.println("found " + query.addressOf(failed));
+            }
+            lines.println("result " + nearest.message());
+        } catch (RuntimeException | LinkageError | VirtualMachineError e) {
+            lines.println("error " + lineOf(e));
+        } finally {
+            searching.release();
+        }
+    }
+
+    private boolean maySearch() {
+        try {
+            return searching.tryAcquire(SECONDS_TO_CANCEL, TimeUnit.SECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return false;
+        }
+    }
+
+    private static void send(HttpExchange exchange, int status, String type, String body) throws IOException {
+        byte[] bytes = body.getBytes(UTF_8);
+        sendHeaders(exchange, status, type, bytes.length);
+        exchange.getResponseBody().write(bytes);
+    }
+
+    /** @param length in bytes, or 0 if it is not known yet */
+    private static void sendHeaders(HttpExchange exchange, int status, String type, int length) throws IOException {
+        Headers headers = exchange.getResponseHeaders();
+        headers.set("Content-Type", type + "; charset=utf-8");
+        headers.set("X-Content-Type-Options", "nosniff");
+        headers.set("X-Frame-Options", "DENY");
+        headers.set("Cache-Control", "no-store");
+        exchange.sendResponseHeaders(status, length);
+    }
+}

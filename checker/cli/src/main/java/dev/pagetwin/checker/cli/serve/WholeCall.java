@@ -1,0 +1,200 @@
+package dev.pagetwin.checker.cli.serve;
+
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.op.Finishing;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.plan.CallPlans;
+import dev.pagetwin.spec.plan.Choosing;
+import dev.pagetwin.spec.plan.FolioSizes;
+import dev.pagetwin.spec.plan.Move;
+import dev.pagetwin.spec.plan.Plan;
+import dev.pagetwin.spec.plan.Remark;
+import dev.pagetwin.spec.plan.UsualChoices;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** A call of a litmus test, made from start to end with nothing in between. It does what it asks for. */
+record WholeCall(Call call) {
+    private static final Choosing USUAL = new UsualChoices(op -> true, /* isRecent= */ true);
+
+    /** Calls that the model takes for granted, or that only repeat another call here. */
+    private static final Set<CallType> NOT_OFFERED = EnumSet.of(
+            CallType.OBSERVE,
+            CallType.SLEEP,
+            CallType.THP,
+            CallType.VMLCK,
+            CallType.NOHUGEPAGE,
+            CallType.MEM_READ,
+            CallType.MEM_WRITE,
+            CallType.VM_READ,
+            CallType.VM_WRITE,
+            CallType.FILE_SPLICE,
+            CallType.PROCESS_MADVISE,
+            CallType.DONTNEED_LOCKED);
+
+    /** Whether a line begins with the name of a call. */
+    static boolean isCall(String line) {
+        String name = line.split(" ", 2)[0];
+        return Stream.of(CallType.values()).anyMatch(type -> type.text().equals(name));
+    }
+
+    static WholeCall parse(String line) {
+        try {
+            // The page writes an address as v0 and an offset as o0, where a litmus test has the number.
+            return new WholeCall(Call.parse(line.replaceAll("=[vo](?=\\d)", "=")));
+        } catch (IllegalArgumentException e) {
+            throw new BadInput(line.split(" ", 2)[0] + ": " + e.getMessage());
+        }
+    }
+
+    /** The usual forms of a call by one process: on the chosen page, and on its whole folio. */
+    static List<WholeCall> forms(CallType type, MmId mm, Surroundings near) {
+        if (NOT_OFFERED.contains(type) || CallPlans.lacking(Call.of(type)) != null) {
+            return List.of();
+        }
+        Machine machine = near.machine();
+        MmId child = machine.bounds().mmIds().stream()
+                .filter(id -> !machine.alive(id))
+                .findFirst()
+                .orElse(mm);
+        Call onPage = Call.of(type)
+                .with(Arg.MM, mm.index())
+                .with(Arg.VA, near.va().index())
+                .with(Arg.CHILD, child.index())
+                .with(Arg.TO, near.hole().index())
+                .with(Arg.TAG, 1)
+                .with(Arg.DATA, 1);
+        List<Call> forms = switch (type) {
+            case MMAP ->
+                List.of(
+                        onPage.with(Arg.MTE, true),
+                        onPage,
+                        onPage.with(Arg.MTE, true).with(Arg.MAP, "shared"));
+            case MPROTECT ->
+                List.of(onPage.with(Arg.PROT, "ro"), onPage.with(Arg.PROT, "none"), onPage, onPage.with(Arg.MTE, true));
+            case MIGRATE -> List.of(onPage.with(Arg.NODE, 1), onPage);
+            default -> List.of(onPage);
+        };
+        Stream<Call> onFolio = forms.stream()
+                .filter(form -> type.takes(Arg.LEN))
+                .map(form -> form.with(Arg.VA, near.folioStart().index()).with(Arg.LEN, near.folioPages()));
+        return Stream.concat(forms.stream(), onFolio)
+                .distinct()
+                .map(WholeCall::new)
+                .toList();
+    }
+
+    /** The call's steps on the specification alone. Throws as {@link #run} does. */
+    List<Op> steps(Machine start) {
+        List<Machine> states = new ArrayList<>(List.of(start));
+        return run(start, op -> {
+            states.add(op.apply(states.get(states.size() - 1)).machine());
+            return states.get(states.size() - 1);
+        });
+    }
+
+    /**
+     * Makes the call, and returns its steps.
+     *
+     * @param take takes one step, and gives the next state; or null to end the call there
+     * @throws BadInput if the call cannot end now, or takes no step
+     */
+    List<Op> run(Machine start, Function<Op, @Nullable Machine> take) {
+        checkArguments(start);
+        Plan plan = new CallPlans(
+                        new FolioSizes(start.bounds().order(), /* smaller= */ false, /* pmd= */ false), List.of(0))
+                .of(call);
+        List<Op> steps = new ArrayList<>();
+        Machine machine = start;
+        while (machine != null) {
+            Move move = nextMove(plan, machine);
+            Op op = move.op();
+            if (op == null && steps.isEmpty()) {
+                throw refusal(remark(move, Remark.Kind.RESULT)
+                        .or(() -> remark(move, Remark.Kind.SIGNAL))
+                        .map(end -> "it only gives " + end)
+                        .orElse("it has nothing to do"));
+            }
+            if (op == null) {
+                break;
+            }
+            steps.add(op);
+            machine = take.apply(op);
+            plan = move.rest();
+        }
+        return steps;
+    }
+
+    private Move nextMove(Plan plan, Machine machine) {
+        List<Move> moves = plan.next(machine, USUAL);
+        if (moves.isEmpty() || moves.get(0).waits()) {
+            List<String> unfinished = Finishing.unfinished(machine);
+            throw refusal(
+                    unfinished.isEmpty()
+                            ? "one of its steps is not, or the machine has no room"
+                            : "it waits; in progress: " + String.join(", ", unfinished));
+        }
+        Optional<String> lacking = remark(moves.get(0), Remark.Kind.LACKS);
+        if (lacking.isPresent()) {
+            throw refusal("the model lacks " + lacking.get());
+        }
+        return moves.get(0);
+    }
+
+    private static Optional<String> remark(Move move, Remark.Kind kind) {
+        return move.remarks().stream()
+                .filter(remark -> remark.kind() == kind)
+                .map(Remark::value)
+                .findFirst();
+    }
+
+    /** A litmus test gets a machine that fits its calls. Here the machine came first. */
+    private void checkArguments(Machine machine) {
+        Bounds bounds = machine.bounds();
+        requireAtMost(1 + Math.max(call.mm(), call.get(Arg.CHILD)), bounds.mms(), "address space");
+        if (call.type().takes(Arg.VA)) {
+            requireAtMost(Math.max(call.range().end(), call.destination().end()), bounds.vas(), "virtual page");
+        }
+        if (call.is(Arg.MAP, "shared")
+                || call.type().takes(Arg.OFF) && !call.type().takes(Arg.VA)) {
+            requireAtMost(call.get(Arg.OFF) + call.len(), bounds.offsets(), "shmem page");
+        }
+        requireAtMost(call.get(Arg.GRANULE) + call.get(Arg.GRANULES), bounds.granules(), "granule");
+        requireAtMost(1 + call.get(Arg.TAG), bounds.tags(), "tag value");
+        requireAtMost(1 + CallPlans.dataValue(call.get(Arg.DATA)), bounds.data(), "data value");
+        if (!machine.alive(MmId.of(call.mm()))) {
+            throw refusal(Rejection.NO_SUCH_MM.description());
+        }
+        if (call.type() == CallType.FORK && machine.alive(MmId.of(call.get(Arg.CHILD)))) {
+            throw refusal(
+                    "the child exists already, in a machine with " + Phrases.count(bounds.mms(), "address space"));
+        }
+        if (Stream.of(Arg.RACE, Arg.DELAY, Arg.FAIL_NTH).anyMatch(call::has)) {
+            throw refusal("a race or a failure needs single steps");
+        }
+    }
+
+    private void requireAtMost(int needed, int present, String noun) {
+        if (needed > present) {
+            throw refusal("the machine has " + Phrases.count(present, noun));
+        }
+    }
+
+    private BadInput refusal(String reason) {
+        return new BadInput(call + " is not possible: " + reason);
+    }
+}

@@ -1,0 +1,253 @@
+"use strict";
+// Makes the step-by-step page live. The server renders everything; the steps are in the address, and nowhere else.
+(() => {
+  const byId = id => document.getElementById(id);
+  const diagrams = byId("diagrams");
+  const line = byId("line");
+  const next = byId("next");
+  const STOPPED = "The server has stopped. Start pagetwin show --serve again, and keep the part of this address from the question mark on.";
+
+  let steps = [];
+  let at = 0;
+  let shownQuery = location.search;
+  let offeredFor = "";
+  let runningSearch = null;
+
+  // ---- requests
+
+  /** The address of a request about the first `count` steps. */
+  function address(name, count, extra = {}) {
+    const query = new URLSearchParams(location.search);
+    for (const [key, value] of Object.entries({steps: steps.slice(0, count).join(";"), ...extra})) query.set(key, value);
+    return `./${name}?${String(query).replaceAll("%3D", "=").replaceAll("%3B", ";")}`;
+  }
+
+  const stopped = error => { throw error.name === "AbortError" ? error : new Error(STOPPED); };
+
+  async function request(url, signal) {
+    const response = await fetch(url, {signal}).catch(stopped);
+    if (!response.ok) throw new Error(await response.text());
+    return response;
+  }
+
+  function say(news, error = "") {
+    byId("news").textContent = news;
+    byId("error").textContent = error;
+  }
+
+  // Each action waits for those before it, so that fast typing loses no step.
+  let lastAction = Promise.resolve();
+  function enqueue(action) {
+    next.setAttribute("aria-busy", "true");
+    const queued = lastAction.then(action).catch(error => say("", error.message)).then(() => {
+      if (lastAction === queued) next.setAttribute("aria-busy", "false");
+    });
+    lastAction = queued;
+  }
+
+  // ---- the run
+
+  function adoptRun() {
+    const data = JSON.parse(byId("data").textContent);
+    steps = data.steps.map(([op, args]) => `${data.texts[op]} ${data.texts[args]}`.trim());
+    shownQuery = location.search;
+    const operations = byId("steps").parentElement;
+    const hooks = byId("trace")?.closest("section");
+    document.querySelector("main").prepend(...[operations, hooks, diagrams].filter(Boolean));
+    showRun(0);
+    if (document.activeElement === document.body) line.focus({preventScroll: true});
+  }
+
+  async function load(url, isNew) {
+    const response = await request(url);
+    const page = new DOMParser().parseFromString(await response.text(), "text/html");
+    runningSearch?.abort();
+    if (isNew) {
+      history.replaceState(null, "", "#step-" + at);
+      history.pushState(null, "", response.url);
+    }
+    for (const part of ["title", "header", "main", "#data"]) document.querySelector(part).replaceWith(page.querySelector(part));
+    say("", page.getElementById("error").textContent);
+    adoptRun();
+  }
+
+  async function take(text) {
+    await load(address("take", at, {line: text}), true);
+    line.focus({preventScroll: true});
+  }
+
+  // ---- the next steps
+
+  async function offer() {
+    const url = address("next", at);
+    if (url === offeredFor) return;
+    const html = await (await request(url)).text();
+    if (next.contains(document.activeElement)) line.focus({preventScroll: true});
+    next.innerHTML = html;
+    next.scrollTop = 0;
+    offeredFor = url;
+    const pages = next.querySelector("select");
+    byId("page").innerHTML = pages.innerHTML;
+    byId("page-name").textContent = pages.value;
+    filter();
+    markDiagrams();
+  }
+
+  const wordsOf = text => text.toLowerCase().split(/\s+/).filter(Boolean);
+  const offers = () => [...next.querySelectorAll("button")];
+  const matches = (element, words) => words.every(word => element.textContent.toLowerCase().includes(word));
+
+  /** The offer that Enter takes: the first with the typed name and arguments. Otherwise the server reads the text as it is. */
+  function offerFor(text) {
+    const [name, ...args] = wordsOf(text);
+    const named = offers().find(button => {
+      const words = wordsOf(button.dataset.line);
+      return words[0] === name && args.every(arg => words.includes(arg));
+    });
+    const isRefused = [...next.querySelectorAll("li")].some(item => wordsOf(item.textContent)[0] === name);
+    if (named || !name || isRefused || text.includes("=")) return named;
+    return offers().find(button => matches(button, [name, ...args]));
+  }
+
+  function filter() {
+    const words = wordsOf(line.value);
+    const chosen = offerFor(line.value);
+    next.classList.toggle("typed", words.length > 0);
+    for (const item of next.querySelectorAll("button, li")) {
+      item.hidden = !matches(item, words);
+      item.classList.toggle("chosen", item === chosen);
+    }
+    for (const group of next.querySelectorAll(".group, details")) group.hidden = !group.querySelector(":is(button, li):not([hidden])");
+    byId("refusals")?.toggleAttribute("open", words.length > 0);
+  }
+
+  function takeTyped() {
+    const text = line.value.trim();
+    if (!text) return;
+    line.value = "";
+    enqueue(async () => {
+      try {
+        await offer();
+        await take(offerFor(text)?.dataset.line ?? text);
+      } catch (error) {
+        line.value ||= text;
+        line.select();
+        throw error;
+      }
+    });
+  }
+
+  function moveFocus(by) {
+    const stops = [line, ...offers().filter(button => button.offsetParent)];
+    stops[stops.indexOf(document.activeElement) + by]?.focus();
+  }
+
+  // ---- diagrams
+
+  async function drawDiagrams() {
+    mermaid.initialize({
+      startOnLoad: false,
+      theme: "base",
+      themeVariables: {fontFamily: "system-ui, sans-serif", fontSize: "16px"},
+      flowchart: {nodeSpacing: 12, rankSpacing: 24, padding: 8, curve: "monotoneX"},
+    });
+    for (const figure of diagrams.querySelectorAll("figure")) {
+      figure.querySelector(".drawing").innerHTML = (await mermaid.render("svg-" + figure.id, figure.dataset.mermaid)).svg;
+    }
+    markDiagrams();
+    document.body.classList.add("drawn");
+  }
+
+  function markDiagrams() {
+    for (const figure of diagrams.querySelectorAll("figure")) {
+      const mark = [...next.querySelectorAll("data")].find(data => figure.id === "diagram-" + data.dataset.diagram);
+      figure.querySelector("figcaption span").textContent = mark?.textContent ?? "has no part in this page yet";
+      for (const node of figure.querySelectorAll(".node")) node.classList.toggle("here", node.id.includes(`-${mark?.value}-`));
+    }
+  }
+
+  // ---- search and download
+
+  /** Shows the progress, and returns the other lines of the answer by their first words. */
+  async function readSearch(response) {
+    const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
+    const answer = {};
+    let unread = "";
+    while (!answer.result) {
+      const chunk = await reader.read().catch(stopped);
+      if (chunk.done) throw new Error(answer.error ?? STOPPED);
+      const lines = (unread + chunk.value).split(/\r?\n/);
+      unread = lines.pop();
+      for (const text of lines) answer[text.split(" ")[0]] = text.slice(text.indexOf(" ") + 1);
+      if (answer.progress) say(answer.progress);
+    }
+    return answer;
+  }
+
+  async function search() {
+    runningSearch = new AbortController();
+    byId("search").textContent = "Cancel the search";
+    say("Searching");
+    try {
+      await lastAction;
+      const answer = await readSearch(await request(address("search", at), runningSearch.signal));
+      enqueue(async () => {
+        if (answer.found) await load(answer.found, true);
+        say(answer.result);
+      });
+    } catch (error) {
+      if (error.name === "AbortError") say("The search was cancelled.");
+      else say("", error.message);
+    }
+    runningSearch = null;
+    byId("search").textContent = "Search from here";
+  }
+
+  async function download() {
+    const url = address("download", steps.length);
+    // A link alone would show an error as a failed download, without its reason.
+    const name = (await request(url)).headers.get("Content-Disposition").split("filename=")[1];
+    Object.assign(document.createElement("a"), {href: url, download: name}).click();
+    say(`To run it again: pagetwin replay ${name}, with your --design if you gave one.`);
+  }
+
+  // ---- input handling
+
+  document.addEventListener("step", event => {
+    at = event.detail;
+    const item = byId("step-" + at);
+    if (item) byId("steps").scrollTop = item.offsetTop - byId("steps").clientHeight / 2;
+    enqueue(offer);
+  });
+  document.addEventListener("keydown", event => {
+    if (event.ctrlKey || event.metaKey || event.altKey) return;
+    const choosing = event.target === line || next.contains(event.target);
+    if (event.key === "n" && !event.target.matches("input")) line.focus();
+    else if (event.key === "Enter" && event.target === line) takeTyped();
+    else if (event.key === "ArrowDown" && choosing) moveFocus(1);
+    else if (event.key === "ArrowUp" && choosing) moveFocus(-1);
+    else if (event.key === "Escape") {
+      runningSearch?.abort();
+      line.value = "";
+      filter();
+    } else return;
+    event.preventDefault();
+  });
+  line.addEventListener("input", filter);
+  next.addEventListener("click", event => {
+    const text = event.target.closest("button")?.dataset.line;
+    if (!text) return;
+    line.value = "";
+    enqueue(() => take(text));
+  });
+  byId("page").addEventListener("change", () => {
+    history.replaceState(null, "", address("", steps.length, {page: byId("page").value}) + location.hash);
+    shownQuery = location.search;
+    enqueue(offer);
+  });
+  byId("search").addEventListener("click", () => runningSearch ? runningSearch.abort() : search());
+  byId("download").addEventListener("click", () => enqueue(download));
+  window.addEventListener("popstate", () => enqueue(() => location.search === shownQuery || load(location.href, false)));
+  document.addEventListener("DOMContentLoaded", () => drawDiagrams().catch(error => say("", "The diagrams cannot be drawn: " + error.message)));
+  adoptRun();
+})();

@@ -1,0 +1,151 @@
+package dev.pagetwin.checker.cli.serve;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.pagetwin.checker.cli.CliRun;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.model.bug.SeededBug;
+import dev.pagetwin.checker.model.bug.SeededBugs;
+import dev.pagetwin.checker.model.diagram.DiagramState;
+import dev.pagetwin.checker.model.diagram.Projection;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.OpKind;
+import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.op.Reclaim;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Va;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class ChosenRunTest {
+    private static final Path EXAMPLES = Path.of(System.getProperty("pagetwin.root"), "checker", "example");
+
+    private static ChosenRun open(Path file, String... lines) {
+        Opening opening = Opening.of(file, null, Compare.STATE);
+        ChosenRun run = new ChosenRun(opening, opening.compare());
+        opening.steps().forEach(run::take);
+        Stream.of(lines).forEach(run::choose);
+        return run;
+    }
+
+    private static ChosenRun before(String bug, int lastSteps) {
+        Opening opening = Opening.of(Path.of(bug), null, Compare.STATE);
+        ChosenRun run = new ChosenRun(opening, opening.compare());
+        opening.steps().subList(0, opening.steps().size() - lastSteps).forEach(run::take);
+        return run;
+    }
+
+    private static NearestFailure search(ChosenRun run, long entries) {
+        return NearestFailure.search(run, Surroundings.of(run, ""), entries, progress -> {}, Stop.NEVER);
+    }
+
+    @Test
+    void theDiagramsFollowAPageThroughSwapAndMunmap() {
+        ChosenRun run = open(null, "mmap mte=yes", "stg va=v0 tag=7", "madvise.pageout", "fork child=B");
+        assertThat(Projection.ofPage(run.recording(), MmId.of(0), Va.of(0)))
+                .containsEntry(DiagramState.SAVED_SHARED, "s0")
+                .containsEntry(DiagramState.PTE_SWAP, "A v0");
+
+        run.choose("exit mm=B");
+        run.choose("munmap");
+        assertThat(Projection.ofPage(run.recording(), MmId.of(0), Va.of(0)))
+                .containsEntry(DiagramState.SAVED_NONE, "s0")
+                .containsEntry(DiagramState.PAGE_FREE, "p0");
+    }
+
+    @Test
+    void theDiagramsShowAFoldedBlock() {
+        ChosenRun run = open(null, "mmap len=4", "store data=1");
+        assertThat(Projection.ofPage(run.recording(), MmId.of(0), Va.of(2)))
+                .containsEntry(DiagramState.CONT_FOLDED, "A v0 to v3");
+    }
+
+    @Test
+    void everyOfferCanBeTakenAndEveryRefusalIsRefused() {
+        String[] start = {"mmap mte=yes", "stg tag=7", "madvise.pageout", "fork child=B", "munmap.begin mm=B"};
+        NextSteps next = NextSteps.of(Surroundings.of(open(null, start), ""));
+        assertThat(next.groups())
+                .extracting(NextSteps.Group::actor)
+                .contains("swapoff and the swap cache", "Process A", "Process B");
+        for (NextSteps.Group group : next.groups()) {
+            Stream.concat(group.calls().stream(), group.steps().stream())
+                    .forEach(offer -> open(null, start).choose(offer.line()));
+        }
+        assertThat(next.refusals())
+                .isNotEmpty()
+                .allSatisfy(
+                        refusal -> assertThatThrownBy(() -> open(null, start).choose(refusal.split(" is not")[0]))
+                                .hasMessageEndingWith(refusal.split(" is not possible")[1]));
+    }
+
+    @Test
+    void everyOperationHasAnActor() {
+        Bounds bounds = open(null).machine().bounds();
+        for (OpKind kind : Ops.KINDS) {
+            Op op = kind.make(
+                    kind.args().stream().map(arg -> arg.domain(bounds).get(0)).toList());
+            assertThat(NextSteps.actorOf(op)).isNotEmpty();
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+        unuze                | step 1: found 'unuze', expected an operation: unuse?
+        fault va=v99         | step 1: found 'v99', expected v0 to v11
+        fault                | is not possible: a page of the range has no VMA
+        mmap va=11 len=2     | is not possible: the machine has 12 virtual pages
+        mmap size=1          | mmap: found size=1, expected one of
+        mmap fail-nth=1      | needs single steps
+        exit mm=B            | the address space does not exist
+        hibernate            | the model lacks hibernate
+        """)
+    void aBadLineGetsItsReason(String line, String reason) {
+        assertThatThrownBy(() -> open(null, line)).isInstanceOf(BadInput.class).hasMessageContaining(reason);
+    }
+
+    @Test
+    void noStepFollowsAFailure() {
+        assertThatThrownBy(() -> before("unuse-forgets-restore", 0).choose("munmap"))
+                .hasMessage("the run has failed at step 10; go back to an earlier step");
+    }
+
+    @Test
+    void opensALitmusTestAndItsOwnDownload(@TempDir Path directory) throws IOException {
+        ChosenRun run = open(EXAMPLES.resolve("swap.litmus"), "fork.begin");
+        assertThat(run.ops()).hasAtLeastOneElementOfType(Reclaim.Writeback.class);
+
+        Path file = Files.writeString(directory.resolve("a.steps"), run.stepFile());
+        assertThat(open(file).ops()).isEqualTo(run.ops());
+        assertThat(CliRun.of("replay", file).code()).isZero();
+    }
+
+    @Test
+    void theSearchFindsTheShortestFailureOrSaysHowFarItLooked() {
+        ChosenRun run = before("unuse-forgets-restore", 2);
+        assertThat(search(run, NearestFailure.MOST_ENTRIES).message())
+                .isEqualTo("The shortest failure from step 8 is at step 10.");
+        assertThat(search(run, 100).message()).startsWith("No failure in the next 1 step: ");
+    }
+
+    @Test
+    @Tag("slow")
+    void everySeededBugOpensAndOffersSteps() {
+        for (SeededBug bug : SeededBugs.ALL) {
+            assertThat(before(bug.id(), 0).hasFailed()).as(bug.id()).isTrue();
+            assertThat(NextSteps.of(Surroundings.of(before(bug.id(), 1), "")).groups())
+                    .as(bug.id())
+                    .isNotEmpty();
+        }
+    }
+}

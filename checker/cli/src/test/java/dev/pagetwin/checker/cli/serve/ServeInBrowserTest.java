@@ -1,0 +1,125 @@
+package dev.pagetwin.checker.cli.serve;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.checker.cli.CliRun;
+import dev.pagetwin.checker.model.html.Browser;
+import dev.pagetwin.checker.model.twin.Compare;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Uses the live page in Chromium, mostly by keyboard. */
+@Tag("tools")
+class ServeInBrowserTest {
+    @TempDir(cleanup = CleanupMode.NEVER)
+    private static Path profile;
+
+    private static Browser browser;
+
+    private StepServer server;
+
+    @BeforeAll
+    static void startBrowser() throws Exception {
+        browser = Browser.start(System.getProperty("pagetwin.browser", "chromium"), profile);
+        browser.size(1440, 900);
+    }
+
+    @AfterAll
+    static void stopBrowser() {
+        if (browser != null) {
+            browser.close();
+        }
+    }
+
+    @AfterEach
+    void stopServer() {
+        server.close();
+    }
+
+    private void open(Path file) throws InterruptedException {
+        server = StepServer.start(Opening.of(file, null, Compare.STATE));
+        browser.open(server.address());
+        awaitIdle();
+    }
+
+    private static void awaitIdle() throws InterruptedException {
+        browser.await("document.querySelector('body.drawn #next[aria-busy=false]') !== null");
+    }
+
+    private static void awaitText(String selector, String text) throws InterruptedException {
+        browser.await("document.querySelector('" + selector + "').innerText.includes('" + text + "')");
+        awaitIdle();
+    }
+
+    private static void press(String... keys) throws InterruptedException {
+        Stream.of(keys).forEach(browser::press);
+        awaitIdle();
+    }
+
+    private static void enter(String line) throws InterruptedException {
+        browser.type(line);
+        press("Enter");
+    }
+
+    @Test
+    void forksBeforeSwapoffSearchesAndDownloadsTheFailure(@TempDir Path downloads) throws Exception {
+        open(Path.of("unuse-forgets-restore"));
+        press("ArrowLeft", "ArrowLeft");
+        enter("fork");
+        assertThat(browser.text("h1")).isEqualTo("No failure in 10 steps");
+        assertThat(browser.text("#diagram-saved-tags .node.here p")).contains("2+ swap entries");
+        assertThat(browser.accessibilityViolations()).isEmpty();
+
+        browser.click("#search");
+        awaitText("#news", "The shortest failure from step 10 is at step 12.");
+        assertThat(browser.text(".verdict")).contains("ProgramReadsItsTags");
+
+        browser.downloadTo(downloads);
+        browser.click("#download");
+        Path file = downloads.resolve("unuse-forgets-restore-by-hand.cex");
+        for (int tries = 0; tries < 2_000 && !(Files.exists(file) && Files.size(file) > 0); tries++) {
+            Thread.sleep(50);
+        }
+        assertThat(file).content().contains("fork.copy-pte");
+        CliRun replay = CliRun.of("replay", file);
+        assertThat(replay.out()).contains("REPRODUCED");
+        assertThat(replay.code()).isZero();
+        assertThat(browser.errors()).isEmpty();
+        assertThat(browser.requests()).allMatch(request -> request.startsWith(server.address()));
+
+        browser.eval("history.go(-2)");
+        awaitText("#at", "step 8 of 10");
+        assertThat(browser.text("#step-9")).contains("swapoff");
+    }
+
+    @Test
+    void survivesReloadABadStepACancelledSearchAndAStoppedServer() throws Exception {
+        open(null);
+        browser.type("mmap");
+        press("ArrowDown", "Enter");
+        enter("stg tag=7");
+        browser.open(browser.eval("location.href").getAsString());
+        awaitIdle();
+        assertThat(browser.text("#step-3")).contains("tag=7");
+
+        enter("unuse");
+        assertThat(browser.text("#error")).startsWith("unuse mm=A va=v0 is not possible: ");
+
+        browser.click("#search");
+        press("Escape");
+        awaitText("#news", "cancelled");
+
+        server.close();
+        press("n");
+        enter("fork");
+        assertThat(browser.text("#error")).startsWith("The server has stopped.");
+    }
+}

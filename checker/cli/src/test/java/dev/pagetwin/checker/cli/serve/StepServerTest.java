@@ -1,0 +1,153 @@
+package dev.pagetwin.checker.cli.serve;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.pagetwin.checker.cli.CliRun;
+import dev.pagetwin.checker.common.result.ExitCode;
+import dev.pagetwin.checker.model.design.DesignException;
+import dev.pagetwin.checker.model.design.UserDesign;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.impl.arch.mte.MteSwapTags;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.Socket;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.List;
+import org.jsoup.Jsoup;
+import org.jsoup.nodes.Document;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class StepServerTest {
+    private static final String MMAP = "mmap+mm=A+va=v0+len=1+prot=rw+mte=yes";
+
+    private static StepServer server;
+    private static URI address;
+
+    /** A user's design whose hook throws. */
+    public static final class Throwing extends MteSwapTags {
+        @Override
+        public void swapRestore(int slot, int pfn) {
+            throw new IllegalStateException("<no> tags");
+        }
+    }
+
+    @BeforeAll
+    static void start() throws DesignException {
+        Design design = UserDesign.load(Throwing.class.getName(), List.of());
+        server = StepServer.start(Opening.of(Path.of("unuse-forgets-restore"), design, Compare.REFINEMENT));
+        address = URI.create(server.address());
+    }
+
+    @AfterAll
+    static void stop() {
+        server.close();
+    }
+
+    private static Socket send(String method, String target, String host) throws IOException {
+        Socket socket = new Socket(address.getHost(), address.getPort());
+        String request = method + " " + target + " HTTP/1.1\r\nHost: " + host + "\r\nConnection: close\r\n\r\n";
+        socket.getOutputStream().write(request.getBytes(StandardCharsets.UTF_8));
+        return socket;
+    }
+
+    private static String answer(String method, String target, String host) throws IOException {
+        try (Socket socket = send(method, target, host)) {
+            return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        }
+    }
+
+    private static String get(String relative) throws IOException {
+        return answer("GET", address.getPath() + relative, address.getAuthority());
+    }
+
+    @Test
+    void listensOnLoopbackWithANewTokenAndEndsWithTheCommand() {
+        CliRun run = CliRun.interrupted("show", "--serve");
+        assertThat(run.code()).isZero();
+        URI other = URI.create(run.out().split(" ")[1]);
+        assertThat(other.getHost()).isEqualTo("127.0.0.1");
+        assertThat(other.getPath()).matches("/[0-9a-f]{32}/").isNotEqualTo(address.getPath());
+        assertThatThrownBy(() -> new Socket(other.getHost(), other.getPort()).close())
+                .isInstanceOf(ConnectException.class);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"/", "/controls.js", "/00000000000000000000000000000000/"})
+    void refusesAWrongToken(String target) throws IOException {
+        assertThat(answer("GET", target, address.getAuthority()))
+                .startsWith("HTTP/1.1 403")
+                .contains("found no valid token")
+                .doesNotContain(address.getPath());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"example.org", "localhost.example.org", ""})
+    void refusesAnotherHost(String host) throws IOException {
+        assertThat(answer("GET", address.getPath(), host))
+                .startsWith("HTTP/1.1 403")
+                .contains("Host: found another name");
+    }
+
+    @Test
+    void refusesAnotherMethod() throws IOException {
+        assertThat(answer("POST", address.getPath(), "localhost")).startsWith("HTTP/1.1 405");
+    }
+
+    @Test
+    void aRequestCannotNameAClassOrAFile() throws IOException {
+        assertThat(get("?design=adi")).startsWith("HTTP/1.1 400").contains("found 'design'");
+        assertThat(get("?file=a.cex")).startsWith("HTTP/1.1 400").contains("found 'file'");
+        assertThat(get("controls.mustache")).startsWith("HTTP/1.1 404");
+    }
+
+    @Test
+    void sizeAndWorkAreBounded() throws IOException {
+        assertThat(get("?steps=" + "x".repeat(StepQuery.LONGEST)))
+                .startsWith("HTTP/1.1 400")
+                .endsWith("expected at most 100000");
+        assertThat(get("next?steps=" + "swapon;".repeat(1001)))
+                .endsWith("step 1001: found too many steps, expected at most 1000");
+        assertThat(get("next?steps=bounds+pages=4096")).contains("step 1: found 'bounds'");
+    }
+
+    @Test
+    void aBadStepGivesOneLineAndKeepsTheStepsBeforeIt() throws IOException {
+        Document page = Jsoup.parse(get("?steps=" + MMAP + ";%3Cb%3E"));
+        assertThat(page.select("#error").text()).startsWith("step 2: found '<b>', expected an operation");
+        assertThat(page.select("#steps .op").eachText()).containsExactly("mmap");
+        assertThat(get("next?steps=mmap")).contains("step 1: found 'mmap', expected every argument");
+    }
+
+    @Test
+    void aDesignThatThrowsIsAFailureWithItsHookAndLine() throws IOException {
+        Document page = Jsoup.parse(get(""));
+        assertThat(page.select(".banner").text()).contains("at step 10", "<no> tags");
+        assertThat(page.select("#trace").text()).contains("swapRestore(slot=s0, pfn=p0)", "StepServerTest.java:");
+    }
+
+    @Test
+    void aStepLeadsToTheAddressOfTheLongerRun() throws IOException {
+        assertThat(get("take?steps=&line=mmap+mte=yes"))
+                .startsWith("HTTP/1.1 303")
+                .contains("Location: ./?steps=" + MMAP + "\r\n");
+    }
+
+    @Test
+    void aSearchAfterTheFailureGivesOneLine() throws IOException {
+        assertThat(get("search")).contains("error the run has failed at step 10");
+    }
+
+    @Test
+    void refusesOptionsThatWouldHaveNoEffect() {
+        assertThat(CliRun.of("show", "--serve", "--json").err()).contains("--json: has no effect with --serve");
+        assertThat(CliRun.of("show").code()).isEqualTo(ExitCode.BAD_INPUT);
+    }
+}
