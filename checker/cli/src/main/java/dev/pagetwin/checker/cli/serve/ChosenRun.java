@@ -16,6 +16,8 @@ import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.OpKind;
+import dev.pagetwin.spec.op.Ops;
 import dev.pagetwin.spec.op.Raced;
 import java.util.ArrayList;
 import java.util.List;
@@ -48,20 +50,26 @@ final class ChosenRun {
     }
 
     /**
-     * Takes what the user has chosen: a whole call as in a litmus test, or one step as in a file of steps.
+     * Takes what the user has chosen: a whole call as in a litmus test, or one step as in a file of steps. A line with a
+     * number in front is always one step.
      *
+     * @param page the name of the chosen page, which gives the process and address that the line omits; may be empty
      * @throws BadInput if the line is malformed or not possible
      */
-    void choose(String line) {
+    void choose(String line, String page) {
         requireNoFailure();
+        Surroundings near = Surroundings.of(this, page);
         if (WholeCall.isCall(line)) {
-            WholeCall.parse(line).run(twin.machine(), op -> {
+            WholeCall.parse(line, near).run(twin.machine(), op -> {
                 take(op);
                 return divergence == null ? twin.machine() : null;
             });
             return;
         }
-        Op op = read(line);
+        String step = line.replaceFirst("^\\d+ ", "");
+        List<String> arguments =
+                Ops.kindOf(read(step)).args().stream().map(OpKind.Arg::name).toList();
+        Op op = read(near.complete(step, arguments, "mm", "va"));
         Rejection reason = op.guard(twin.machine());
         if (reason != null) {
             throw new BadInput(OpText.of(op) + " is not possible: " + reason.description());

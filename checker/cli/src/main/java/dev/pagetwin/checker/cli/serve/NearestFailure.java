@@ -56,8 +56,8 @@ record NearestFailure(@Nullable ChosenRun failed, String message) {
                 .withWorkers(1)
                 .withMemory(Math.min(MOST_BYTES, Options.defaults().memory()))
                 .withStop(stop)
-                .withObserver(now -> progress.accept("Searching " + Phrases.count(now.depth() + 1, "step")
-                        + " ahead, after " + Phrases.count(now.distinct(), "state")));
+                .withObserver(now -> progress.accept("Searching. No failure in the next "
+                        + Phrases.count(now.depth(), "step") + ": " + Phrases.count(now.distinct(), "state") + "."));
         ExplorationResult result = Exploration.of(question, options);
 
         List<Op> further = result.failing();
@@ -76,8 +76,8 @@ record NearestFailure(@Nullable ChosenRun failed, String message) {
         }
         return new NearestFailure(
                 failed,
-                "The shortest failure from step " + run.ops().size() + " is at step "
-                        + failed.ops().size() + ".");
+                "Near " + near.name() + ", the shortest failure from step "
+                        + run.ops().size() + " is at step " + failed.ops().size() + ".");
     }
 
     private static String howFar(ExplorationResult result, Surroundings near) {

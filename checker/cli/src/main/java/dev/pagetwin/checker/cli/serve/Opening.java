@@ -138,7 +138,7 @@ public record Opening(Design design, @Nullable String bug, Compare compare, Boun
         }
         if (steps.size() > mostSteps()) {
             throw new Unsupported("--serve: found " + steps.size() + " steps, expected at most " + mostSteps()
-                    + " on a machine of this size; use --html");
+                    + " on a machine of this size");
         }
         boot(compare);
         return new Opening(design, bug, compare, bounds, run().ops());

@@ -154,7 +154,7 @@ public final class StepServer implements AutoCloseable {
             }
             case "take" -> {
                 ChosenRun run = replay(query);
-                run.choose(query.line());
+                run.choose(query.line(), query.page());
                 exchange.getResponseHeaders().set("Location", query.addressOf(run));
                 send(exchange, HTTP_SEE_OTHER, PLAIN, "taken");
             }
@@ -188,7 +188,7 @@ public final class StepServer implements AutoCloseable {
         ChosenRun run = query.boot(opening);
         String error = "";
         try {
-            query.replayOn(run);
+            Surroundings.of(query.replayOn(run), query.page());
         } catch (BadInput e) {
             error = lineOf(e);
         }

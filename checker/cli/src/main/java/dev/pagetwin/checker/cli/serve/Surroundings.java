@@ -18,6 +18,8 @@ import dev.pagetwin.spec.state.Va;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -70,6 +72,26 @@ record Surroundings(Machine machine, MmId mm, Va va) {
         return mm + " " + va;
     }
 
+    /** The process that a fork would create, or the chosen one if all exist. */
+    MmId child() {
+        return machine.bounds().mmIds().stream()
+                .filter(id -> !machine.alive(id))
+                .findFirst()
+                .orElse(mm);
+    }
+
+    /** Adds each of the {@code wanted} arguments that a line takes but omits. */
+    String complete(String line, List<String> taken, String... wanted) {
+        Map<String, Id> values = Map.of("mm", mm, "va", va, "child", child(), "to", hole());
+        StringBuilder complete = new StringBuilder(line);
+        for (String name : wanted) {
+            if (taken.contains(name) && !line.contains(" " + name + "=")) {
+                complete.append(" " + name + "=" + values.get(name));
+            }
+        }
+        return complete.toString();
+    }
+
     int folioPages() {
         return Math.min(1 << machine.bounds().order(), machine.bounds().vas());
     }
@@ -99,7 +121,20 @@ record Surroundings(Machine machine, MmId mm, Va va) {
             // Reclaim and migration go through a folio PTE by PTE.
             addresses.add(va.plus(1));
         }
+        // A design may confuse two mappings.
+        machine.bounds().vaIds().stream()
+                .filter(other -> !addresses.contains(other) && beginsVma(other))
+                .findFirst()
+                .ifPresent(addresses::add);
         return List.copyOf(addresses);
+    }
+
+    private boolean beginsVma(Va address) {
+        return machine.mms()
+                .any(space -> space.vmas().has(address)
+                        && (address.index() == 0
+                                || !Objects.equals(
+                                        space.vmas().get(address), space.vmas().get(address.plus(-1)))));
     }
 
     /** The values of an argument, the most usual first. */
@@ -175,6 +210,11 @@ record Surroundings(Machine machine, MmId mm, Va va) {
         frames.addAll(firstFree(free.stream().filter(machine::taggable).toList()));
         free.stream()
                 .filter(frame -> machine.blockAround(frame) != null)
+                .limit(1)
+                .forEach(frames::add);
+        // A design must refuse this one.
+        machine.bounds().pfns().stream()
+                .filter(machine::unavailableForData)
                 .limit(1)
                 .forEach(frames::add);
         return frames;

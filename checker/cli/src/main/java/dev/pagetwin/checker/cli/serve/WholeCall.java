@@ -24,12 +24,16 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** A call of a litmus test, made from start to end with nothing in between. It does what it asks for. */
 record WholeCall(Call call) {
     private static final Choosing USUAL = new UsualChoices(op -> true, /* isRecent= */ true);
+
+    /** An address, offset, tag or datum as the page shows it, where a litmus test has a decimal number. */
+    private static final Pattern VALUE_OF_STEP = Pattern.compile("(?<==)([vo]\\d+|[a-f])\\b");
 
     /** Calls that the model takes for granted, or that only repeat another call here. */
     private static final Set<CallType> NOT_OFFERED = EnumSet.of(
@@ -52,13 +56,21 @@ record WholeCall(Call call) {
         return Stream.of(CallType.values()).anyMatch(type -> type.text().equals(name));
     }
 
-    static WholeCall parse(String line) {
+    static WholeCall parse(String line, Surroundings near) {
+        List<String> arguments = CallType.named(line.split(" ", 2)[0]).args().stream()
+                .map(Arg::text)
+                .toList();
+        String complete = near.complete(line, arguments, "mm", "va", "child", "to");
         try {
-            // The page writes an address as v0 and an offset as o0, where a litmus test has the number.
-            return new WholeCall(Call.parse(line.replaceAll("=[vo](?=\\d)", "=")));
+            return new WholeCall(
+                    Call.parse(VALUE_OF_STEP.matcher(complete).replaceAll(value -> inDecimal(value.group()))));
         } catch (IllegalArgumentException e) {
             throw new BadInput(line.split(" ", 2)[0] + ": " + e.getMessage());
         }
+    }
+
+    private static String inDecimal(String value) {
+        return value.length() == 1 ? String.valueOf(Integer.parseInt(value, 16)) : value.substring(1);
     }
 
     /** The usual forms of a call by one process: on the chosen page, and on its whole folio. */
@@ -66,15 +78,11 @@ record WholeCall(Call call) {
         if (NOT_OFFERED.contains(type) || CallPlans.lacking(Call.of(type)) != null) {
             return List.of();
         }
-        Machine machine = near.machine();
-        MmId child = machine.bounds().mmIds().stream()
-                .filter(id -> !machine.alive(id))
-                .findFirst()
-                .orElse(mm);
+
         Call onPage = Call.of(type)
                 .with(Arg.MM, mm.index())
                 .with(Arg.VA, near.va().index())
-                .with(Arg.CHILD, child.index())
+                .with(Arg.CHILD, near.child().index())
                 .with(Arg.TO, near.hole().index())
                 .with(Arg.TAG, 1)
                 .with(Arg.DATA, 1);

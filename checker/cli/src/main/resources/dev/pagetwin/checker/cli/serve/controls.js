@@ -50,6 +50,9 @@
   function adoptRun() {
     const data = JSON.parse(byId("data").textContent);
     steps = data.steps.map(([op, args]) => `${data.texts[op]} ${data.texts[args]}`.trim());
+    // The address keeps only what the server has accepted.
+    if (byId("error").textContent) history.replaceState(null, "", address("", steps.length, {page: ""}));
+    setReplacedSteps([]);
     shownQuery = location.search;
     const operations = byId("steps").parentElement;
     const hooks = byId("trace")?.closest("section");
@@ -72,8 +75,26 @@
   }
 
   async function take(text) {
+    const later = at < steps.length ? steps.slice(at) : replaced;
     await load(address("take", at, {line: text}), true);
+    setReplacedSteps(later);
     line.focus({preventScroll: true});
+  }
+
+  // "What if this comes in between?" needs the steps that it has replaced.
+  let replaced = [];
+  function setReplacedSteps(later) {
+    replaced = later;
+    byId("resume").hidden = later.length === 0;
+    byId("resume").textContent = "Go on as before: " + later.slice(0, 3).map(step => step.split(" ")[0]).join(", ") + (later.length > 3 ? ", …" : "");
+  }
+
+  async function resume() {
+    while (replaced.length > 0) {
+      const [step, ...later] = replaced;
+      await load(address("take", steps.length, {line: `${steps.length + 1} ${step}`}), true);
+      setReplacedSteps(document.querySelector(".verdict") ? [] : later);
+    }
   }
 
   // ---- the next steps
@@ -95,18 +116,15 @@
 
   const wordsOf = text => text.toLowerCase().split(/\s+/).filter(Boolean);
   const offers = () => [...next.querySelectorAll("button")];
-  const matches = (element, words) => words.every(word => element.textContent.toLowerCase().includes(word));
+  const matches = (element, words) => words.every(word => (element.dataset.terms ?? element.textContent.split(" is not")[0]).toLowerCase().includes(word));
 
-  /** The offer that Enter takes: the first with the typed name and arguments. Otherwise the server reads the text as it is. */
+  /** The offer that Enter takes for a bare name: the first of the chosen process. The server reads all other text. */
   function offerFor(text) {
-    const [name, ...args] = wordsOf(text);
-    const named = offers().find(button => {
-      const words = wordsOf(button.dataset.line);
-      return words[0] === name && args.every(arg => words.includes(arg));
+    const process = "mm=" + byId("page").value.split(" ")[0];
+    return offers().find(button => {
+      const [name, ...args] = button.dataset.line.split(" ");
+      return name === text.trim() && args.every(arg => !arg.startsWith("mm=") || arg === process);
     });
-    const isRefused = [...next.querySelectorAll("li")].some(item => wordsOf(item.textContent)[0] === name);
-    if (named || !name || isRefused || text.includes("=")) return named;
-    return offers().find(button => matches(button, [name, ...args]));
   }
 
   function filter() {
@@ -196,7 +214,7 @@
         say(answer.result);
       });
     } catch (error) {
-      if (error.name === "AbortError") say("The search was cancelled.");
+      if (error.name === "AbortError") say("The search was cancelled. " + (byId("news").textContent.match(/No failure[^.]*\./) ?? ""));
       else say("", error.message);
     }
     runningSearch = null;
@@ -216,6 +234,7 @@
   document.addEventListener("step", event => {
     at = event.detail;
     const item = byId("step-" + at);
+    byId("sentence").textContent = at > 0 ? document.querySelector("#history .now")?.lastChild.textContent ?? "" : "";
     if (item) byId("steps").scrollTop = item.offsetTop - byId("steps").clientHeight / 2;
     enqueue(offer);
   });
@@ -246,8 +265,10 @@
     enqueue(offer);
   });
   byId("search").addEventListener("click", () => runningSearch ? runningSearch.abort() : search());
+  byId("resume").addEventListener("click", () => enqueue(resume));
   byId("download").addEventListener("click", () => enqueue(download));
   window.addEventListener("popstate", () => enqueue(() => location.search === shownQuery || load(location.href, false)));
   document.addEventListener("DOMContentLoaded", () => drawDiagrams().catch(error => say("", "The diagrams cannot be drawn: " + error.message)));
+  window.addEventListener("load", () => line.focus({preventScroll: true}));
   adoptRun();
 })();

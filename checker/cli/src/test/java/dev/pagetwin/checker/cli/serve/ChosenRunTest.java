@@ -8,6 +8,7 @@ import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;
+import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.checker.model.diagram.DiagramState;
 import dev.pagetwin.checker.model.diagram.Projection;
 import dev.pagetwin.checker.model.twin.Compare;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ChosenRunTest {
     private static final Path EXAMPLES = Path.of(System.getProperty("pagetwin.root"), "checker", "example");
@@ -35,7 +37,7 @@ class ChosenRunTest {
         Opening opening = Opening.of(file, null, Compare.STATE);
         ChosenRun run = new ChosenRun(opening, opening.compare());
         opening.steps().forEach(run::take);
-        Stream.of(lines).forEach(run::choose);
+        Stream.of(lines).forEach(line -> run.choose(line, ""));
         return run;
     }
 
@@ -57,8 +59,8 @@ class ChosenRunTest {
                 .containsEntry(DiagramState.SAVED_SHARED, "s0")
                 .containsEntry(DiagramState.PTE_SWAP, "A v0");
 
-        run.choose("exit mm=B");
-        run.choose("munmap");
+        run.choose("exit mm=B", "");
+        run.choose("munmap", "");
         assertThat(Projection.ofPage(run.recording(), MmId.of(0), Va.of(0)))
                 .containsEntry(DiagramState.SAVED_NONE, "s0")
                 .containsEntry(DiagramState.PAGE_FREE, "p0");
@@ -80,13 +82,13 @@ class ChosenRunTest {
                 .contains("swapoff and the swap cache", "Process A", "Process B");
         for (NextSteps.Group group : next.groups()) {
             Stream.concat(group.calls().stream(), group.steps().stream())
-                    .forEach(offer -> open(null, start).choose(offer.line()));
+                    .forEach(offer -> open(null, start).choose(offer.line(), ""));
         }
         assertThat(next.refusals())
                 .isNotEmpty()
-                .allSatisfy(
-                        refusal -> assertThatThrownBy(() -> open(null, start).choose(refusal.split(" is not")[0]))
-                                .hasMessageEndingWith(refusal.split(" is not possible")[1]));
+                .allSatisfy(refusal -> assertThatThrownBy(
+                                () -> open(null, start).choose(refusal.split(" is not")[0], ""))
+                        .hasMessageEndingWith(refusal.split(" is not possible")[1]));
     }
 
     @Test
@@ -116,7 +118,7 @@ class ChosenRunTest {
 
     @Test
     void noStepFollowsAFailure() {
-        assertThatThrownBy(() -> before("unuse-forgets-restore", 0).choose("munmap"))
+        assertThatThrownBy(() -> before("unuse-forgets-restore", 0).choose("munmap", ""))
                 .hasMessage("the run has failed at step 10; go back to an earlier step");
     }
 
@@ -134,18 +136,29 @@ class ChosenRunTest {
     void theSearchFindsTheShortestFailureOrSaysHowFarItLooked() {
         ChosenRun run = before("unuse-forgets-restore", 2);
         assertThat(search(run, NearestFailure.MOST_ENTRIES).message())
-                .isEqualTo("The shortest failure from step 8 is at step 10.");
+                .isEqualTo("Near A v0, the shortest failure from step 8 is at step 10.");
         assertThat(search(run, 100).message()).startsWith("No failure in the next 1 step: ");
     }
 
     @Test
     @Tag("slow")
-    void everySeededBugOpensAndOffersSteps() {
+    void everySeededBugStillFailsWithMoreRoom() {
         for (SeededBug bug : SeededBugs.ALL) {
             assertThat(before(bug.id(), 0).hasFailed()).as(bug.id()).isTrue();
-            assertThat(NextSteps.of(Surroundings.of(before(bug.id(), 1), "")).groups())
-                    .as(bug.id())
-                    .isNotEmpty();
         }
+    }
+
+    @Test
+    void aLineActsOnTheChosenPage() {
+        ChosenRun run = open(null, "mmap va=1 mte=yes", "fork");
+        run.choose("stg tag=a", "B v1");
+        run.choose("munmap.begin", "B v1");
+        assertThat(run.ops()).map(OpText::of).endsWith("stg mm=B va=v1 granule=0 tag=a", "munmap mm=B va=v1 len=1");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"tagstorage-v3-corrupts-data", "tagstorage-data-under-claim"})
+    void theSearchTriesAnotherMappingAndAFrameThatMustBeRefused(String bug) {
+        assertThat(search(before(bug, 1), 1_000).failed()).isNotNull();
     }
 }

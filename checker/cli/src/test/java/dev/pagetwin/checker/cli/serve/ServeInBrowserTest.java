@@ -79,7 +79,7 @@ class ServeInBrowserTest {
         assertThat(browser.accessibilityViolations()).isEmpty();
 
         browser.click("#search");
-        awaitText("#news", "The shortest failure from step 10 is at step 12.");
+        awaitText("#news", "the shortest failure from step 10 is at step 12.");
         assertThat(browser.text(".verdict")).contains("ProgramReadsItsTags");
 
         browser.downloadTo(downloads);
@@ -98,6 +98,12 @@ class ServeInBrowserTest {
         browser.eval("history.go(-2)");
         awaitText("#at", "step 8 of 10");
         assertThat(browser.text("#step-9")).contains("swapoff");
+
+        browser.click("#line");
+        enter("munmap");
+        assertThat(browser.text("#sentence")).contains("no saved tags");
+        browser.click("#resume");
+        awaitText("#error", "unuse mm=A va=v0 is not possible");
     }
 
     @Test
