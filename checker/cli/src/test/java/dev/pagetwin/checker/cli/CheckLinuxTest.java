@@ -393,6 +393,7 @@ class CheckLinuxTest {
 
         assertThat(result.words())
                 .contains("First failing patch: 1/2")
+                .contains("unknown, since the run ended at boot")
                 .doesNotContain("fixed", "works only", "searched")
                 .endsWith("FAIL: found 1 new failure: ENOMEM from the executor's fork");
     }

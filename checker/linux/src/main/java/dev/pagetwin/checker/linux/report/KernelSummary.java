@@ -84,6 +84,7 @@ public final class KernelSummary {
     private @Nullable CoverageReport coverage;
     private @Nullable Consumer<OutcomeTable<Sweep>> tables;
     private int unreplayed;
+    private boolean endedAtBoot;
     private String patch = "";
 
     /** The summary of a further search, which repeats no behaviour change of this one. */
@@ -422,6 +423,11 @@ public final class KernelSummary {
 
     /** Describes the coverage of a series, and returns the results with the gate's. */
     public List<TestResult> covered(List<TestResult> results, CoverageReport measured, CoverageGate gate, Stop stop) {
+        if (endedAtBoot) {
+            coverage = new CoverageReport(measured.hunks(), List.of(), measured.knobs());
+            line(Topic.COVERAGE, "unknown, since the run ended at boot");
+            return results;
+        }
         // An interrupted run has not got to all code, so it cannot say what never runs.
         boolean interrupted = stop.requested();
         CoverageReport report =
@@ -443,6 +449,11 @@ public final class KernelSummary {
         return interrupted
                 ? results
                 : Stream.concat(results.stream(), Stream.of(judged)).toList();
+    }
+
+    /** Notes that no test could start. The executor's own set-up records no coverage. */
+    public void endAtBoot() {
+        endedAtBoot = true;
     }
 
     /** Names the changed barriers in the last line, and their files above it. */

@@ -72,6 +72,9 @@ record KernelPair(
     /** Runs a command on the patched kernel, and ties its failures to the series. */
     SeriesResults test(Consumer<KernelRun> command) {
         KernelRun run = session.run(vm, patched, base, command);
+        if (run == null) {
+            session.summary().endAtBoot();
+        }
         OverallProgress.stage(session.context(), 0.9);
         // Copy the coverage first: the runs that assign blame do not count as tests of the series.
         BitSet executed = (BitSet) patched.coverage().clone();
