@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.cli.serve;
 
+import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.common.text.Phrases;

@@ -135,8 +135,13 @@ final class LockdepStage {
         if (run.regressions().isEmpty()) {
             pair.search(run, null, SeriesResults.NONE, earlier.hits());
         }
-        if (run.reported().stream()
-                .anyMatch(bug -> bug.known() && bug.finding().failure().crashed())) {
+        List<String> reportsOfBase = run.reported().stream()
+                .filter(bug -> bug.known() && bug.finding().failure().crashed())
+                .map(bug -> bug.finding().failure().title())
+                .distinct()
+                .toList();
+        if (!reportsOfBase.isEmpty()) {
+            session.summary().line(Topic.LOCKDEP, "the base reports " + String.join("; ", reportsOfBase));
             // Lockdep turns itself off at its first report, and a program ends at any report.
             session.summary().caveat("lock order was not checked in programs on which the base warns or crashes");
         }
