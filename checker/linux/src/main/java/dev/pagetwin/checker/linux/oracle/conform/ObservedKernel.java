@@ -23,12 +23,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.IntStream;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** A stock kernel under QEMU. After each call it finishes its I/O and drains its LRU batches, which the model lacks. */
 public final class ObservedKernel implements PageSource, AutoCloseable {
     private static final Call AWAIT_IO = Call.parse("sleep wait=3000");
     private static final Call AWAIT_KSMD = Call.parse("sleep wait=30000");
     private static final Call CLEAR_YOUNG = Call.parse("inspect walk=clear_refs");
+
+    private static final int TRIES_TO_READ = 3;
 
     private final Runner runner;
 
@@ -60,6 +63,19 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
         Program program = program(space, calls);
         List<Call> observations =
                 observations(space, memoryAfter(Memory.initial(space.start().setup()), calls));
+        for (int tries = 0; tries < TRIES_TO_READ; tries++) {
+            List<AbstractPage> pages = read(space, program, observations, calls);
+            if (pages != null) {
+                return pages;
+            }
+            program = program.then(List.of(AWAIT_IO));
+        }
+        throw new Unsupported("the plugin could not read the kernel's state after " + calls);
+    }
+
+    /** Returns null if the plugin has read nothing, as it does while a thread such as kcompactd is runnable. */
+    private @Nullable List<AbstractPage> read(
+            CallSpace space, Program program, List<Call> observations, List<Call> calls) {
         Program observing = program.then(observations);
         Trace trace = passed(runner.resume(observing, false), calls);
         Map<String, AbstractPage> pages = new HashMap<>();
@@ -67,7 +83,7 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
             GuestState state = trace.states().get(call);
             long[] descriptors = trace.pageTables(call);
             if (state == null || descriptors == null) {
-                throw new Unsupported("the plugin could not read the kernel's state after " + calls);
+                return null;
             }
             List<PageState> samples = PageState.of(observing, trace, call);
             for (PageState end : List.of(samples.get(0), samples.get(samples.size() - 1))) {
