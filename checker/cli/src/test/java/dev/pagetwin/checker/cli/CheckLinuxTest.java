@@ -83,10 +83,12 @@ class CheckLinuxTest {
     @Test
     void theReportIsTheSameWithAColdAWarmAndADamagedIndex() throws IOException {
         List<Path> others = linux.indexes();
-        Output.write(directory.resolve("series.mbox"), patch("mm: count forks", "fork", seed("count forks on fork")));
+        Output.write(
+                directory.resolve("series.mbox"), patch("mm: count unmaps", "munmap", seed("count unmaps on munmap")));
+
         CliRun first = checkAgain("--threads=1", "--no-functional-change", "--append=new");
         assertThat(first.code()).as("%s", first).isEqualTo(ExitCode.FAIL);
-        assertThat(first.words()).contains("forks in vmstat is +1, was 0");
+        assertThat(first.words()).contains("unmaps in vmstat is +1, was 0");
         List<Path> added =
                 linux.indexes().stream().filter(file -> !others.contains(file)).toList();
         assertThat(added).hasSize(1);
