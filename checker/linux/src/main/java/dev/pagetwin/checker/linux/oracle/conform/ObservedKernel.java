@@ -68,12 +68,13 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
             if (pages != null) {
                 return pages;
             }
-            program = program.then(List.of(AWAIT_IO));
+            program = program.then(observations)
+                    .then(List.of(AWAIT_IO.with(Arg.MM, observations.get(0).mm())));
         }
         throw new Unsupported("the plugin could not read the kernel's state after " + calls);
     }
 
-    /** Returns null if the plugin has read nothing, as it does while a thread such as kcompactd is runnable. */
+    /** Returns null if the plugin has read nothing, as it does while a thread such as khugepaged is runnable. */
     private @Nullable List<AbstractPage> read(
             CallSpace space, Program program, List<Call> observations, List<Call> calls) {
         Program observing = program.then(observations);
