@@ -49,7 +49,7 @@ class BadInputTest {
         usage("check --for 1s --steps 1", "--for=TIME, --steps=N are mutually exclusive (specify only one)");
         usage("check --bogus", "found '--bogus', but this command has no such option");
         usage("check extra", "found 'extra', expected an option");
-        usage("show", "Missing required parameter: 'FILE'");
+        usage("shrink", "Missing required parameter: 'FILE'");
         usage("replay", "Missing required parameter: 'FILE|DIR'");
     }
 

@@ -241,7 +241,7 @@ record Surroundings(Machine machine, MmId mm, Va va) {
         return slots;
     }
 
-    /** Of free frames or slots in rising order: the first, and the first with room for a large folio. */
+    /** The first free frame or slot, and the first with room for a large folio. {@code free} is in rising order. */
     private <T extends Id> List<T> firstFree(List<T> free) {
         int last = folioPages() - 1;
         for (int i = 0; i + last < free.size(); i++) {

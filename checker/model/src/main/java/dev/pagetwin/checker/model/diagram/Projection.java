@@ -81,8 +81,12 @@ public final class Projection {
         SlotId slot = null;
         for (RecordedRun.Frame earlier : run.frames()) {
             PagePlace place = PagePlace.of(earlier.spec().machine(), mm, va);
-            frame = place.frame() == null ? frame : place.frame();
-            slot = place.slot() == null ? slot : place.slot();
+            if (place.frame() != null) {
+                frame = place.frame();
+            }
+            if (place.slot() != null) {
+                slot = place.slot();
+            }
         }
         if (slot != null) {
             objects.put(slot(m, slot), slot.symbol());
