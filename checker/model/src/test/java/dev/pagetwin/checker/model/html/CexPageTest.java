@@ -168,7 +168,7 @@ class CexPageTest {
                 raw.add(triple.group(2));
             }
         });
-        assertThat(raw).containsExactly("data", "plot", "script", "style");
+        assertThat(raw).containsExactly("controls", "data", "plot", "script", "style");
     }
 
     // ---- large machines, long runs
