@@ -1,6 +1,5 @@
 package dev.pagetwin.spec.syscall;
 
-import dev.pagetwin.spec.syscall.Content.Field;
 import dev.pagetwin.spec.syscall.Observation.Fault;
 import dev.pagetwin.spec.syscall.Violation.Kind;
 import dev.pagetwin.spec.syscall.Violation.Mismatch;
@@ -46,7 +45,8 @@ public final class Compatibility {
         int calls = Math.min(comparableCalls(program), Math.min(base.size(), patched.size()));
         for (int i = 0; i < calls; i++) {
             Call call = program.calls().get(i);
-            Mismatch difference = mayReturnAnything(call) ? null : difference(base.get(i), patched.get(i));
+            Mismatch difference =
+                    mayReturnAnything(call) ? null : Observation.firstDifference(base.get(i), patched.get(i));
             if (difference != null && dropsRefusal(call, difference)) {
                 String refusal = difference.kind() == Kind.WRONG_RESULT
                         ? " with " + Errno.text(difference.allowed().get(0))
@@ -101,29 +101,6 @@ public final class Compatibility {
     /** Some walks return an error when they find no page, and which pages exist is the kernel's choice. */
     private static boolean mayReturnAnything(Call call) {
         return BEST_EFFORT.contains(call.type()) || call.is(Arg.WALK, "lseek") || call.is(Arg.WALK, "numa_maps");
-    }
-
-    private static @Nullable Mismatch difference(Observation was, Observation now) {
-        if (was.result() != now.result()) {
-            return new Mismatch(Kind.WRONG_RESULT, 0, 0, now.result(), List.of(was.result()));
-        }
-        for (int page = 0; page < Math.min(was.pages().size(), now.pages().size()); page++) {
-            Observation.Access old = was.pages().get(page);
-            Observation.Access access = now.pages().get(page);
-            if (old.fault() != access.fault()) {
-                long fault = old.fault().ordinal();
-                return new Mismatch(Kind.WRONG_FAULT, page, 0, access.fault().ordinal(), List.of(fault));
-            }
-            for (Field field : Field.values()) {
-                int granule = old.content().mismatch(access.content(), field, 0, Content.GRANULES);
-                if (granule >= 0) {
-                    Kind kind = field == Field.DATA ? Kind.WRONG_DATA : Kind.WRONG_TAGS;
-                    long value = old.content().get(field, granule);
-                    return new Mismatch(kind, page, granule, access.content().get(field, granule), List.of(value));
-                }
-            }
-        }
-        return null;
     }
 
     /**
