@@ -5,7 +5,7 @@
 
   <groupId>dev.pagetwin</groupId>
   <artifactId>pagetwin</artifactId>
-  <version>1.0.0</version>
+  <version>2.0.0</version>
   <packaging>pom</packaging>
 
   <name>pagetwin</name>

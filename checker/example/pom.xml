@@ -10,7 +10,7 @@
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <maven.compiler.release>17</maven.compiler.release>
-    <pagetwin.version>1.0.0</pagetwin.version>
+    <pagetwin.version>2.0.0</pagetwin.version>
   </properties>
 
   <dependencies>
