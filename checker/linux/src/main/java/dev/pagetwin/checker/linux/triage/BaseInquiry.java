@@ -94,6 +94,10 @@ final class BaseInquiry {
         return new TriageResult(judgement, List.<Attempt>copyOf(attempts));
     }
 
+    boolean timingHarmsBase() {
+        return timingHarmsBase;
+    }
+
     /** A crash may come only while a leak check repeats the calls. The base then gets as many runs. */
     private Optional<Judgement> lateCrash() {
         Failure failure = finding.failure();

@@ -46,6 +46,9 @@ public final class Judge {
     /** The result of each {@link BaseInquiry}. Many failures shrink to one program. */
     private final Map<Finding, TriageResult> inquiries = new HashMap<>();
 
+    /** The findings whose programs, with another timing, have shown a possible security bug of the base. A replay tries those. */
+    private final Set<Finding> harmfulWhenRetimed = new HashSet<>();
+
     /** The leaks of the slab caches that hold a bounded pool. Another program can still leak from them. */
     private final Set<Failure.Identity> boundedCaches = new HashSet<>();
 
@@ -101,6 +104,9 @@ public final class Judge {
         Runner unpatched = base;
         if (unpatched == null) {
             return false;
+        }
+        if (harmfulWhenRetimed.contains(finding)) {
+            return true;
         }
         Failure onBase = finding.runOn(unpatched, Runner.FEW_LEAK_READINGS).failure();
         if (onBase == null || onBase.kind() == Failure.Kind.LEAK) {
@@ -263,10 +269,18 @@ public final class Judge {
             known.confirm(Signature.of(finding.failure()));
             return new Known(finding, Rule.NO_CHANGED_CODE);
         }
-        TriageResult result = inquiries.computeIfAbsent(
-                finding, key -> new BaseInquiry(tested, unpatched, kernel, known, stop, finding).judge());
+        TriageResult result = inquiries.computeIfAbsent(finding, key -> newInquiry(unpatched, finding));
         log.addAll(result.attempts());
         return result.judgement();
+    }
+
+    private TriageResult newInquiry(Runner unpatched, Finding finding) {
+        BaseInquiry inquiry = new BaseInquiry(tested, unpatched, kernel, known, stop, finding);
+        TriageResult result = inquiry.judge();
+        if (inquiry.timingHarmsBase()) {
+            harmfulWhenRetimed.add(finding);
+        }
+        return result;
     }
 
     /** Whether the programs run an added line, or on the base a deleted one. */

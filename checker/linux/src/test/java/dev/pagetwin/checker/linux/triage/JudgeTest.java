@@ -513,6 +513,19 @@ class JudgeTest {
         assertThat(judgement).isEqualTo(new New(judgement.finding(), /* baseCleared= */ false));
     }
 
+    @ParameterizedTest
+    @CsvSource({"'', false", "; panic f on madvise.pageout race=1, true"})
+    void anUnconfirmedRaceIsPrivateIfAnotherDelayCrashesTheBase(String crash, boolean harmsBase) {
+        String patched = "lost-data on madvise.pageout race=1, read";
+        Judge judge =
+                judge(patched, "shift 1; lost-data on madvise.pageout, madvise.pageout, read" + crash, Stop.NEVER);
+
+        Judgement judgement = judge.judge(finding(patched, PROGRAM), /* shrink= */ true);
+
+        assertThat(reason(judgement)).isEqualTo(Reason.BASE_FAILS_NEARBY);
+        assertThat(judge.harmsBase(judgement.finding())).isEqualTo(harmsBase);
+    }
+
     @Test
     void aRaceStaysPrivateIfASweepSpendsItsBudget() {
         String patched = "wrong-data on madvise.pageout race=1, read";
