@@ -37,6 +37,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** {@code check --linux} and {@code explore --linux} from the patch to the exit code, on a tree that has a bug of its own. */
 @Tag("slow")
@@ -412,6 +414,19 @@ class CheckLinuxTest {
         assertThat(explore().words())
                 .endsWith("FAIL: found 1 new failure: EINVAL from the executor's kill")
                 .doesNotContain("costlier", "end of the program");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
+            refuses /proc/slabinfo             | FAIL: .*EINVAL from the executor's read of /proc/slabinfo
+            warning-in-read show on mmap       | FAIL: found 1 new failure: WARNING in show
+            unreadable 5 /proc/meminfo on mmap | EIO from the executor's read of /proc/meminfo.*PASS: .*had 1 error
+            late-error 12 swapoff on mmap      | ENOMEM from the executor's swapoff.*PASS: .*had 1 error
+            """)
+    void aLeakCheckDropsNoErrorAndNoWarning(String bug, String report) {
+        Output.write(directory.resolve("series.mbox"), patch("mm: count", "mmap", seed(bug)));
+
+        assertThat(replay(directory.resolve("old/a.cex")).words()).containsPattern(report);
     }
 
     @Test

@@ -102,7 +102,7 @@ public final class ProgramMonitor {
 
     private Execution execute(int start, boolean checksLeaks) {
         runner.vm().reset();
-        Usage initial = checksLeaks ? Usage.read(runner.vm(), "") : Usage.NONE;
+        Usage initial = checksLeaks ? readCounters("") : Usage.NONE;
         runner.vm().reset();
         long waitStatus = runOnce(start * START_DISTANCE);
         // The leak check repeats the program, and the report is about the first run.
@@ -120,6 +120,15 @@ public final class ProgramMonitor {
             checked += "; " + findLeaks(initial);
         }
         return new Execution(firstOutput, firstLog, waitStatus, failures, unfinished, checked, forReview);
+    }
+
+    private Usage readCounters(String console) {
+        Runner.Reading reading = runner.readSettledCounters(console);
+        Failure crash = reading.crash();
+        if (crash != null) {
+            failures.add(crash);
+        }
+        return reading.usage();
     }
 
     private boolean passes() {
@@ -156,14 +165,14 @@ public final class ProgramMonitor {
         if (POISONED_PAGES.matcher(runner.vm().read("/proc/meminfo").text()).find()) {
             return "no leak check, since it poisons pages";
         }
-        Usage usage = Usage.read(runner.vm(), settlingConsole);
+        Usage usage = readCounters(settlingConsole);
         Map<LeakCounter, Long> min = usage.driftSince(initial);
         int runs = 1;
         while (runs <= Runner.LEAK_READINGS && !min.isEmpty()) {
             runOnce(0);
             runs++;
             Usage before = usage;
-            usage = passes() ? Usage.read(runner.vm(), settlingConsole) : Usage.NONE;
+            usage = passes() ? readCounters(settlingConsole) : Usage.NONE;
             Map<LeakCounter, Long> latest = usage.driftSince(before);
             // The second run frees some of what the first has left, which would hide a small leak.
             if (runs > 2 || !passes()) {

@@ -14,6 +14,7 @@ import dev.pagetwin.spec.syscall.Program;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -54,6 +55,7 @@ public final class Runner implements AutoCloseable {
     private final Vm.Image image;
     private final BitSet coverage = new BitSet();
     private final Set<String> forReview = new TreeSet<>();
+    private final Set<ExecutorError> errorsBetweenPrograms = new LinkedHashSet<>();
 
     /** The booted VMs by their {@link #bootSettings}, with the least recently used first. */
     private final Map<Call, Vm> vms = new LinkedHashMap<>();
@@ -132,6 +134,11 @@ public final class Runner implements AutoCloseable {
         return forReview;
     }
 
+    /** The executor's errors that no {@link Outcome} has: those of leak checks, and of boots with other settings. */
+    public Set<ExecutorError> errorsBetweenPrograms() {
+        return errorsBetweenPrograms;
+    }
+
     /** The work done so far, in calls. Unlike time it is the same in every run. */
     public long cost() {
         return cost;
@@ -166,14 +173,23 @@ public final class Runner implements AutoCloseable {
     }
 
     /**
-     * Returns the executor's errors in the boot, which includes an empty program. Goes to the initial state.
+     * Returns the executor's errors in the boot, which includes an empty program, and in reading the leak counters.
+     * Goes to the initial state.
      *
      * @throws Crash if the kernel crashes before any call
      * @throws GuestException if QEMU fails
      */
     public List<ExecutorError> bootErrors() {
         reset(PLAIN);
-        return vm().bootTrace().errors();
+        CounterReader reader = new CounterReader(this);
+        Failure crash = reader.read("").crash();
+        if (crash != null) {
+            throw new Crash(crash, vm().bootTrace().errors());
+        }
+        reset(PLAIN);
+        return Stream.concat(vm().bootTrace().errors().stream(), reader.errors().stream())
+                .distinct()
+                .toList();
     }
 
     private Vm boot(Call settings) {
@@ -188,6 +204,9 @@ public final class Runner implements AutoCloseable {
         if (failure != null) {
             vm.close();
             throw new Crash(failure, vm.bootTrace().errors());
+        }
+        if (!settings.equals(PLAIN)) {
+            errorsBetweenPrograms.addAll(vm.bootTrace().errors());
         }
         return vm;
     }
@@ -457,9 +476,19 @@ public final class Runner implements AutoCloseable {
         if (undone.crashed()) {
             return new Reading(Usage.NONE, undone.failure());
         }
+        errorsBetweenPrograms.addAll(undone.trace().errors());
         Trace settling = vm().settle();
         Failure crash = crashOutsideCalls(settling);
-        return new Reading(crash == null ? Usage.read(vm(), settling.console()) : Usage.NONE, crash);
+        errorsBetweenPrograms.addAll(settling.errors());
+        return crash == null ? readSettledCounters(settling.console()) : new Reading(Usage.NONE, crash);
+    }
+
+    /** Reads the counters of a kernel that has settled, and has printed {@code console} meanwhile. */
+    Reading readSettledCounters(String console) {
+        CounterReader reader = new CounterReader(this);
+        Reading reading = reader.read(console);
+        errorsBetweenPrograms.addAll(reader.errors());
+        return reading;
     }
 
     private @Nullable Failure crashOutsideCalls(Trace trace) {

@@ -12,6 +12,7 @@ import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.guest.calls.Promise;
+import dev.pagetwin.checker.linux.guest.vm.ExecutorError;
 import dev.pagetwin.checker.linux.guest.vm.Layout;
 import dev.pagetwin.checker.linux.guest.vm.VmConfig;
 import dev.pagetwin.checker.linux.oracle.PageTables;
@@ -72,6 +73,7 @@ public final class KernelSummary {
 
     private final List<TestResult> tests = new ArrayList<>();
     private final List<Note> notes = new ArrayList<>();
+    private final Set<String> bootErrors = new HashSet<>();
     private final List<String> caveats = new ArrayList<>();
 
     private final Statistics searches = new Statistics();
@@ -109,6 +111,7 @@ public final class KernelSummary {
                 .filter(note -> note.topic() == Topic.KNOWN || note.topic() == Topic.TRIAGE)
                 .forEach(notes::add);
         review(further.searches.group(CounterGroup.REVIEW).keySet());
+        further.errorsAfterBoot().forEach(error -> searches.add(CounterGroup.EXECUTOR_ERROR, error, 1));
         // An empty list of changes does not show that anything was compared.
         if (!furtherChanges.isEmpty()) {
             compared(furtherChanges, false);
@@ -174,6 +177,7 @@ public final class KernelSummary {
      */
     public KernelReport report(List<TestResult> results, RunContext context, String passed) {
         describeReviews();
+        describeErrors();
         describeMonitors();
         describePromises();
         if (unreplayed > 0) {
@@ -215,6 +219,33 @@ public final class KernelSummary {
     /** Adds rules that were broken outside a search, and only ask for review. */
     public void review(Collection<String> rules) {
         rules.forEach(rule -> searches.add(CounterGroup.REVIEW, rule, 1));
+    }
+
+    /** Adds the executor's errors in the first boot. Most are features that this kernel lacks. */
+    public void bootErrors(List<ExecutorError> errors) {
+        for (ExecutorError error : errors) {
+            bootErrors.add(error.toString());
+            detail(Topic.GUEST, error.toString());
+        }
+    }
+
+    /** Adds errors that the executor had between programs, outside a search. */
+    public void errorsBetweenPrograms(Collection<ExecutorError> errors) {
+        errors.forEach(error -> searches.add(CounterGroup.EXECUTOR_ERROR, error.toString(), 1));
+    }
+
+    private List<String> errorsAfterBoot() {
+        return searches.group(CounterGroup.EXECUTOR_ERROR).keySet().stream()
+                .filter(error -> !bootErrors.contains(error))
+                .toList();
+    }
+
+    private void describeErrors() {
+        List<String> errors = errorsAfterBoot();
+        errors.forEach(error -> line(Topic.GUEST, error + ", between programs"));
+        if (!errors.isEmpty()) {
+            caveat("the executor had " + Phrases.count(errors.size(), "error") + " between programs");
+        }
     }
 
     private void describeReviews() {

@@ -111,6 +111,7 @@ record KernelRun(
                 reportMemoryOptions(target.vm(), runner, summary);
                 summary.unmonitored(target.vm());
                 command.accept(run);
+                summary.errorsBetweenPrograms(runner.errorsBetweenPrograms());
                 summary.known(run.reported);
             } else {
                 summary.add(prerequisites);
@@ -132,7 +133,7 @@ record KernelRun(
             List<ExecutorError> errors,
             RunContext context,
             KernelSummary summary) {
-        errors.forEach(error -> summary.detail(Topic.GUEST, error.toString()));
+        summary.bootErrors(errors);
         List<ExecutorError> added = ofBase == null ? List.of() : ExecutorError.added(ofBase, errors);
         if (added.isEmpty()) {
             return false;

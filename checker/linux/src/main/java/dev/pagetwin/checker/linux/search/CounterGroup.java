@@ -16,6 +16,8 @@ public enum CounterGroup {
     EXEMPTION,
     /** Jobs that have broken a rule that only asks for review, by the title of the rule. */
     REVIEW,
+    /** Jobs in which the executor had an error between programs, by its text. */
+    EXECUTOR_ERROR,
     /** Programs that those rules have judged, by the BBM level that their CPU reports. */
     BBM_LEVEL,
     /** Checks of invariants, by the name of the invariant. */

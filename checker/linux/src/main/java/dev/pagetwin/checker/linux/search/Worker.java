@@ -51,6 +51,7 @@ public final class Worker implements Stop {
                 @Nullable Runner theirs = baseRunner) {
             ours.coverage().clear();
             ours.forReview().clear();
+            ours.errorsBetweenPrograms().clear();
             tested = new Subject(ours, outcome -> {
                 result.statistics().addChecks(outcome);
                 result.branches().addAll(outcome.trace().branches());
@@ -61,6 +62,7 @@ public final class Worker implements Stop {
             }
             result.coverage().or(ours.coverage());
             ours.forReview().forEach(rule -> result.statistics().add(CounterGroup.REVIEW, rule, 1));
+            ours.errorsBetweenPrograms().forEach(error -> count(CounterGroup.EXECUTOR_ERROR, error.toString(), 1));
             count(Counter.STEPS, SearchBudget.JOB_OVERHEAD + steps());
         } catch (GuestException e) {
             if (result.failures().isEmpty()) {

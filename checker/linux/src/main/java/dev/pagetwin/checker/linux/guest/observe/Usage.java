@@ -6,6 +6,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.UnaryOperator;
 
 /**
  * The counters of a settled kernel with no program running, or the difference between two such readings.
@@ -23,14 +24,12 @@ public record Usage(Map<LeakCounter, Long> counters, Map<String, Long> vmstat) {
     /**
      * Reads the counters of a guest.
      *
+     * @param reader returns the text of the file with a path, which is empty if there is no such file
      * @param console what the kernel printed while it settled, which names the counters that are negative
-     * @throws GuestException if QEMU fails
+     * @param pageSize the kernel's, in bytes
      */
-    public static Usage read(Vm vm, String console) {
-        return read(new CounterFiles(path -> vm.read(path).text(), console), vm.pageSize());
-    }
-
-    static Usage read(CounterFiles files, int pageSize) {
+    public static Usage read(UnaryOperator<String> reader, String console, int pageSize) {
+        CounterFiles files = new CounterFiles(reader, console);
         Map<LeakCounter, Long> counters = CounterCatalog.of(pageSize).read(files);
         Map<String, Long> events = new HashMap<>();
         for (String event : EVENTS) {

@@ -12,8 +12,7 @@ class UsageTest {
     private static final String SLAB = "/sys/kernel/slab/kmalloc-128/";
 
     private static Usage usage(Map<String, String> files) {
-        return Usage.read(
-                new CounterFiles(path -> files.getOrDefault(path, ""), files.getOrDefault("console", "")), 4096);
+        return Usage.read(path -> files.getOrDefault(path, ""), files.getOrDefault("console", ""), 4096);
     }
 
     private static Map<String, Long> drift(Usage now, Usage before) {

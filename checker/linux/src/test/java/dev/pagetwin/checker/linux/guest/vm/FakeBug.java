@@ -52,6 +52,12 @@ public record FakeBug(
         STALL,
         /** A warning in deferred work, once it has struck so many times. */
         LATE_WARNING,
+        /** From then on, reading the file that the subject names fails with the amount as its errno. */
+        UNREADABLE,
+        /** From then on, reading a file warns. */
+        WARNING_IN_READ,
+        /** Like {@link #EXECUTOR_ERROR}, but whenever the kernel settles afterwards. */
+        LATE_ERROR,
         /** The leak counter grows by the amount. */
         LEAK,
         /** A leak that pauses at every fifth strike. */

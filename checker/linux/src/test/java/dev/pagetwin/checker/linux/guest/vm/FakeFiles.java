@@ -11,7 +11,8 @@ import java.util.stream.Collectors;
 /**
  * The knobs of a fake guest, from further clauses of its image. {@code file PATH DEFAULT} takes 0 and 1. {@code if
  * PATH=VALUE CLAUSE} holds once that was written. With {@code runs N} the boot runs an instruction, and with
- * {@code warns} it warns. With {@code lacks PATH} the executor cannot write to a file.
+ * {@code warns} it warns. With {@code lacks PATH} the executor cannot write to a file, and with {@code refuses PATH} it
+ * cannot read one.
  */
 final class FakeFiles {
     private static final int ENOENT = 2;
@@ -40,7 +41,7 @@ final class FakeFiles {
 
     FakeKernel kernel() {
         return FakeKernel.parse(clauses.stream()
-                .filter(clause -> !clause.matches("runs .*|lacks .*|warns"))
+                .filter(clause -> !clause.matches("runs .*|lacks .*|refuses .*|warns"))
                 .collect(Collectors.joining(";")));
     }
 
@@ -63,6 +64,11 @@ final class FakeFiles {
     }
 
     FakeVm.Answer read(FakeVm vm, String path) {
+        if (clauses.contains("refuses " + path)) {
+            FakeVm.Answer answer = vm.answerSettle();
+            answer.messages.add(0, FakeVm.error((int) EINVAL, "read of " + path));
+            return answer;
+        }
         String text = path.endsWith("/")
                 ? files.keySet().stream().filter(file -> file.startsWith(path)).collect(Collectors.joining("\n"))
                 : files.get(path);

@@ -339,11 +339,20 @@ public final class FakeVm implements Vm {
                 .filter(bug ->
                         bug.effect() == Effect.LATE_WARNING && state.strikes.getOrDefault(bug, 0) >= bug.amount())
                 .forEach(bug -> answer.console.append(warning(bug)));
+        struck(Effect.LATE_ERROR).forEach(bug -> answer.messages.add(error(bug.amount(), bug.subject())));
         return answer.ending(Protocol.Message.READY);
+    }
+
+    private Stream<FakeBug> struck(Effect effect) {
+        return kernel.bugs().stream().filter(bug -> bug.effect() == effect && state.strikes.containsKey(bug));
     }
 
     Answer answerRead(String path) {
         Answer answer = newAnswer();
+        struck(Effect.WARNING_IN_READ).forEach(bug -> answer.console.append(warning(bug)));
+        struck(Effect.UNREADABLE)
+                .filter(bug -> bug.subject().equals(path))
+                .forEach(bug -> answer.messages.add(error(bug.amount(), "read of " + path)));
         answer.send(
                 switch (path) {
                     case "/proc/kallsyms" -> Long.toHexString(TEXT) + " t zap_one.isra.0\n";

@@ -1,0 +1,40 @@
+package dev.pagetwin.checker.linux.oracle;
+
+import dev.pagetwin.checker.linux.guest.observe.Usage;
+import dev.pagetwin.checker.linux.guest.vm.ExecutorError;
+import dev.pagetwin.checker.linux.guest.vm.Trace;
+import java.util.ArrayList;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** One reading of the leak counters. Their files run kernel code too, which can return an error or crash. */
+final class CounterReader {
+    private final Runner runner;
+    private final List<ExecutorError> errors = new ArrayList<>();
+    private @Nullable Failure crash;
+
+    CounterReader(Runner runner) {
+        this.runner = runner;
+    }
+
+    /** Returns the counters, or the crash. {@code console} is what the kernel printed while it settled. */
+    Runner.Reading read(String console) {
+        Usage usage = Usage.read(this::textOf, console, runner.vm().pageSize());
+        return new Runner.Reading(crash == null ? usage : Usage.NONE, crash);
+    }
+
+    /** The reads that the kernel has refused. */
+    List<ExecutorError> errors() {
+        return errors;
+    }
+
+    private String textOf(String path) {
+        if (crash != null) {
+            return "";
+        }
+        Trace trace = runner.vm().read(path);
+        errors.addAll(trace.errors());
+        crash = Crashes.find(trace, 0, stack -> runner.symbols().stack(stack));
+        return trace.text();
+    }
+}
