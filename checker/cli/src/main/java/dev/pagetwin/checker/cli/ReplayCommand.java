@@ -23,8 +23,8 @@ import picocli.CommandLine.Parameters;
         header = "Run counterexamples as regression tests.",
         description = "With --design, --source, --linux or --kernel, each file gives PASS, FAIL, or SKIP with a "
                 + "reason; the run is INCONCLUSIVE if all are skipped. Without a target, a file is "
-                + "REPRODUCED if it fails as recorded on its seeded bug, passes on the reference, is in "
-                + "canonical form and needs every step. A .steps file runs as in pagetwin run.",
+                + "REPRODUCED if it fails as recorded on its seeded bug and passes on the reference. "
+                + "A .steps file runs as in pagetwin run.",
         footer = {"", "Example:", "  pagetwin replay counterexamples"})
 final class ReplayCommand extends Command {
     @Parameters(

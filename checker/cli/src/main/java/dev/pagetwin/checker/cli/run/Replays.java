@@ -92,8 +92,8 @@ final class Replays {
         List<String> findings = design == null
                 ? List.of(DesignTarget.unknown(cex))
                 : replay.findings(file, design, Designs.reference());
-        if (!findings.isEmpty()) {
-            String message = String.join("; ", findings).replace(file.name() + ": ", "");
+        String message = String.join("; ", findings).replace(file.name() + ": ", "");
+        if (design == null || !findings.isEmpty() && !replay.reproduces(cex, design, Designs.reference())) {
             return TestResult.of(file.name(), Verdict.FAIL, message)
                     .withSignature(cex.id() + ": " + message)
                     .withLocation(Locations.stale(file.name()));
@@ -102,7 +102,8 @@ final class Replays {
         if (bug != null) {
             reproduced.add(bug);
         }
-        return TestResult.of(file.name(), Verdict.REPRODUCED, cex.divergence().words());
+        String outdated = findings.isEmpty() ? "" : ". The file is out of date: " + message;
+        return TestResult.of(file.name(), Verdict.REPRODUCED, cex.divergence().words() + outdated);
     }
 
     private TestResult onDesign(CexFile file, Design design) {

@@ -57,6 +57,28 @@ public final class Replay {
                 .toList();
     }
 
+    /**
+     * Whether the steps still give the recorded results and divergence, and pass on the reference design. This is all that
+     * a file of an earlier version can promise. A later one may check more properties, describe the harm in other words, or
+     * need fewer steps.
+     */
+    public boolean reproduces(Counterexample cex, Design buggy, Design reference) {
+        Run run = runner.run(cex.bounds(), buggy, cex.compare(), cex.ops());
+        List<String> findings = new ArrayList<>();
+        results(cex, run, findings);
+        reference(cex, reference, findings);
+        Divergence raw = run.divergence();
+        if (raw == null || !findings.isEmpty()) {
+            return false;
+        }
+        Divergence found = Texts.clean(raw);
+        Divergence recorded = cex.divergence();
+        return found.failure() == recorded.failure()
+                && found.step() == recorded.step()
+                && found.differences().equals(recorded.differences())
+                && found.broken().containsAll(recorded.broken());
+    }
+
     private void buggy(Counterexample cex, Design design, List<String> findings) {
         Run run = runner.run(cex.bounds(), design, cex.compare(), cex.ops());
         String on = "on " + design.name() + ", ";
