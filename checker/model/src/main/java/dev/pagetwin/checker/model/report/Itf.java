@@ -22,6 +22,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * A run in the Informal Trace Format of Apalache and Quint: a state after each step, of both sides; the action that led
  * there stands in the state's meta data with its arguments and result, and as a variable, in one line.
+ *
+ * <p>itf-py makes a Python class of each variant and record. So their names and fields are identifiers, and no keywords of Python.
  */
 public final class Itf {
     private static final String FORMAT = "https://apalache-mc.org/docs/adr/015adr-trace.html";
@@ -81,7 +83,7 @@ public final class Itf {
     /** A value of the specification in ITF's types. A member of a sealed interface becomes a variant. */
     private static Object value(@Nullable Object value) {
         if (value == null) {
-            return new Variant("None", Map.of("#tup", List.of()));
+            return new Variant("Absent", Map.of());
         }
         if (value instanceof Boolean flag) {
             return flag;
@@ -102,10 +104,13 @@ public final class Itf {
         }
         Map<String, Object> fields = new LinkedHashMap<>();
         Records.components(record)
-                .forEach(component -> fields.put(component.getName(), value(Records.get(record, component))));
+                .forEach(
+                        component -> fields.put(fieldName(component.getName()), value(Records.get(record, component))));
         Class<?> outer = record.getClass().getEnclosingClass();
-        return outer != null && outer.isSealed()
-                ? new Variant(OpKind.kebab(record.getClass().getSimpleName()), fields)
-                : fields;
+        return outer != null && outer.isSealed() ? new Variant(record.getClass().getSimpleName(), fields) : fields;
+    }
+
+    private static String fieldName(String component) {
+        return component.equals("from") ? "source" : component;
     }
 }
