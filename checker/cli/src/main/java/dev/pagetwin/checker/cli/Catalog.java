@@ -38,7 +38,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** A list that {@code pagetwin list} prints, as text and as JSON. */
@@ -227,12 +226,6 @@ record Catalog(List<String> lines, List<? extends Object> json) {
 
     private static String values(Arg arg) {
         return arg.words().isEmpty() ? arg.min() + ".." + arg.max() : String.join("|", arg.words());
-    }
-
-    private static String joined(Map<String, ?> values) {
-        return values.entrySet().stream()
-                .map(e -> e.getKey() + "=" + e.getValue())
-                .collect(Collectors.joining(" "));
     }
 
     private static Map<String, Integer> numbers(Bounds b) {

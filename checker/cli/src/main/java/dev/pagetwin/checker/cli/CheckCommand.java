@@ -88,9 +88,6 @@ final class CheckCommand extends Command {
     @Option(names = "--verbose", description = "Print coverage tables, or the complete report of a kernel.")
     private boolean verbose;
 
-    @Option(names = "--races", description = "Print which operations raced with which.")
-    private boolean races;
-
     @Mixin
     private EngineOptions engine = new EngineOptions();
 
@@ -100,7 +97,7 @@ final class CheckCommand extends Command {
     /** @throws BadInput if the options conflict, the target cannot be loaded, or an output directory is not writable */
     @Override
     public Integer call() {
-        target.validate(this, "--features", "--preset", "--races", "--shards");
+        target.validate(this, "--features", "--preset", "--shards");
         boolean kernel = target.wholeKernel();
         if (!kernel && threads != null) {
             reject("with --threads", "--engine", "--master", "--shards", "--conf");
@@ -119,8 +116,8 @@ final class CheckCommand extends Command {
                 seedOptions.seedOr(campaign ? new SplittableRandom().nextInt(1_000_000) : SearchSettings.DEFAULT_SEED);
         return reports.run(this, budgetOptions.budget(), seed, threads, out, context -> {
             try (@Nullable SearchCluster cluster = engine.connect()) {
-                RandomCheck.Settings settings = new RandomCheck.Settings(
-                        presets.names(), counterexamples, resume, verbose, races, target.on(cluster));
+                RandomCheck.Settings settings =
+                        new RandomCheck.Settings(presets.names(), counterexamples, resume, verbose, target.on(cluster));
                 return kernel
                         ? target.openKernel(this, context, settings, cluster)
                                 .check(target.compile(own, this, context), context)

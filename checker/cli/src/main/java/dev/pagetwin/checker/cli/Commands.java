@@ -21,7 +21,6 @@ public final class Commands {
             CompletionCommand.class,
             HelpCommand.class,
             HuntCommand.class,
-            InjectCommand.class,
             ConformCommand.class);
 
     private Commands() {}

@@ -145,8 +145,7 @@ final class ExploreCommand extends Command {
         reject("on a kernel", "--shards");
         int defaultDepth = states.isEmpty() ? 1 : KERNEL_DEPTH;
         ExploreRequest request = new ExploreRequest(depth == Question.ANY ? defaultDepth : depth, states);
-        RandomCheck.Settings settings =
-                new RandomCheck.Settings(List.of(), null, search.journal(), verbose, /* races= */ false, null);
+        RandomCheck.Settings settings = new RandomCheck.Settings(List.of(), null, search.journal(), verbose, null);
         return reports.run(this, Budget.DEFAULT, 0, search.threads(), out, context -> {
             try (@Nullable SearchCluster cluster = engine.connect()) {
                 return target.openKernel(this, context, settings, cluster).explore(request, context);

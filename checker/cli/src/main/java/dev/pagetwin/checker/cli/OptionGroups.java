@@ -23,7 +23,7 @@ final class OptionGroups {
             new Group("C source", "--source"),
             new Group(
                     "Design and model",
-                    "--design --classpath --strict --features --preset --bug --spec-only --symmetry --races"),
+                    "--design --classpath --strict --features --preset --bug --spec-only --symmetry"),
             new Group(
                     "Search and budget",
                     "--for --steps --exhaustive --depth --max-states --seed --counterexamples --threads --checkpoint --resume"),

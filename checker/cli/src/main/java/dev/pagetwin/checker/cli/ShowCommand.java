@@ -23,7 +23,6 @@ import dev.pagetwin.checker.model.cex.ReplayCost;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.html.CexPage;
 import dev.pagetwin.checker.model.html.CexReportData;
-import dev.pagetwin.checker.model.html.StateGraph;
 import dev.pagetwin.checker.model.input.CexFiles;
 import dev.pagetwin.checker.model.report.CexJson;
 import dev.pagetwin.checker.model.report.CexText;
@@ -79,12 +78,6 @@ final class ShowCommand extends Command {
     @Option(names = "--itf", paramLabel = "OUT", description = "Write the run in the Informal Trace Format.")
     private @Nullable Path itf;
 
-    @Option(
-            names = "--dot",
-            paramLabel = "OUT",
-            description = "Write the states around the failure as a Graphviz graph.")
-    private @Nullable Path dot;
-
     @Option(names = "--c", paramLabel = "OUT.c", description = "Write a C reproducer to run as init of a VM.")
     private @Nullable Path program;
 
@@ -106,14 +99,13 @@ final class ShowCommand extends Command {
         CexFiles.Input input = CexFiles.input(file);
         Output.checkFile("--html", html);
         Output.checkFile("--itf", itf);
-        Output.checkFile("--dot", dot);
         Output.checkFile("--c", program);
         KernelCex kernel = KernelMail.find(input.name(), input.bytes());
         return kernel == null ? show(input.steps()) : show(kernel);
     }
 
     private int serve() {
-        reject("with --serve", "--html", "--itf", "--dot", "--c", "--json");
+        reject("with --serve", "--html", "--itf", "--c", "--json");
         Design selected = choice.selected();
         if (selected == null) {
             reject("without --design", "--strict");
@@ -129,7 +121,7 @@ final class ShowCommand extends Command {
 
     private int show(KernelCex cex) {
         String mode = "on a counterexample of system calls";
-        reject(mode, "--itf", "--dot");
+        reject(mode, "--itf");
         reject(mode, DesignOptions.OPTIONS);
         write(html, () -> KernelCexPage.html(cex));
         write(program, () -> CReproducer.of(cex));
@@ -146,8 +138,8 @@ final class ShowCommand extends Command {
 
     private int show(CexFile read) {
         Counterexample cex = read.counterexample();
-        boolean files = Stream.of(html, itf, dot, program).anyMatch(Objects::nonNull);
-        if (Stream.of(html, itf, dot).allMatch(Objects::isNull) && (json || root().quiet() || program != null)) {
+        boolean files = Stream.of(html, itf, program).anyMatch(Objects::nonNull);
+        if (html == null && itf == null && (json || root().quiet() || program != null)) {
             reject("with --json, --quiet or --c, which do not run the steps", DesignOptions.OPTIONS);
         }
         if (json && !files) {
@@ -165,7 +157,6 @@ final class ShowCommand extends Command {
         }
         write(html, () -> CexPage.of(CexReportData.of(cex, recording)));
         write(itf, () -> Json.text(Itf.of(cex, withAllStates(cex, design, recording))) + "\n");
-        write(dot, () -> StateGraph.of(cex, recording).dot());
         write(program, () -> source);
         if (json) {
             printJson(CexJson.of(cex));

@@ -16,6 +16,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.w3c.dom.Element;
 import org.xml.sax.InputSource;
 
@@ -273,12 +275,16 @@ class ExportsTest {
                 .isEqualTo(states.get(3).getAsJsonObject().get("impl"));
     }
 
-    @Test
-    void graphForksWhereTheSidesDisagree() throws Exception {
-        Path dot = temp.resolve("a.dot");
-        CliRun.of("show", file, "--dot", dot, "--quiet");
-        // In the specification this bug's last step leads back to a state that has been.
-        assertThat(dot).content().startsWith("digraph ").contains("s3 -> s1 [", "s3 -> impl [", "color=red");
+    /** These runs stop inside copy-on-write and mremap, whose states have a field that Java calls {@code from}. */
+    @ParameterizedTest
+    @ValueSource(strings = {"cow-forgets-tags", "set-keeps-cont"})
+    void itfUsesOnlyNamesThatPythonAccepts(String bug) throws IOException {
+        Path itf = temp.resolve("a.itf.json");
+        CliRun.of("show", bug, "--itf", itf, "--quiet");
+        assertThat(json(itf).get("states").toString())
+                .contains("{\"tag\":\"Absent\",\"value\":{}}", "{\"tag\":\"Present\",", "\"source\":")
+                .doesNotContainPattern("\"tag\":\"(None|[^\"]*-[^\"]*)\",\"value\"")
+                .doesNotContainPattern("\"(from|in|is|as|with|global|pass)\":");
     }
 
     @Test

@@ -31,7 +31,7 @@ class MaintainerCommandsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"hunt", "inject", "conform"})
+    @ValueSource(strings = {"hunt", "conform"})
     void isHiddenButHasHelp(String command) {
         assertThat(CliRun.of("help").out()).contains("  check ").doesNotContain("  " + command + " ");
         String help = CliRun.of(command, "--help").out();

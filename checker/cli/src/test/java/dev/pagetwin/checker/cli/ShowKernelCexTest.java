@@ -71,11 +71,9 @@ class ShowKernelCexTest {
 
     @Test
     void rejectsStepLevelOptions() {
-        for (String option : List.of("--itf", "--dot")) {
-            CliRun result = CliRun.of("show", mail, option, out);
-            assertThat(result.code()).isEqualTo(2);
-            assertThat(result.err()).contains(option + ": has no effect");
-        }
+        CliRun result = CliRun.of("show", mail, "--itf", out);
+        assertThat(result.code()).isEqualTo(2);
+        assertThat(result.err()).contains("--itf: has no effect");
         assertThat(out).doesNotExist();
     }
 

@@ -18,10 +18,16 @@ import dev.pagetwin.checker.linux.search.replay.KernelCex;
 import dev.pagetwin.checker.model.diagram.SeenOnLinux;
 import dev.pagetwin.spec.syscall.Program;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -32,6 +38,13 @@ import org.junit.jupiter.api.io.TempDir;
 class StockKernelTest {
     private static final String PROGRAM =
             "setup; mmap mte=yes; store data=1; stg tag=3; read; madvise.pageout; swapoff; read";
+
+    /** The image's header is padded to one segment; {@code _stext} follows. */
+    private static final int STEXT_OFFSET = 0x10000;
+
+    private static final int NOP = 0xd503201f;
+    private static final int BL = 0x94000000;
+    private static final int BL_DISTANCE = 0x03ffffff;
 
     private final String directory = System.getProperty("pagetwin.kernel.cache", "");
     private final KernelCache cache = directory.isEmpty() ? KernelCache.standard() : KernelCache.at(Path.of(directory));
@@ -171,8 +184,12 @@ class StockKernelTest {
                         .out())
                 .contains("PASS: no new failure in 2 counterexamples\n");
 
-        Path image = temp.resolve("Image");
-        run(ExitCode.PASS, "inject", "--kernel=6.12", "--out", image);
+        byte[] code = Files.readAllBytes(cache.kernel("6.12").image());
+        try (Runner runner = boot()) {
+            assertThat(removeRestoreAtSwapoff(code, read(runner, "/proc/kallsyms")))
+                    .isPositive();
+        }
+        Path image = Files.write(temp.resolve("Image"), code);
         Path modules = cache.kernel("6.12").modules();
         assertThat(run(ExitCode.FAIL, "replay", file, "unuse-forgets-restore", "--kernel", image, "--modules", modules)
                         .out())
@@ -185,6 +202,31 @@ class StockKernelTest {
                         .program()
                         .calls())
                 .hasSizeLessThan(7);
+    }
+
+    /** Replaces the calls of arch_swap_restore in unuse_pte with NOPs, and returns their number. */
+    private static int removeRestoreAtSwapoff(byte[] image, String kallsyms) {
+        Map<String, Long> addresses = new LinkedHashMap<>();
+        NavigableMap<Long, String> names = new TreeMap<>();
+        kallsyms.lines().map(line -> line.split("\\s+")).forEach(words -> {
+            long address = Long.parseUnsignedLong(words[0], 16);
+            addresses.put(words[2], address);
+            names.put(address, words[2]);
+        });
+        long start = addresses.getOrDefault("_stext", 0L) - STEXT_OFFSET;
+        long callee = addresses.getOrDefault("arch_swap_restore", 0L) - start;
+        ByteBuffer code = ByteBuffer.wrap(image).order(ByteOrder.LITTLE_ENDIAN);
+        int removed = 0;
+        for (int at = 0; at + Integer.BYTES <= image.length; at += Integer.BYTES) {
+            boolean calls = code.getInt(at) == (BL | (int) (callee - at) / Integer.BYTES & BL_DISTANCE);
+            Map.Entry<Long, String> caller = calls ? names.floorEntry(start + at) : null;
+            // The compiler may inline unuse_pte into unuse_pte_range.
+            if (caller != null && caller.getValue().startsWith("unuse_pte")) {
+                code.putInt(at, NOP);
+                removed++;
+            }
+        }
+        return removed;
     }
 
     @Test

@@ -99,10 +99,8 @@ public final class RandomCheck {
             @Nullable Path counterexamples,
             @Nullable Path resume,
             boolean verbose,
-            boolean races,
             @Nullable Remote remote) {
-        public static final Settings DEFAULT =
-                new Settings(List.of(), null, null, /* verbose= */ false, /* races= */ false, null);
+        public static final Settings DEFAULT = new Settings(List.of(), null, null, /* verbose= */ false, null);
     }
 
     RandomCheck(@Nullable Design given, Compare compare, Settings settings, RunContext context) {
@@ -155,8 +153,8 @@ public final class RandomCheck {
                 SourceNotes.untested(design));
         tests.addAll(report.tests());
         List<String> summary = new ArrayList<>();
-        if (settings.verbose() || settings.races()) {
-            summary.addAll(CheckText.tables(report, settings.races()));
+        if (settings.verbose()) {
+            summary.addAll(CheckText.tables(report));
         }
         summary.addAll(CheckText.summary(report));
         List<RunPage.Found> links = Failures.link(diverged == null ? null : diverged.counterexample());

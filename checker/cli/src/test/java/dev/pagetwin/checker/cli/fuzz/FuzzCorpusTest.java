@@ -117,7 +117,6 @@ class FuzzCorpusTest {
         assertThatThrownBy(() -> WellFormed.xml("<a>\uffff</a>")).isInstanceOf(AssertionError.class);
         assertThatThrownBy(() -> WellFormed.json("{'a': 1}")).isInstanceOf(AssertionError.class);
         assertThatThrownBy(() -> WellFormed.json("{} {}")).isInstanceOf(AssertionError.class);
-        assertThatThrownBy(() -> WellFormed.dot("a [label=\"x\"\"];")).isInstanceOf(AssertionError.class);
         String page = "<!DOCTYPE html><html lang=\"en\"><head><title>t</title></head><body><h1>t</h1>%s</body></html>";
         WellFormed.page(String.format(page, "<p>fine</p>"), "t");
         for (String bad : List.of(

@@ -9,7 +9,6 @@ import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.ReplayCost;
 import dev.pagetwin.checker.model.html.CexPage;
 import dev.pagetwin.checker.model.html.CexReportData;
-import dev.pagetwin.checker.model.html.StateGraph;
 import dev.pagetwin.checker.model.report.CexJson;
 import dev.pagetwin.checker.model.report.CexText;
 import dev.pagetwin.checker.model.report.Itf;
@@ -54,11 +53,10 @@ final class ShowTarget implements FuzzTarget {
             return false;
         }
         RecordedRun recording = RecordedRun.of(cex, design);
-        // One of them for each input, so that there is time for four times as many.
-        switch (Arrays.hashCode(input) & 3) {
+        // One of them for each input, so that there is time for three times as many.
+        switch (Math.floorMod(Arrays.hashCode(input), 3)) {
             case 0 -> text(cex, recording);
-            case 1 -> WellFormed.dot(StateGraph.of(cex, recording).dot());
-            case 2 -> documents(cex, recording);
+            case 1 -> documents(cex, recording);
             default -> WellFormed.page(CexPage.of(CexReportData.of(cex, recording)), cex.title());
         }
         return true;

@@ -9,7 +9,6 @@ import java.io.IOException;
 import java.io.StringReader;
 import java.nio.charset.StandardCharsets;
 import java.util.Set;
-import java.util.regex.Pattern;
 import javax.xml.stream.XMLInputFactory;
 import javax.xml.stream.XMLStreamException;
 import javax.xml.stream.XMLStreamReader;
@@ -21,9 +20,6 @@ import org.jsoup.parser.Parser;
 /** Checks our output with third-party parsers. */
 public final class WellFormed {
     private static final XMLInputFactory XML = xmlFactory();
-    private static final Pattern DOT_LINE =
-            Pattern.compile("digraph pagetwin \\{|  rankdir=LR;|  node \\[shape=box, style=rounded\\];|}"
-                    + "|  \\w+( -> \\w+)? \\[label=\"([^\"\\\\\\n]|\\\\[\\\\\"n])*\"[a-z0-9=, ]*\\];");
 
     /** The HTML elements of our templates. Any other element was injected. */
     private static final Set<String> ELEMENTS = Set.of(
@@ -124,15 +120,6 @@ public final class WellFormed {
         } catch (RuntimeException | IOException e) {
             throw new AssertionError(text, e);
         }
-    }
-
-    /** A graph as {@code StateGraph} writes it, line by line. */
-    public static void dot(String text) {
-        text.lines().forEach(line -> {
-            if (!DOT_LINE.matcher(line).matches()) {
-                throw new AssertionError("not a line of a graph: " + line);
-            }
-        });
     }
 
     /**

@@ -6,9 +6,4 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /** How long to search: a time, a number of steps, or neither for the target's default. */
 public record Budget(@Nullable Duration time, @Nullable Long steps) {
     public static final Budget DEFAULT = new Budget(null, null);
-
-    /** The time limit, or the fallback if none was given. */
-    public Duration timeOr(Duration fallback) {
-        return time == null ? fallback : time;
-    }
 }

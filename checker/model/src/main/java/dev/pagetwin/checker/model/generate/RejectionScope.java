@@ -30,7 +30,6 @@ import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Split;
 import dev.pagetwin.spec.op.WritableSwapIn;
-import dev.pagetwin.spec.state.Id;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Pfn;
 import java.util.EnumSet;
@@ -70,13 +69,6 @@ final class RejectionScope {
             PINNED);
 
     private RejectionScope() {}
-
-    /** The index of the address space or page in the operation's first argument, or -1. */
-    static int subject(OpKind kind, Op op) {
-        Object first = kind.args().isEmpty() ? null : kind.args().get(0).of(op);
-        boolean tells = first instanceof MmId || first instanceof Pfn;
-        return tells && first instanceof Id id && id.index() < MAX ? id.index() : -1;
-    }
 
     /**
      * The rejections of this operation that apply to all of its kind on the same address space or page. A folio split

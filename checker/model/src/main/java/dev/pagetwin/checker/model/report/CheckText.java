@@ -36,15 +36,15 @@ public final class CheckText {
         return text.lines;
     }
 
-    /** The coverage tables; {@code races} adds the table of races. */
-    public static List<String> tables(CheckReport report, boolean races) {
+    /** The coverage tables. */
+    public static List<String> tables(CheckReport report) {
         CheckText text = new CheckText(report);
         text.presets();
         if (report.divergence() == null) {
             text.operations();
             text.properties();
             text.blocks();
-            text.races(races);
+            text.races();
             List<String> never = report.neverReached();
             text.addSection("never reached", never);
             List<String> unmet = report.neverMet();
@@ -135,12 +135,10 @@ public final class CheckText {
         add(table);
     }
 
-    private void races(boolean verbose) {
+    private void races() {
         RaceCoverage races = report.coverage().races();
-        lines.addAll(Wrap.words("races  ", RaceCoverageText.summary(races)));
-        if (verbose) {
-            lines.addAll(RaceCoverageText.lines(races));
-        }
+        lines.addAll(
+                Wrap.words("races  ", races.reached() + " of " + races.possible() + " possible races were reached"));
         lines.add("");
     }
 

@@ -78,6 +78,11 @@ public final class RaceCoverage implements Serializable {
         return n[0];
     }
 
+    /** The number of races that are not known to be impossible. */
+    public int possible() {
+        return reached() - reachedThoughImpossible().size() + neverReached().size();
+    }
+
     /** Receives a race and its count. */
     public interface Visitor {
         void visit(Race race, long n);

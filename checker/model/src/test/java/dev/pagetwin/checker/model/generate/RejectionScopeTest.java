@@ -9,6 +9,9 @@ import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Ops;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
+import dev.pagetwin.spec.state.Id;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Pfn;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -61,7 +64,7 @@ class RejectionScopeTest {
             Map<Integer, Rejection> hopeless = new HashMap<>();
             Set<Integer> enabled = new TreeSet<>();
             for (Op op : alphabet.get(i)) {
-                int subject = RejectionScope.subject(kind, op);
+                int subject = subject(kind, op);
                 Rejection rejection = op.guard(m);
                 if (rejection == null) {
                     enabled.add(subject);
@@ -80,5 +83,12 @@ class RejectionScopeTest {
                 .filter(kind -> kind.rejections().stream().anyMatch(RejectionScope.of(kind)::contains))
                 .count();
         assertThat(scoped).isGreaterThan(Ops.KINDS.size() * 3L / 4);
+    }
+
+    /** The index of the address space or page in the operation's first argument, or -1. */
+    private static int subject(OpKind kind, Op op) {
+        Object first = kind.args().isEmpty() ? null : kind.args().get(0).of(op);
+        boolean tells = first instanceof MmId || first instanceof Pfn;
+        return tells && first instanceof Id id && id.index() < RejectionScope.MAX ? id.index() : -1;
     }
 }

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.model.review.policy;
 
-import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.id.Errno;
@@ -65,22 +64,6 @@ class FaultHandler {
     /** The most attempts to claim one tag block within one fault. */
     public int tries() {
         return tries;
-    }
-
-    /**
-     * An upper bound on the steps of one fault: reserve, migrate every frame of each block on every retry, migrate the
-     * faulting page, and map it. A migration takes two steps per PTE plus five. Assumes at most one mapping of a page
-     * per address space.
-     *
-     * @param blocks the number of tag blocks that the folio needs
-     */
-    public static int most(Bounds bounds, int blocks) {
-        int move = 5 + (2 * bounds.mms() << bounds.order());
-        int block = bounds.regions().stream()
-                .mapToInt(region -> region.blockPages())
-                .max()
-                .orElse(0);
-        return 1 + blocks * Storage.TRIES * (block * move + 1) + move + 1;
     }
 
     /** Runs one fault to completion. */

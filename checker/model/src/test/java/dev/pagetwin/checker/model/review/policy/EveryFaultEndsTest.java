@@ -36,7 +36,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Every pattern of what can go wrong while up to two blocks are claimed, with each of the page's own fates: the fault
- * ends in a tagged mapping, in a page that has moved, or in a signal, within {@link FaultHandler#most}.
+ * ends in a tagged mapping, in a page that has moved, or in a signal, within {@link #mostSteps}.
  */
 class EveryFaultEndsTest {
     private static final MmId A = MmId.of(0);
@@ -186,7 +186,7 @@ class EveryFaultEndsTest {
             @Override
             protected End migrateFaultingPage(MmId mm, Va va, Pfn page) {
                 twin.must(new Migrate.Finish(page));
-                if (twin.steps() > 10L * most(bounds, blocks())) {
+                if (twin.steps() > 10L * mostSteps(bounds, blocks())) {
                     throw new EndlessException();
                 }
                 return handle(mm, va);
@@ -204,7 +204,7 @@ class EveryFaultEndsTest {
             long before = twin.steps();
             End end = handler.handle(A, Va.of(0));
             long steps = twin.steps() - before - (pins - pins());
-            assertThat(steps).as("steps of a fault").isLessThanOrEqualTo(FaultHandler.most(bounds, blocks));
+            assertThat(steps).as("steps of a fault").isLessThanOrEqualTo(mostSteps(bounds, blocks));
             assertThat(twin.machine().mm(A).call()).isNull();
             assertThat(twin.machine().folios().any(folio -> folio.locked()))
                     .as("all is unlocked")
@@ -295,7 +295,7 @@ class EveryFaultEndsTest {
         assertThat(twin.machine().mm(B).presentAt(va).waits()).isTrue();
         long before = twin.steps();
         assertThat(scenario.handler.handle(B, va)).isEqualTo(end);
-        assertThat(twin.steps() - before).isLessThanOrEqualTo(FaultHandler.most(scenario.bounds, 1));
+        assertThat(twin.steps() - before).isLessThanOrEqualTo(mostSteps(scenario.bounds, 1));
     }
 
     @Test
@@ -338,5 +338,21 @@ class EveryFaultEndsTest {
         scenario.twin.must(new Storage.Reserve(A, Va.of(0)));
         assertThat(scenario.twin.step(new Storage.Fail(A, Why.BUSY))).isInstanceOf(Result.Failed.class);
         assertThat(Why.values()).containsExactly(Why.BUSY, Why.SIGNAL, Why.NOMEM);
+    }
+
+    /**
+     * An upper bound on the steps of one fault: reserve, migrate every frame of each block on every retry, migrate the
+     * faulting page, and map it. A migration takes two steps per PTE plus five. Assumes at most one mapping of a page
+     * per address space.
+     *
+     * @param blocks the number of tag blocks that the folio needs
+     */
+    private static int mostSteps(Bounds bounds, int blocks) {
+        int move = 5 + (2 * bounds.mms() << bounds.order());
+        int block = bounds.regions().stream()
+                .mapToInt(region -> region.blockPages())
+                .max()
+                .orElse(0);
+        return 1 + blocks * Storage.TRIES * (block * move + 1) + move + 1;
     }
 }
