@@ -10,7 +10,7 @@
 set -u
 checker=$(cd "$(dirname "$0")/.." && pwd)
 cd "$checker/.." || exit 2
-if ! mvn -q -B -Pfuzz -pl checker/cli -am process-test-classes >&2; then
+if ! mvn -q -B '-Pfuzz,!full' -pl checker/cli -am process-test-classes >&2; then
   echo "fuzz.sh: cannot build" >&2
   exit 2
 fi
@@ -18,7 +18,7 @@ classes="$checker/cli/target/test-classes:$checker/cli/target/classes:$(cat "$ch
 work="$checker/cli/target/fuzz"
 root="-Dpagetwin.root=$checker/.."
 corpus() { java -cp "$classes" "$root" dev.pagetwin.checker.cli.fuzz.FuzzCorpus "$@"; }
-known=$(corpus targets)
+known=$(corpus targets) || exit 2
 
 mode=run
 runs=1000000
@@ -65,11 +65,15 @@ for target in "${targets[@]}"; do
   corpus unpack "$target" "$work/$target/corpus" || exit 2
   log="$work/$target/log"
   jazzer "$target" "-runs=$runs" -seed=1 -print_final_stats=1 "$work/$target/corpus" >"$log" 2>&1
+  status=$?
   said=$(grep -a '^fuzzed ' "$log" | tail -1)
   of() { grep -ao "$1 [0-9]*" <<<"$said" | grep -o '[0-9]*$'; }
   last=$(grep -aE '^#[0-9]+.* cov: ' "$log" | tail -1)
   crashes=$(find "$work/$target" -maxdepth 1 \( -name 'crash-*' -o -name 'timeout-*' -o -name 'oom-*' \) | wc -l)
-  [ "$crashes" = 0 ] || failed=1
+  if [[ $status != 0 || $crashes != 0 || $(of inputs) != [1-9]* || -z $last ]]; then
+    echo "fuzz.sh: $target crashed or measured nothing; see $log" >&2
+    failed=1
+  fi
   row "$target" "$(of inputs)" "$(of read)" "$(grep -o 'cov: [0-9]*' <<<"$last" | cut -d' ' -f2)" \
     "$(grep -o 'ft: [0-9]*' <<<"$last" | cut -d' ' -f2)" \
     "$(grep -a 'stat::new_units_added' "$log" | grep -o '[0-9]*$')" "$(of slowest) ms" "$(of memory) KB" \

@@ -25,6 +25,8 @@ EDITS = {
     "swap": ("include/linux/swap.h", r"(#define SWAP_MAP_MAX\s)\w+", r"\n\g<1>0x3d"),
     # Only token pasting makes this macro's name.
     "pasted": ("arch/arm64/include/asm/tlbflush.h", r"(#define __TLBI_0\(.*?\\\n)", r'\1\t"nop\\n" \\\n'),
+    # Only three files read this header.
+    "slots": ("include/linux/swap_slots.h", r"(#define THRESHOLD_ACTIVATE_\w+\s+\()\d", r"\n\g<1>6"),
     "struct": ("include/linux/swap_slots.h", r"(struct swap_slots_cache \{\n)", r"\1\tlong padding;\n"),
 }
 COUNTER_IN_NAME = re.compile(r"(__UNIQUE_ID_\w*?)\d+\b|(__initcall__\w*?__)\d+")
@@ -90,6 +92,7 @@ def differences(objects, copy, name):
 
 
 def check(options, case, work):
+    """Returns how many objects were compared, and how many of them differ."""
     (work / "patch").write_text(patch(options.tree, case))
     compiled, seconds = build(options.cache, options.tree, work / "patch")
     release = re.findall(r"(?m)^(?:VERSION|PATCHLEVEL) = (\d+)", (options.tree / "Makefile").read_text())
@@ -109,7 +112,7 @@ def check(options, case, work):
                 wrong += 1
                 print(f"{case}: {name} differs in {'; '.join(topics)}", flush=True)
     print(f"{case}: {len(names)} reused objects compiled and compared, {wrong} differ", flush=True)
-    return wrong
+    return len(names), wrong
 
 
 def main():
@@ -122,10 +125,13 @@ def main():
     if "CLASSPATH" not in os.environ:
         os.environ["CLASSPATH"] = output(Path(__file__).resolve().with_name("classpath.sh")).strip()
     build(options.cache, options.tree)
-    wrong = 0
+    counts = []
     for case in options.cases:
         with tempfile.TemporaryDirectory() as work:
-            wrong += check(options, case, Path(work))
+            counts.append(check(options, case, Path(work)))
+    compared, wrong = map(sum, zip(*counts))
+    if compared == 0:
+        sys.exit("headers.py: found no reused object to compare, expected at least one")
     return 1 if wrong else 0
 
 

@@ -4,6 +4,10 @@
 # modified. No other command should build in CACHE meanwhile. If CLASSPATH is set, it replaces this checkout's classes.
 # Job control gives each build a process group. If this script runs in the background, a build would ignore SIGINT.
 set -eum
+if [[ $# -lt 2 || ! ${3:-1} =~ ^[1-9][0-9]*$ ]]; then
+  echo "interrupt.sh: found '$*', expected a tree, a cache and a positive number of kills" >&2
+  exit 2
+fi
 tree=$(realpath "$1") cache=$(realpath "$2") kills=${3:-20}
 RANDOM=${4:-1}
 CLASSPATH=${CLASSPATH:-$("$(dirname "$0")/classpath.sh")}

@@ -35,8 +35,29 @@
       <artifactId>pagetwin-linux</artifactId>
     </dependency>
     <dependency>
-      <groupId>org.openjdk.jmh</groupId>
-      <artifactId>jmh-core</artifactId>
+      <groupId>dev.pagetwin</groupId>
+      <artifactId>pagetwin-jqwik</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.pagetwin</groupId>
+      <artifactId>pagetwin-cli</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>net.jqwik</groupId>
+      <artifactId>jqwik</artifactId>
+      <scope>compile</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.junit.platform</groupId>
+      <artifactId>junit-platform-launcher</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.ow2.asm</groupId>
+      <artifactId>asm</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.ow2.asm</groupId>
+      <artifactId>asm-tree</artifactId>
     </dependency>
     <dependency>
       <groupId>org.pitest</groupId>
@@ -56,18 +77,9 @@
         <executions>
           <execution>
             <id>default-compile</id>
-            <!-- JMH's processor takes the place of the Checker Framework, since JMH sets the fields of a benchmark. -->
+            <!-- The benchmarks are not shipped, so the Checker Framework spends no time on them. -->
             <configuration>
-              <annotationProcessorPaths>
-                <path>
-                  <groupId>org.openjdk.jmh</groupId>
-                  <artifactId>jmh-generator-annprocess</artifactId>
-                  <version>${jmh.version}</version>
-                </path>
-              </annotationProcessorPaths>
-              <annotationProcessors>
-                <annotationProcessor>org.openjdk.jmh.generators.BenchmarkProcessor</annotationProcessor>
-              </annotationProcessors>
+              <proc>none</proc>
               <compilerArgs combine.self="override">
                 <arg>${lint}</arg>
               </compilerArgs>

@@ -3,24 +3,23 @@
 #   BOUNDS: M,V,F,S,T; 3,2,3,3,3 (8,755,526 states) if not given
 # Each row is a whole process, start-up included, with two threads. On a machine that is not quiet, CPU seconds are what
 # to compare. Build before: mvn -B -Pspark -DskipTests package
-set -u
-case "${1:-}" in
-  -h | --help)
-    sed -n '2,5s/^# //p' "$0"
-    exit 0
-    ;;
-esac
+# Exits with 1 if a run fails, or if the runs count different states or transitions.
+set -euo pipefail
 bounds=${1:-3,2,3,3,3}
 checker=$(cd "$(dirname "$0")/.." && pwd)
-classes=$checker/common/target/classes:$checker/model/target/classes:$checker/model/target/test-classes
 spark=$checker/spark/target
+classes=$spark/pagetwin-spark.jar:$spark/test-classes:$checker/model/target/test-classes
 peers=dev.pagetwin.checker.model.engine.peers
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-if [[ ! -f "$spark/spark.classpath" ]]; then
-  echo "build first: mvn -B -Pspark -DskipTests package" >&2
-  exit 2
-fi
+
+die() {
+  echo "spark.sh: $2" >&2
+  exit "$1"
+}
+
+[[ $bounds =~ ^[1-9](,[1-9]){4}$ ]] || die 2 "found $bounds, expected bounds such as 3,2,3,3,2"
+[[ -f $spark/spark.classpath && -d $spark/test-classes ]] || die 2 "found no classes; run mvn -B -Pspark -DskipTests package"
 opens=(java.lang java.lang.invoke java.lang.reflect java.io java.net java.nio java.util java.util.concurrent
   java.util.concurrent.atomic jdk.internal.ref sun.nio.ch sun.nio.cs sun.security.action)
 opens=("${opens[@]/#/--add-opens=java.base/}")
@@ -33,20 +32,22 @@ if [[ -r $huge && $(<$huge) != *"[never]"* ]]; then tuning+=(-XX:+UseTransparent
 row() { printf '%-24s %9s %9s %7s %12s %13s %8s\n' "$@"; }
 
 measured() { # LABEL COMMAND...
-  local label=$1 user system wall rss
+  local label=$1 user system wall rss cpu counts
   shift
-  /usr/bin/time -f '%U %S %e %M' -o "$work/time" "$@" > "$work/out" 2> "$work/err" || { tail -n 3 "$work/err"; return; }
+  /usr/bin/time -f '%U %S %e %M' -o "$work/time" "$@" > "$work/out" 2> "$work/err" ||
+    die 1 "$label failed: $(tail -n 30 "$work/err")"
+  counts=$(sed -n 's/.*: EXHAUSTED states=\([0-9]*\) transitions=\([0-9]*\).*/\1 \2/p' "$work/out")
+  [[ -n $counts ]] || die 1 "$label: found '$(head -n 1 "$work/out")', expected an exhausted search"
+  [[ $counts == "${first_counts:=$counts}" ]] || die 1 "$label: found $counts states and transitions, expected $first_counts"
   read -r user system wall rss < "$work/time"
-  local cpu
   cpu=$(awk "BEGIN {printf \"%.2f\", $user + $system}")
   base=${base:-$cpu}
-  row "$label" "$cpu" "$wall" $((rss / 1024)) "$(sed -n 's/.*states=\([0-9]*\).*/\1/p' "$work/out")" \
-    "$(sed -n 's/.*transitions=\([0-9]*\).*/\1/p' "$work/out")" "$(awk "BEGIN {printf \"%.1f\", $cpu / $base}")"
+  row "$label" "$cpu" "$wall" $((rss / 1024)) "${counts% *}" "${counts#* }" "$(awk "BEGIN {printf \"%.1f\", $cpu / $base}")"
 }
 
 on_spark() { # LABEL SHARDS
   measured "$1" java "${tuning[@]}" -Xmx3g "${opens[@]/%/=ALL-UNNAMED}" \
-    -cp "$spark/classes:$spark/test-classes:$classes:$(<"$spark/spark.classpath")" \
+    -cp "$classes:$(<"$spark/spark.classpath")" \
     dev.pagetwin.checker.spark.PeerOnSpark "$bounds" 0 none 'local[2]' "$2"
 }
 

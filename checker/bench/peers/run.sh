@@ -39,7 +39,7 @@ measure() {
   done
   # SPIN exits with 0 after a violation.
   if ! wait $! || grep -qE 'errors: [1-9]|^Error:' output; then die 1 "$tool failed: $(tail -n 20 output)"; fi
-  states=$(grep -oP "$pattern" output | tail -n 1)
+  states=$(grep -oP "$pattern" output | tail -n 1) || die 1 "$tool: found no number of states in: $(tail -n 20 output)"
   [[ $states == "${counted[$symmetry]:=$states}" ]] || die 1 "$tool: found $states states, expected ${counted[$symmetry]}"
   awk -v OFS='\t' -v row="$tool\t$bounds\t$symmetry\t$states" '{print row, $1 + $2, int($3 / 1024)}' usage
 }

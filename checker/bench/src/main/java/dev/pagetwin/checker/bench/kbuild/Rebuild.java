@@ -13,7 +13,7 @@ import dev.pagetwin.checker.linux.series.patch.Series;
 import dev.pagetwin.checker.linux.series.patch.SeriesReader;
 import java.nio.file.Path;
 
-/** Rebuild CACHE TREE [SERIES]: the build of {@code check --linux} and nothing else, for rebuild.sh and interrupt.sh. */
+/** Rebuild CACHE TREE [SERIES]: the build of {@code check --linux} and nothing else, for headers.py and interrupt.sh. */
 final class Rebuild {
     /** @throws Exception if the toolchain cannot be set up, the series does not apply, or a build fails */
     public static void main(String[] arguments) throws Exception {
@@ -25,14 +25,12 @@ final class Rebuild {
         long start = System.nanoTime();
         Progress log = (activity, done, total) ->
                 System.err.printf("%.1f s: %s%n", (System.nanoTime() - start) / 1e9, activity);
-        KernelBuilder builder = new KernelBuilder(tree, null, DebugOptions.NONE, cache.root(), tools, log, Stop.NEVER);
-        builder.compileChanged(series);
-        Build base = builder.build(series, series.base());
-        Build patched = builder.build(series, series.patched());
-        // The builder of an older checkout has nothing to close.
-        if ((Object) builder instanceof AutoCloseable open) {
-            open.close();
+        try (KernelBuilder builder =
+                new KernelBuilder(tree, null, DebugOptions.NONE, cache.root(), tools, log, Stop.NEVER)) {
+            builder.compileChanged(series);
+            Build base = builder.build(series, series.base());
+            Build patched = builder.build(series, series.patched());
+            System.out.println(base.compiled() + patched.compiled() + " " + patched.image());
         }
-        System.out.println(base.compiled() + patched.compiled() + " " + patched.image());
     }
 }

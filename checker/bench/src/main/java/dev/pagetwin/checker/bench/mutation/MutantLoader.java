@@ -3,18 +3,22 @@ package dev.pagetwin.checker.bench.mutation;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
 
-/** Reloads pagetwin with one class mutated, so that static initialisers also see the mutation. */
+/**
+ * Reloads the implementation and its users, so that static initialisers see the mutation and no state survives a mutant.
+ * jqwik is among the users, since it keeps our hook in a static field.
+ */
 final class MutantLoader extends ClassLoader {
-    private static final String OWN = "dev.pagetwin.";
+    private static final List<String> RELOADED = List.of("dev.pagetwin.impl.", "dev.pagetwin.checker.", "net.jqwik.");
 
-    private final String changed;
-    private final byte[] code;
+    private final Path replacements;
 
-    /** @param changed the name of the mutated class; empty for none */
-    MutantLoader(String changed, byte[] code) {
-        this.changed = changed;
-        this.code = code;
+    /** @param replacements a directory with the changed classes, each in a file with its binary name */
+    MutantLoader(Path replacements) {
+        this.replacements = replacements;
     }
 
     /**
@@ -23,7 +27,7 @@ final class MutantLoader extends ClassLoader {
      */
     @Override
     protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
-        if (!name.startsWith(OWN)) {
+        if (RELOADED.stream().noneMatch(name::startsWith) || name.equals(MutantWorker.class.getName())) {
             return super.loadClass(name, resolve);
         }
         synchronized (getClassLoadingLock(name)) {
@@ -37,7 +41,8 @@ final class MutantLoader extends ClassLoader {
             if (in == null) {
                 throw new ClassNotFoundException(name);
             }
-            byte[] bytes = name.equals(changed) ? code : in.readAllBytes();
+            Path replacement = replacements.resolve(name);
+            byte[] bytes = Files.exists(replacement) ? Files.readAllBytes(replacement) : in.readAllBytes();
             return defineClass(name, bytes, 0, bytes.length, getClass().getProtectionDomain());
         } catch (IOException e) {
             throw new UncheckedIOException(e);

@@ -1,101 +1,87 @@
 package dev.pagetwin.checker.bench.mutation;
 
 import com.sun.management.OperatingSystemMXBean;
+import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.Writer;
+import java.io.InputStreamReader;
+import java.io.OutputStream;
+import java.io.PrintStream;
 import java.lang.management.ManagementFactory;
-import java.nio.file.Files;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.BitSet;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import org.pitest.mutationtest.engine.MutationDetails;
+import java.util.stream.Collectors;
 
 /**
- * A worker JVM that tests mutants in sequence. It logs each mutant before the checks and the result after them, so a
- * missing result means that the mutant ran out of time or memory.
+ * A JVM that tests mutants until one hangs. A line of its input names a detector and a directory for {@link MutantLoader}. The reply
+ * is a line with the result, followed by the indices of the probes that were executed.
  */
 public final class MutantWorker {
-    /** The CPU limit per check in seconds, far above the slowest check. */
-    private static final long MAX = 20;
+    /** The exit code after a hang. {@code -XX:+ExitOnOutOfMemoryError} gives the same. */
+    static final int HUNG = 3;
 
-    private static volatile long startNanos = Long.MAX_VALUE;
+    /** The CPU time without progress that counts as a hang. The unmutated runs must stay below it too. */
+    private static final long HANG_NANOS = TimeUnit.SECONDS.toNanos(15);
+
+    private static final BitSet EXECUTED = new BitSet();
+
+    private static volatile long lastProgressNanos;
 
     private MutantWorker() {}
 
     /**
-     * Arguments: the results file, then the packages to sample in rotation.
+     * Answers requests until the input ends.
      *
-     * @throws IllegalStateException if the checks fail without a mutation
-     * @throws Exception if the results file cannot be used, or the checks cannot be loaded
+     * @throws IOException if the input cannot be read
+     * @throws ReflectiveOperationException if a detector cannot be loaded
      */
-    public static void main(String[] args) throws Exception {
-        Path results = Path.of(args[0]);
-        Killer first = killer("", new byte[0]);
-        if (first != Killer.NONE) {
-            throw new IllegalStateException("killed by " + first.heading() + " before anything was changed");
-        }
-        watch();
-        int left = Files.readAllLines(results).size();
-        Mutants mutants = new Mutants();
-        List<List<MutationDetails>> packages = new ArrayList<>();
-        for (int i = 1; i < args.length; i++) {
-            packages.add(mutants.of(args[i]));
-        }
-        int max = packages.stream().mapToInt(List::size).max().orElse(0);
-        for (int i = 0; i < max; i++) {
-            for (int at = 0; at < packages.size(); at++) {
-                if (i < packages.get(at).size() && left-- <= 0) {
-                    MutationDetails mutant = packages.get(at).get(i);
-                    String type = mutant.getClassName().asJavaName();
-                    note(
-                            results,
-                            String.join(
-                                    "\t",
-                                    args[1 + at],
-                                    type + "." + mutant.getMethod() + ":" + mutant.getLineNumber(),
-                                    mutant.getDescription(),
-                                    ""));
-                    note(results, killer(type, mutants.bytes(mutant)) + "\n");
-                }
+    public static void main(String[] args) throws IOException, ReflectiveOperationException {
+        PrintStream replies = System.out;
+        // jqwik prints a report of each property.
+        System.setOut(new PrintStream(OutputStream.nullOutputStream()));
+        ScheduledExecutorService watchdog = Executors.newSingleThreadScheduledExecutor();
+        watchdog.scheduleWithFixedDelay(MutantWorker::haltIfHung, 1, 1, TimeUnit.SECONDS);
+        try (BufferedReader requests = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8))) {
+            for (String request = requests.readLine(); request != null; request = requests.readLine()) {
+                String[] words = request.split(" ", 2);
+                replies.println(test(words[0], Path.of(words[1])));
             }
+        } finally {
+            watchdog.shutdown();
         }
     }
 
-    private static void note(Path results, String text) throws IOException {
-        try (Writer out = Files.newBufferedWriter(results, StandardOpenOption.APPEND)) {
-            out.write(text);
+    private static String test(String detector, Path classes) throws ReflectiveOperationException {
+        madeProgress();
+        EXECUTED.clear();
+        ClassLoader loader = new MutantLoader(classes);
+        Thread.currentThread().setContextClassLoader(loader);
+        Object result = loader.loadClass(MutantDetector.class.getName())
+                .getMethod("run", String.class, Path.class)
+                .invoke(null, detector, classes);
+        return result + EXECUTED.stream().mapToObj(index -> " " + index).collect(Collectors.joining());
+    }
+
+    /** Records that a probe has run. The detectors step the implementation on one thread at a time. */
+    public static void executed(int index) {
+        EXECUTED.set(index);
+    }
+
+    /** Restarts the watchdog's clock. */
+    public static void madeProgress() {
+        lastProgressNanos = cpuNanos();
+    }
+
+    private static void haltIfHung() {
+        if (cpuNanos() - lastProgressNanos > HANG_NANOS) {
+            Runtime.getRuntime().halt(HUNG);
         }
     }
 
-    private static Killer killer(String type, byte[] code) throws ReflectiveOperationException {
-        Runnable next = () -> startNanos = processorTime();
-        Object killer = new MutantLoader(type, code)
-                .loadClass(MutantChecks.class.getName())
-                .getMethod("killer", Runnable.class)
-                .invoke(null, next);
-        startNanos = Long.MAX_VALUE;
-        return Killer.valueOf(String.valueOf(killer));
-    }
-
-    /** Exits the JVM if a check hangs. Uses CPU time, so host load does not matter. */
-    private static void watch() {
-        Thread watch = new Thread(() -> {
-            while (processorTime() - startNanos < TimeUnit.SECONDS.toNanos(MAX)) {
-                try {
-                    TimeUnit.MILLISECONDS.sleep(200);
-                } catch (InterruptedException e) {
-                    return;
-                }
-            }
-            Runtime.getRuntime().halt(1);
-        });
-        watch.setDaemon(true);
-        watch.start();
-    }
-
-    private static long processorTime() {
+    private static long cpuNanos() {
         return ((OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean()).getProcessCpuTime();
     }
 }

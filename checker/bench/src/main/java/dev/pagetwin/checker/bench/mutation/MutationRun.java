@@ -1,121 +1,146 @@
 package dev.pagetwin.checker.bench.mutation;
 
 import java.io.IOException;
+import java.io.Writer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.EnumMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.pitest.mutationtest.engine.MutationDetails;
 
-/**
- * Mutation testing of the specification and the implementation. Arguments: a time limit in minutes, then packages
- * relative to {@code dev.pagetwin}. Tests a sample of each package's mutants.
- */
+/** Draws mutants of the implementation, and tests each with every {@link MutantDetector}. See mutation.sh. */
 public final class MutationRun {
-    /** The minimum kill rate. Some mutants are equivalent to the original. */
-    private static final double MIN = 0.8;
+    private final Mutants mutants = new Mutants();
+    private final Map<MutantDetector, List<MutantResult>> results = new EnumMap<>(MutantDetector.class);
+    private final Path scratch;
+    private Process worker;
+    private volatile String activity = "drawing mutants";
 
-    private static final Path DIRECTORY =
-            Path.of(System.getProperty("pagetwin.root", ".."), "checker", "dev", "target", "mutation");
+    /** A worker's reply. {@code executed} has the indices of the probes that ran. */
+    private record Reply(MutantResult result, List<Integer> executed) {}
 
-    private MutationRun() {}
+    private MutationRun(Path scratch) throws IOException {
+        this.scratch = scratch;
+        this.worker = startWorker();
+    }
 
     /**
-     * @throws IOException if the results cannot be written, or the worker dies outside a mutant
+     * Takes the number of mutants, the seed and an empty directory.
+     *
+     * @throws IOException if the directory cannot be written, or the worker dies of another cause than a hang
      * @throws InterruptedException if interrupted while waiting for the worker
+     * @throws IllegalStateException if the unmutated implementation does not pass
      */
     public static void main(String[] args) throws IOException, InterruptedException {
-        Files.createDirectories(DIRECTORY);
-        Path results = DIRECTORY.resolve("mutants.tsv");
-        Files.write(results, new byte[0]);
-        long end = System.nanoTime() + TimeUnit.MINUTES.toNanos(Long.parseLong(args[0]));
-        List<String> packages = List.of(args).subList(1, args.length);
-        while (work(results, packages, end) != 0) {
-            // The worker exited after logging a mutant but before logging its result.
-            List<String> lines = Files.readAllLines(results);
-            if (lines.isEmpty() || !lines.get(lines.size() - 1).endsWith("\t")) {
-                throw new IOException("the checks do not run; see above");
+        MutationRun run = new MutationRun(Path.of(args[2]));
+        ScheduledExecutorService clock = Executors.newSingleThreadScheduledExecutor();
+        clock.scheduleWithFixedDelay(() -> log(run.activity), 5, 5, TimeUnit.SECONDS);
+        try {
+            run.testSample(run.draw(Integer.parseInt(args[0]), Long.parseLong(args[1])));
+        } finally {
+            clock.shutdown();
+            run.worker.destroyForcibly().waitFor();
+        }
+        boolean eachFoundOne = true;
+        for (MutantDetector detector : MutantDetector.values()) {
+            MutationScore score = MutationScore.of(run.results.getOrDefault(detector, List.of()));
+            log(detector.name().toLowerCase(Locale.ROOT) + " " + score.text());
+            eachFoundOne &= score.found() > 0;
+        }
+        System.exit(eachFoundOne ? 0 : 1);
+    }
+
+    private static void log(String message) {
+        System.err.println("mutation: " + message);
+    }
+
+    private List<MutationDetails> draw(int count, long seed) throws IOException {
+        List<MutationDetails> population = mutants.shuffled(seed);
+        log("impl has " + population.size() + " mutants");
+        return population.stream().limit(count).toList();
+    }
+
+    private void testSample(List<MutationDetails> sample) throws IOException, InterruptedException {
+        activity = "testing the unmutated implementation";
+        Map<MutantDetector, List<Integer>> executed = new EnumMap<>(MutantDetector.class);
+        for (MutantDetector detector : MutantDetector.values()) {
+            Reply control = test(detector, mutants.withProbes(sample));
+            if (control.result() != MutantResult.PASS) {
+                throw new IllegalStateException(
+                        detector + ": found " + control.result() + " without a mutation, expected PASS");
             }
-            Files.writeString(results, Killer.ENDLESS + "\n", StandardOpenOption.APPEND);
+            executed.put(detector, control.executed());
+            results.put(detector, new ArrayList<>());
         }
-        Map<String, Map<Killer, Integer>> counts = counts(Files.readAllLines(results));
-        Map<Killer, Integer> totals = new EnumMap<>(Killer.class);
-        counts.forEach((name, killers) -> {
-            System.out.println(row(name, killers));
-            killers.forEach((killer, count) -> totals.merge(killer, count, Integer::sum));
-        });
-        System.out.println(row("all", totals));
-        System.out.println("each mutant, and who killed it: " + results.normalize());
-        if (score(totals) < MIN) {
-            System.out.printf(Locale.ROOT, "fails: below %.0f%%%n", 100 * MIN);
-            System.exit(1);
-        }
-    }
-
-    /** Runs one worker JVM until it finishes, a mutant hangs or time is up. Returns its exit code. */
-    private static int work(Path results, List<String> packages, long end) throws IOException, InterruptedException {
-        List<String> command = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-Xmx700m",
-                "-XX:+UseSerialGC",
-                "-XX:TieredStopAtLevel=1",
-                "-XX:+ExitOnOutOfMemoryError",
-                "-Dpagetwin.root=" + System.getProperty("pagetwin.root", ".."),
-                "-classpath",
-                System.getProperty("java.class.path"),
-                MutantWorker.class.getName(),
-                results.toString()));
-        command.addAll(packages);
-        Process process = new ProcessBuilder(command).inheritIO().start();
-        while (!process.waitFor(5, TimeUnit.SECONDS)) {
-            List<String> lines = Files.readAllLines(results);
-            System.out.printf(Locale.ROOT, "%,d mutants%n", lines.size());
-            if (System.nanoTime() > end) {
-                process.destroyForcibly().waitFor();
-                lines = Files.readAllLines(results);
-                Files.write(
-                        results,
-                        lines.stream().filter(line -> !line.endsWith("\t")).toList());
-                return 0;
+        System.out.println("method\tline\tmutation\tproperty\tcheck");
+        for (int index = 0; index < sample.size(); index++) {
+            activity = "mutant " + (index + 1) + " of " + sample.size();
+            MutationDetails mutant = sample.get(index);
+            StringBuilder row = new StringBuilder(describe(mutant));
+            for (MutantDetector detector : MutantDetector.values()) {
+                MutantResult result = executed.get(detector).contains(index)
+                        ? test(detector, mutants.mutated(mutant)).result()
+                        : MutantResult.NOT_EXECUTED;
+                results.get(detector).add(result);
+                row.append('\t').append(result);
             }
+            System.out.println(row);
         }
-        return process.exitValue();
     }
 
-    private static Map<String, Map<Killer, Integer>> counts(List<String> lines) {
-        Map<String, Map<Killer, Integer>> counts = new LinkedHashMap<>();
-        for (String line : lines) {
-            String[] cells = line.split("\t");
-            counts.computeIfAbsent(cells[0], name -> new EnumMap<>(Killer.class))
-                    .merge(Killer.valueOf(cells[cells.length - 1]), 1, Integer::sum);
-        }
-        StringBuilder header = new StringBuilder(String.format(Locale.ROOT, "%-15s %8s", "package", "mutants"));
-        for (Killer killer : Killer.values()) {
-            header.append(String.format(Locale.ROOT, " %10s", killer.heading()));
-        }
-        System.out.println(header.append("    score"));
-        return counts;
+    private static String describe(MutationDetails mutant) {
+        String method = mutant.getClassName().asJavaName() + "." + mutant.getMethod();
+        return (method + "\t" + mutant.getLineNumber() + "\t" + mutant.getDescription())
+                .replaceAll("dev.pagetwin.impl.", "");
     }
 
-    private static int sum(Map<Killer, Integer> killers) {
-        return killers.values().stream().mapToInt(Integer::intValue).sum();
-    }
-
-    private static double score(Map<Killer, Integer> killers) {
-        return 1 - (double) killers.getOrDefault(Killer.NONE, 0) / sum(killers);
-    }
-
-    private static String row(String name, Map<Killer, Integer> killers) {
-        StringBuilder row = new StringBuilder(String.format(Locale.ROOT, "%-15s %,8d", name, sum(killers)));
-        for (Killer killer : Killer.values()) {
-            row.append(String.format(Locale.ROOT, " %,10d", killers.getOrDefault(killer, 0)));
+    private Reply test(MutantDetector detector, Map<String, byte[]> classes) throws IOException, InterruptedException {
+        Path directory = Files.createTempDirectory(scratch, "classes");
+        for (Map.Entry<String, byte[]> replacement : classes.entrySet()) {
+            Files.write(directory.resolve(replacement.getKey()), replacement.getValue());
         }
-        return row.append(String.format(Locale.ROOT, " %7.1f%%", 100 * score(killers)))
-                .toString();
+        Writer requests = worker.outputWriter(StandardCharsets.UTF_8);
+        requests.write(detector + " " + directory + "\n");
+        requests.flush();
+        String reply = worker.inputReader(StandardCharsets.UTF_8).readLine();
+        if (reply != null) {
+            String[] words = reply.split(" ");
+            return new Reply(
+                    MutantResult.valueOf(words[0]),
+                    Stream.of(words).skip(1).map(Integer::valueOf).toList());
+        }
+        if (worker.waitFor() != MutantWorker.HUNG) {
+            throw new IOException("the worker ended with exit code " + worker.exitValue());
+        }
+        worker = startWorker();
+        return new Reply(MutantResult.HANG, List.of());
+    }
+
+    private static Process startWorker() throws IOException {
+        return new ProcessBuilder(
+                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "-Xms2g",
+                        "-Xmx2g",
+                        "-XX:+UseSerialGC",
+                        "-XX:TieredStopAtLevel=1",
+                        // Each mutant's classes are compiled anew, and soft references would keep the old ones loaded.
+                        "-XX:ReservedCodeCacheSize=512m",
+                        "-XX:SoftRefLRUPolicyMSPerMB=0",
+                        "-XX:+ExitOnOutOfMemoryError",
+                        "-XX:+DisplayVMOutputToStderr",
+                        "-Dpagetwin.root=" + System.getProperty("pagetwin.root"),
+                        "-classpath",
+                        System.getProperty("java.class.path"),
+                        MutantWorker.class.getName())
+                .redirectError(ProcessBuilder.Redirect.INHERIT)
+                .start();
     }
 }

@@ -1,2 +1,2 @@
-/** Mutation testing: changes spec and impl in small ways, and counts the changes that the checker finds. */
+/** Mutation testing: changes impl in small ways, and counts the changes that the checker finds. */
 package dev.pagetwin.checker.bench.mutation;

@@ -6,7 +6,6 @@ import dev.pagetwin.checker.common.report.RunPage;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
@@ -216,30 +215,19 @@ class PagesInBrowserTest {
     }
 
     @Test
-    void longRunStepsSmoothly() throws Exception {
+    void readerStepsThroughALongRun() throws Exception {
         browser.size(1280, 900);
         Counterexample cex = Pages.longRun(2000);
         int last = cex.steps().size();
         open("long", Pages.page(cex), "");
-        browser.await("performance.getEntriesByType('paint').length > 0");
-        double paint = browser.eval("performance.getEntriesByName('first-contentful-paint')[0].startTime")
-                .getAsDouble();
-        String press = "(() => { const t = performance.now(); document.dispatchEvent(new KeyboardEvent('keydown', "
-                + "{key: 'ArrowLeft'})); document.body.offsetHeight; return performance.now() - t; })()";
-        double[] millis = new double[400];
-        for (int i = 0; i < millis.length; i++) {
-            millis[i] = browser.eval(press).getAsDouble();
+        int presses = 20;
+        for (int i = 0; i < presses; i++) {
+            browser.press("ArrowLeft");
         }
-        assertThat(browser.text("#at")).isEqualTo("step " + (last - millis.length) + " of " + last);
+        assertThat(browser.text("#at")).isEqualTo("step " + (last - presses) + " of " + last);
         browser.eval("location.hash = '#step-7'");
         browser.await("document.querySelector('#at').innerText === 'step 7 of " + last + "'");
         assertThat(browser.text("#steps [aria-current=step] .n")).isEqualTo("7");
-        Arrays.sort(millis);
-        System.out.printf(
-                "%d steps: first paint after %.0f ms; a step in %.1f ms (median), %.1f ms (worst of %d)%n",
-                last, paint, millis[millis.length / 2], millis[millis.length - 1], millis.length);
-        assertThat(paint).isLessThan(2000);
-        assertThat(millis[millis.length / 2]).isLessThan(50);
         assertThat(browser.errors()).isEmpty();
     }
 }

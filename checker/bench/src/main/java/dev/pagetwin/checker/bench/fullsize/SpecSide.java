@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.bench.jmh;
+package dev.pagetwin.checker.bench.fullsize;
 
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;

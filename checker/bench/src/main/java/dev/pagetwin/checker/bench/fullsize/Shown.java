@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.bench.jmh;
+package dev.pagetwin.checker.bench.fullsize;
 
 /** Formats tags, one digit each. */
 final class Shown {

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.bench.jmh;
+package dev.pagetwin.checker.bench.fullsize;
 
 /**
  * An mm implementation under benchmark. Address space 0 exists; fork creates others. Addresses and lengths are in

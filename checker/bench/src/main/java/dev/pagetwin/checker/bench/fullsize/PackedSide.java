@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.bench.jmh;
+package dev.pagetwin.checker.bench.fullsize;
 
 import dev.pagetwin.impl.Geometry;
 import dev.pagetwin.impl.Ids;

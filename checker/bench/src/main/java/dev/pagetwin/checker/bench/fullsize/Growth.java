@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.bench.jmh;
+package dev.pagetwin.checker.bench.fullsize;
 
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
@@ -6,12 +6,13 @@ import java.lang.ref.Reference;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.IntFunction;
 import java.util.function.ToLongFunction;
 
 /**
  * Compares the time and heap of the reference implementation and of {@link PlainKernel} for processes of several sizes.
  *
- * <p>JMH measures wall time, which needs a quiet machine. This class alternates between the two implementations, and
+ * <p>Wall time needs a quiet machine. This class alternates between the two implementations, and
  * reads the thread's CPU time. That leaves out other processes, but also the garbage collector.
  */
 public final class Growth {
@@ -19,6 +20,9 @@ public final class Growth {
     private static final int WARM_UP_PAGES = 16 * PAGES_PER_MIB;
     private static final long WARM_UP_NANOS = 1_500_000_000L;
     private static final int ROUNDS = 5;
+    private static final int COMPARED_PAGES = 40;
+    private static final IntFunction<Side> PACKED = pages -> new PackedSide(pages, 2 * pages, pages);
+    private static final IntFunction<Side> PLAIN = pages -> new PlainKernel();
     private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
 
     /** The CPU time of one run of a path, and the live heap after that run. */
@@ -26,32 +30,61 @@ public final class Growth {
 
     private Growth() {}
 
-    /** Takes the layout, the sizes in MiB with commas between them, and the paths. Without paths, it runs all. */
+    /**
+     * Takes the layout, the sizes in MiB with commas between them, and the paths. Without paths, it runs all.
+     *
+     * @throws IllegalStateException if an implementation differs from the specification, or a run takes no measurable time
+     */
     public static void main(String[] args) {
         List<String> paths = args.length > 2 ? List.of(args).subList(2, args.length) : Region1G.PATHS;
         if (args.length < 2
                 || !args[0].matches("fresh|aged")
                 || !args[1].matches("[1-9]\\d{0,4}(,[1-9]\\d{0,4})*")
                 || !Region1G.PATHS.containsAll(paths)) {
-            System.err.println("growth: found '" + String.join(" ", args)
+            System.err.println("full-size.sh: found '" + String.join(" ", args)
                     + "', expected fresh or aged, sizes in MiB such as 256,1024, and any of " + Region1G.PATHS);
             System.exit(2);
         }
         boolean aged = args[0].equals("aged");
-        System.out.printf(Locale.ROOT, "the implementations agree on %,d addresses%n", FullSizeTable.compare());
+        System.out.printf(Locale.ROOT, "the implementations agree on %,d addresses%n", compare());
         System.out.println("                       CPU ns per page         plain/packed       heap MiB");
         System.out.println("path            MiB    packed    plain   median    min    max  packed   plain");
         for (String path : paths) {
-            warmUp("kernel", path, aged);
-            warmUp("plain", path, aged);
+            warmUp(PACKED, path, aged);
+            warmUp(PLAIN, path, aged);
             for (String mib : args[1].split(",")) {
                 printRow(path, Integer.parseInt(mib), aged);
             }
         }
     }
 
+    /** Compares both implementations with the specification after each path. Returns the number of addresses compared. */
+    private static int compare() {
+        int addresses = 0;
+        for (String path : Region1G.PATHS) {
+            addresses += compare(path, /* aged= */ false) + compare(path, /* aged= */ true);
+        }
+        return addresses;
+    }
+
+    private static int compare(String path, boolean aged) {
+        Region1G expected = prepared(SpecSide::new, path, COMPARED_PAGES, aged);
+        expected.run(path);
+        for (IntFunction<Side> side : List.of(PACKED, PLAIN)) {
+            Region1G found = prepared(side, path, COMPARED_PAGES, aged);
+            found.run(path);
+            for (int i = 0; i < expected.places(); i++) {
+                if (!found.left(i).equals(expected.left(i))) {
+                    throw new IllegalStateException(
+                            path + " at " + i + ": found " + found.left(i) + ", expected " + expected.left(i));
+                }
+            }
+        }
+        return expected.places();
+    }
+
     /** Repeats a path on a small process, so that the JIT compiler has optimised it before the first measurement. */
-    private static void warmUp(String side, String path, boolean aged) {
+    private static void warmUp(IntFunction<Side> side, String path, boolean aged) {
         long end = THREADS.getCurrentThreadCpuTime() + WARM_UP_NANOS;
         while (THREADS.getCurrentThreadCpuTime() < end) {
             prepared(side, path, WARM_UP_PAGES, aged).run(path);
@@ -65,8 +98,8 @@ public final class Growth {
         double[] ratios = new double[ROUNDS];
         System.out.printf(Locale.ROOT, "%-10s %,8d", path, mib);
         for (int round = 0; round < ROUNDS; round++) {
-            packed[round] = measure("kernel", path, pages, aged);
-            plain[round] = measure("plain", path, pages, aged);
+            packed[round] = measure(PACKED, path, pages, aged);
+            plain[round] = measure(PLAIN, path, pages, aged);
             ratios[round] = (double) plain[round].nanos() / packed[round].nanos();
         }
         Arrays.sort(ratios);
@@ -86,19 +119,22 @@ public final class Growth {
         return Arrays.stream(samples).mapToLong(quantity).sorted().toArray()[samples.length / 2];
     }
 
-    private static Sample measure(String side, String path, int pages, boolean aged) {
+    private static Sample measure(IntFunction<Side> side, String path, int pages, boolean aged) {
         long heapBefore = liveHeap();
         Region1G region = prepared(side, path, pages, aged);
         long start = THREADS.getCurrentThreadCpuTime();
         region.run(path);
         long nanos = THREADS.getCurrentThreadCpuTime() - start;
+        if (nanos <= 0) {
+            throw new IllegalStateException(path + ": found no CPU time, expected a finer clock or a larger size");
+        }
         long heapAfter = liveHeap();
         Reference.reachabilityFence(region);
         return new Sample(nanos, heapAfter - heapBefore);
     }
 
-    private static Region1G prepared(String side, String path, int pages, boolean aged) {
-        Region1G region = new Region1G(FullSize.side(side, pages), pages, aged);
+    private static Region1G prepared(IntFunction<Side> side, String path, int pages, boolean aged) {
+        Region1G region = new Region1G(side.apply(pages), pages, aged);
         region.prepare(path);
         return region;
     }

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.bench.jmh;
+package dev.pagetwin.checker.bench.fullsize;
 
 import java.util.ArrayList;
 import java.util.HashMap;

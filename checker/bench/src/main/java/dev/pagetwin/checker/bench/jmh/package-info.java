@@ -1,2 +1,0 @@
-/** Benchmarks of the reference implementation. */
-package dev.pagetwin.checker.bench.jmh;
