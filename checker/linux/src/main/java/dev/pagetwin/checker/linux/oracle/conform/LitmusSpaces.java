@@ -20,11 +20,12 @@ import java.util.function.Predicate;
 public final class LitmusSpaces {
     private LitmusSpaces() {}
 
-    /** The tests under {@code counterexamples}, and the examples of the manual if they lie beside it. */
+    /** The tests under {@code counterexamples/litmus}, and the examples of the manual if they are installed. */
     public static List<CallSpace> committed(Predicate<String> isChosen) {
         Path counterexamples = Counterexamples.directory();
         List<CallSpace> spaces = new ArrayList<>();
-        for (Path directory : List.of(counterexamples, counterexamples.resolveSibling("checker/example"))) {
+        for (Path directory :
+                List.of(counterexamples.resolve("litmus"), counterexamples.resolveSibling("checker/example"))) {
             List<Path> files = Files.isDirectory(directory) ? Directories.files(directory) : List.of();
             for (Path file : new TreeSet<>(files)) {
                 String name = Directories.name(Directories.parent(file)) + "/"
