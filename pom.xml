@@ -35,6 +35,8 @@
     <assertj.version>3.27.7</assertj.version>
     <axe.version>4.11.0</axe.version>
     <checkerframework.version>4.4.0</checkerframework.version>
+    <!-- Newer ones need Java 21. -->
+    <checkstyle.version>12.3.1</checkstyle.version>
     <commons-compress.version>1.28.0</commons-compress.version>
     <commons-io.version>2.22.0</commons-io.version>
     <eclipse-collections.version>13.0.0</eclipse-collections.version>
@@ -45,6 +47,7 @@
     <jazzer.version>0.30.0</jazzer.version>
     <jmustache.version>1.16</jmustache.version>
     <jqwik.version>1.9.3</jqwik.version>
+    <json-schema.version>1.8.2</json-schema.version>
     <jsoup.version>1.24.1</jsoup.version>
     <junit.version>5.14.5</junit.version>
     <kryo.version>5.6.2</kryo.version>
@@ -59,8 +62,10 @@
     <spark.version>4.3.0</spark.version>
 
     <!-- Newer asciidoctor, exec and license plugins need a newer Maven than that of Debian 12. -->
+    <antrun-plugin.version>3.1.0</antrun-plugin.version>
     <asciidoctor-plugin.version>3.1.1</asciidoctor-plugin.version>
     <assembly-plugin.version>3.8.0</assembly-plugin.version>
+    <checkstyle-plugin.version>3.6.0</checkstyle-plugin.version>
     <clean-plugin.version>3.5.0</clean-plugin.version>
     <cyclonedx-plugin.version>2.9.3</cyclonedx-plugin.version>
     <compiler-plugin.version>3.16.0</compiler-plugin.version>
@@ -83,11 +88,12 @@
     <archive.skip>false</archive.skip>
 
     <!-- The JUnit tags that only a profile runs. CONTRIBUTING.md says what each needs. -->
-    <excludedGroups>slow,tools,nightly,qemu,tree,browser</excludedGroups>
+    <excludedGroups>slow,nightly,qemu,tree,browser</excludedGroups>
     <forkCount>2</forkCount>
     <!-- The default tests end before the optimising compiler pays. Long searches need it, with little inlining. -->
     <test.jit>-XX:TieredStopAtLevel=1</test.jit>
     <test.jit.long>-XX:MaxInlineSize=20 -XX:FreqInlineSize=60 -XX:InlineSmallCode=500 -XX:MaxInlineLevel=6</test.jit.long>
+    <test.huge-pages/>
   </properties>
 
   <dependencyManagement>
@@ -392,9 +398,10 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>${surefire-plugin.version}</version>
           <configuration>
-            <!-- Nearly all objects die young. -->
+            <!-- Java 24 and later would warn of JLine's native code and Kryo's use of Unsafe. Nearly all objects die young. -->
             <argLine>-Duser.language=en -Dfile.encoding=UTF-8 ${test.jit}
-              -XX:+UseSerialGC -Xms1g -Xmx2g -Xmn600m -XX:+UseTransparentHugePages -Xlog:pagesize=off</argLine>
+              --enable-native-access=ALL-UNNAMED -Dsun.misc.unsafe.memory.access=allow
+              -XX:+UseSerialGC -Xms1g -Xmx2g -Xmn600m ${test.huge-pages}</argLine>
             <runOrder>alphabetical</runOrder>
             <trimStackTrace>false</trimStackTrace>
             <systemPropertyVariables>
@@ -422,6 +429,56 @@
               <arg>${lint}</arg>
             </compilerArgs>
           </configuration>
+        </plugin>
+        <plugin>
+          <artifactId>maven-source-plugin</artifactId>
+          <version>${source-plugin.version}</version>
+          <executions>
+            <execution>
+              <goals>
+                <goal>jar-no-fork</goal>
+              </goals>
+            </execution>
+          </executions>
+        </plugin>
+        <plugin>
+          <artifactId>maven-javadoc-plugin</artifactId>
+          <version>${javadoc-plugin.version}</version>
+          <configuration>
+            <doclint>all,-missing</doclint>
+            <detectOfflineLinks>false</detectOfflineLinks>
+            <quiet>true</quiet>
+            <additionalJOption>-J-XX:TieredStopAtLevel=1 -J-XX:+UseSerialGC</additionalJOption>
+          </configuration>
+          <executions>
+            <execution>
+              <goals>
+                <goal>jar</goal>
+              </goals>
+            </execution>
+          </executions>
+        </plugin>
+        <plugin>
+          <artifactId>maven-antrun-plugin</artifactId>
+          <version>${antrun-plugin.version}</version>
+        </plugin>
+        <plugin>
+          <!-- Runs once, at the root, as Spotless does. Alone: mvn -N checkstyle:check -->
+          <artifactId>maven-checkstyle-plugin</artifactId>
+          <version>${checkstyle-plugin.version}</version>
+          <configuration>
+            <configLocation>${maven.multiModuleProjectDirectory}/.mvn/checkstyle.xml</configLocation>
+            <sourceDirectories>${project.basedir}</sourceDirectories>
+            <includes>**/src/*/java/**/*.java</includes>
+            <excludes>**/target/release/**</excludes>
+          </configuration>
+          <dependencies>
+            <dependency>
+              <groupId>com.puppycrawl.tools</groupId>
+              <artifactId>checkstyle</artifactId>
+              <version>${checkstyle.version}</version>
+            </dependency>
+          </dependencies>
         </plugin>
       </plugins>
     </pluginManagement>
@@ -496,6 +553,7 @@
                 <!-- Of tests, which some builds leave out. -->
                 <dependency>org.assertj:assertj-core</dependency>
                 <dependency>com.tngtech.archunit:archunit</dependency>
+                <dependency>dev.harrel:json-schema</dependency>
                 <dependency>org.jsoup:jsoup</dependency>
                 <dependency>org.junit.platform:junit-platform-launcher</dependency>
                 <!-- Writes the man pages during the build. -->
@@ -534,20 +592,25 @@
             </palantirJavaFormat>
           </java>
         </configuration>
-        <executions>
-          <execution>
-            <goals>
-              <goal>check</goal>
-            </goals>
-          </execution>
-        </executions>
       </plugin>
     </plugins>
   </build>
 
   <profiles>
     <profile>
-      <!-- Adds the Checker Framework, the larger searches, and the sources and javadoc jars: mvn -B verify -Pfull -->
+      <!-- Other systems' JVMs refuse to start with this flag. -->
+      <id>linux-host</id>
+      <activation>
+        <os>
+          <name>linux</name>
+        </os>
+      </activation>
+      <properties>
+        <test.huge-pages>-XX:+UseTransparentHugePages -Xlog:pagesize=off</test.huge-pages>
+      </properties>
+    </profile>
+    <profile>
+      <!-- Adds the slow tests, the Checker Framework, and the checks of format, style and javadoc: mvn -B verify -Pfull -->
       <id>full</id>
       <activation>
         <property>
@@ -614,30 +677,30 @@
             </executions>
           </plugin>
           <plugin>
-            <artifactId>maven-source-plugin</artifactId>
-            <version>${source-plugin.version}</version>
+            <artifactId>maven-javadoc-plugin</artifactId>
+            <configuration>
+              <failOnWarnings>true</failOnWarnings>
+            </configuration>
+          </plugin>
+          <plugin>
+            <groupId>com.diffplug.spotless</groupId>
+            <artifactId>spotless-maven-plugin</artifactId>
+            <inherited>false</inherited>
             <executions>
               <execution>
                 <goals>
-                  <goal>jar-no-fork</goal>
+                  <goal>check</goal>
                 </goals>
               </execution>
             </executions>
           </plugin>
           <plugin>
-            <artifactId>maven-javadoc-plugin</artifactId>
-            <version>${javadoc-plugin.version}</version>
-            <configuration>
-              <doclint>all,-missing</doclint>
-              <failOnWarnings>true</failOnWarnings>
-              <detectOfflineLinks>false</detectOfflineLinks>
-              <quiet>true</quiet>
-              <additionalJOption>-J-XX:TieredStopAtLevel=1</additionalJOption>
-            </configuration>
+            <artifactId>maven-checkstyle-plugin</artifactId>
+            <inherited>false</inherited>
             <executions>
               <execution>
                 <goals>
-                  <goal>jar</goal>
+                  <goal>check</goal>
                 </goals>
               </execution>
             </executions>
@@ -655,6 +718,9 @@
         <license.skipAddThirdParty>true</license.skipAddThirdParty>
         <archive.skip>true</archive.skip>
         <spotless.check.skip>true</spotless.check.skip>
+        <checkstyle.skip>true</checkstyle.skip>
+        <maven.javadoc.skip>true</maven.javadoc.skip>
+        <maven.source.skip>true</maven.source.skip>
       </properties>
     </profile>
     <profile>

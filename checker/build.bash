@@ -107,5 +107,6 @@ if [[ -n "$profile" ]]; then
   if [[ -r $huge && $(<$huge) != *"[never]"* ]]; then tuning+=(-XX:+UseTransparentHugePages); fi
   # shellcheck disable=SC2086 # the options are separated by spaces
   exec "$java" "${tuning[@]}" "${opens[@]/%/=ALL-UNNAMED}" "-Dpagetwin.root=$root" ${PAGETWIN_JAVA_OPTS:-} \
+    --enable-native-access=ALL-UNNAMED -Dsun.misc.unsafe.memory.access=allow \
     -cp "$jar:$(<"$spark_classpath")" dev.pagetwin.checker.cli.Main "$@"
 fi

@@ -12,4 +12,15 @@
   <artifactId>pagetwin-spec</artifactId>
   <name>pagetwin spec</name>
   <description>What must hold.</description>
+
+  <build>
+    <plugins>
+      <plugin>
+        <artifactId>maven-source-plugin</artifactId>
+      </plugin>
+      <plugin>
+        <artifactId>maven-javadoc-plugin</artifactId>
+      </plugin>
+    </plugins>
+  </build>
 </project>

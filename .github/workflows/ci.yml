@@ -36,9 +36,30 @@ jobs:
           key: kernel-${{ hashFiles('checker/linux/src/main/resources/**') }}
       - run: .ci/run
 
+  # The library and the modules that it needs. This job has not run yet: we have had neither system.
+  core:
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 30
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [macos-15, windows-2025]
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 17
+          cache: maven
+      - run: mvn -B -ntp '-P!full' -pl checker/jqwik -am verify
+        shell: bash
+
   nightly:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-24.04
+    container:
+      image: debian:12
+      options: --privileged
     timeout-minutes: 360
     steps:
       - uses: actions/checkout@v5

@@ -42,5 +42,11 @@
       <groupId>run.endive</groupId>
       <artifactId>wasm</artifactId>
     </dependency>
+    <dependency>
+      <groupId>dev.pagetwin</groupId>
+      <artifactId>pagetwin-model</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 </project>

@@ -11,7 +11,16 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <maven.compiler.release>17</maven.compiler.release>
     <pagetwin.version>2.0.0</pagetwin.version>
+    <!-- The directory "repository" of the release archive. If you move this project, give its file: URL. -->
+    <pagetwin.repository>${project.baseUri}../../repository</pagetwin.repository>
   </properties>
+
+  <repositories>
+    <repository>
+      <id>pagetwin</id>
+      <url>${pagetwin.repository}</url>
+    </repository>
+  </repositories>
 
   <dependencies>
     <dependency>
@@ -42,9 +51,25 @@
         <version>3.6.1</version>
         <configuration>
           <!-- A property ends before the optimising compiler has paid for itself. Without it, it takes half the CPU time. -->
-          <argLine>-XX:TieredStopAtLevel=1</argLine>
+          <!-- Java 24 and later would warn that Kryo, which copies a design's state, uses Unsafe. -->
+          <argLine>-XX:TieredStopAtLevel=1 -Dsun.misc.unsafe.memory.access=allow</argLine>
         </configuration>
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <!-- Only for a checkout of pagetwin, whose build writes the repository. -->
+      <id>checkout</id>
+      <activation>
+        <file>
+          <exists>${basedir}/../jqwik/pom.xml</exists>
+        </file>
+      </activation>
+      <properties>
+        <pagetwin.repository>${project.baseUri}../jqwik/target/repository</pagetwin.repository>
+      </properties>
+    </profile>
+  </profiles>
 </project>

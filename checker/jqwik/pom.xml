@@ -46,6 +46,12 @@
   <build>
     <plugins>
       <plugin>
+        <artifactId>maven-source-plugin</artifactId>
+      </plugin>
+      <plugin>
+        <artifactId>maven-javadoc-plugin</artifactId>
+      </plugin>
+      <plugin>
         <!-- The tests of other modules use the fixtures of this one. -->
         <artifactId>maven-jar-plugin</artifactId>
         <executions>
@@ -80,6 +86,45 @@
                   <message>A user's tests must get no QEMU, WebAssembly or command-line code</message>
                 </bannedDependencies>
               </rules>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <!-- Writes the Maven repository of the archive and the example. The deploy plugin would refuse to run offline. -->
+        <artifactId>maven-antrun-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>repository</id>
+            <phase>package</phase>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <configuration>
+              <target>
+                <property name="group" location="${project.build.directory}/repository/dev/pagetwin"/>
+                <macrodef name="publish">
+                  <attribute name="id"/>
+                  <attribute name="from"/>
+                  <sequential>
+                    <copy file="@{from}/pom.xml" tofile="${group}/@{id}/${project.version}/@{id}-${project.version}.pom"/>
+                    <copy todir="${group}/@{id}/${project.version}" flatten="true">
+                      <fileset dir="@{from}" includes="target/@{id}-${project.version}*.jar" excludes="target/*-tests.jar"/>
+                    </copy>
+                  </sequential>
+                </macrodef>
+                <delete dir="${group}"/>
+                <publish id="pagetwin" from="../.."/>
+                <publish id="pagetwin-spec" from="../../spec"/>
+                <publish id="pagetwin-impl" from="../../impl"/>
+                <publish id="pagetwin-checker" from=".."/>
+                <publish id="pagetwin-common" from="../common"/>
+                <publish id="pagetwin-model" from="../model"/>
+                <publish id="pagetwin-jqwik" from="."/>
+                <checksum algorithm="SHA-1" fileext=".sha1">
+                  <fileset dir="${group}"/>
+                </checksum>
+              </target>
             </configuration>
           </execution>
         </executions>

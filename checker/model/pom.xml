@@ -72,6 +72,12 @@
       <artifactId>selenium</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>dev.harrel</groupId>
+      <artifactId>json-schema</artifactId>
+      <version>${json-schema.version}</version>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>
@@ -98,6 +104,12 @@
       </resource>
     </resources>
     <plugins>
+      <plugin>
+        <artifactId>maven-source-plugin</artifactId>
+      </plugin>
+      <plugin>
+        <artifactId>maven-javadoc-plugin</artifactId>
+      </plugin>
       <plugin>
         <!-- The tests of other modules use the fixtures of this one. -->
         <artifactId>maven-jar-plugin</artifactId>

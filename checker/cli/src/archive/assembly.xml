@@ -36,6 +36,12 @@
 
   <fileSets>
     <fileSet>
+      <directory>${project.basedir}/../jqwik/target/repository</directory>
+      <outputDirectory>repository</outputDirectory>
+      <fileMode>0644</fileMode>
+      <directoryMode>0755</directoryMode>
+    </fileSet>
+    <fileSet>
       <directory>${project.build.directory}/help/spec</directory>
       <outputDirectory>spec</outputDirectory>
       <fileMode>0644</fileMode>
@@ -62,6 +68,7 @@
         <include>checker/docs/**</include>
         <include>checker/example/*.litmus</include>
         <include>checker/example/*.steps</include>
+        <include>checker/example/.mvn/*</include>
         <include>checker/example/pom.xml</include>
         <include>checker/example/src/**</include>
         <include>checker/*/src/main/**</include>

@@ -53,6 +53,7 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 import net.jqwik.api.ShrinkingMode;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Properties of every random run, in every preset. A run is a preset and a seed, so there is nothing to shrink. */
@@ -312,6 +313,7 @@ class MachinePropertyTest {
     }
 
     @Test
+    @Tag("slow")
     void everyTransitionInTheTablesIsTaken() {
         Set<String> seen = new TreeSet<>();
         for (Preset preset : Presets.DEFAULT) {

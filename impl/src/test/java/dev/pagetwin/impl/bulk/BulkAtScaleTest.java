@@ -10,6 +10,7 @@ import dev.pagetwin.impl.Tuning;
 import dev.pagetwin.impl.arch.mte.MteSwapTags;
 import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.id.TagState;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -30,6 +31,7 @@ class BulkAtScaleTest {
 
     @ParameterizedTest(name = "{0} pages of {1} granules")
     @CsvSource({"70000, 256", "6300, 1024"})
+    @Tag("slow")
     void bulkCallsMatchTheirStepsAndPreserveEveryPage(int pages, int granules) {
         Geometry geometry = new Geometry(2, 2 * pages, 2 * pages, pages, granules);
         batched = new Kernel(geometry, new Tuning(/* slotCache= */ true, /* syncDevice= */ true), new MteSwapTags());

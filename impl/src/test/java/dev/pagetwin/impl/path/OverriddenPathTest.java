@@ -16,6 +16,7 @@ import dev.pagetwin.spec.id.Rejection;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -150,6 +151,7 @@ class OverriddenPathTest {
 
     @ParameterizedTest
     @MethodSource("breakers")
+    @Tag("slow")
     void checkingACorruptStateThrowsNoOtherException(Paths paths) {
         boolean broken = false;
         for (int seed = 0; seed < 600 || (!broken && seed < 6000); seed++) {

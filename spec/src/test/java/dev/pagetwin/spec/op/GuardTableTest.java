@@ -13,6 +13,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The tables of the path tests together leave nothing out. */
@@ -99,6 +100,7 @@ class GuardTableTest {
 
     /** Many short runs that try each kind of operation in every state cover more than long ones. */
     @Test
+    @Tag("slow")
     void everyRejectionInARandomRunIsDeclared() {
         Set<String> seen = new TreeSet<>();
         for (Preset preset : Presets.DEFAULT) {

@@ -1,12 +1,12 @@
 package dev.pagetwin.checker.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.host.Subprocess;
 import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.model.fixture.Needs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -44,6 +44,14 @@ class ArchiveIT {
                 mkdir home 'my tools'
                 tar -xf "$ARCHIVE" -C 'my tools'
                 ln -s "$INSTALLED/bin/pagetwin" bin
+                """);
+        if (Subprocess.onPath("git") != null) {
+            commitTheSeries();
+        }
+    }
+
+    private static void commitTheSeries() {
+        sh(0, """
                 cd linux
                 git init -q; git config user.name test; git config user.email test@example.org
                 git add .; git commit -qm base; git tag base
@@ -71,10 +79,6 @@ class ArchiveIT {
         return result.out();
     }
 
-    private static void assumeInstalled(String tool) {
-        assumeTrue(!sh(0, "command -v " + tool + " || true").isEmpty(), tool + " is not installed");
-    }
-
     @Test
     void hasOneVersion() {
         assertThat(sh(0, "pagetwin --version")).startsWith("pagetwin " + VERSION + ",");
@@ -82,6 +86,28 @@ class ArchiveIT {
                 .content()
                 .contains("<pagetwin.version>" + VERSION + "<");
         assertThat(installed.resolve("checker/docs/CHANGELOG.md")).content().contains("## " + VERSION);
+    }
+
+    /** .ci/examples builds the example project from this repository. */
+    @Test
+    void hasAMavenRepository() {
+        for (String parent : List.of("pagetwin", "pagetwin-checker")) {
+            assertPublished(parent, ".pom");
+        }
+        for (String module : List.of("spec", "impl", "common", "model", "jqwik")) {
+            assertPublished("pagetwin-" + module, ".pom", ".jar", "-sources.jar", "-javadoc.jar");
+        }
+    }
+
+    private static void assertPublished(String artifact, String... endings) {
+        Path directory = installed.resolve("repository/dev/pagetwin/" + artifact + "/" + VERSION);
+        for (String ending : endings) {
+            String name = artifact + "-" + VERSION + ending;
+            assertThat(directory.resolve(name))
+                    .hasDigest(
+                            "SHA-1",
+                            Directories.text(directory.resolve(name + ".sha1")).strip());
+        }
     }
 
     @Test
@@ -131,6 +157,7 @@ class ArchiveIT {
 
     @Test
     @Tag("slow")
+    @Needs({"git", "patch"})
     void gitBisectFindsTheCommit() {
         assertThat(sh(0, """
                 git clone -q linux history; cd history
@@ -159,12 +186,11 @@ class ArchiveIT {
     }
 
     @Test
-    @Tag("tools")
+    @Needs("manpath")
     void manFindsThePagesThroughPath() {
         assertThat(installed.resolve("share/man/man1/pagetwin-check.1"))
                 .content()
                 .contains(".TH ", "\\-\\-baseline", ".SH \"EXAMPLES\"");
-        assumeInstalled("manpath");
         assertThat(sh(0, "unset MANPATH; PATH=$INSTALLED/bin:$PATH manpath")).contains(installed + "/share/man");
     }
 
@@ -190,6 +216,7 @@ class ArchiveIT {
 
     @Test
     @Tag("slow")
+    @Needs({"git", "patch"})
     void checksTheUncommittedChangeAndIgnoresItsOwnOutput() {
         sh(0, "git -C linux worktree add -q ../edited base; git -C edited apply ../wrong.patch");
         String first = sh(ExitCode.FAIL, "cd edited/mm; pagetwin check --linux .." + OPTIONS);
@@ -204,12 +231,14 @@ class ArchiveIT {
 
     @Test
     @Tag("slow")
+    @Needs({"git", "patch"})
     void aGitRangeGivesCiReports() {
         assertReports("base..series", "range");
     }
 
     @Test
     @Tag("slow")
+    @Needs({"git", "patch"})
     void anMboxWithoutMessageIdsGivesCiReports() {
         sh(0, "git -C linux format-patch --stdout base..series >plain.mbox");
         assertReports("../plain.mbox", "mbox");
@@ -217,9 +246,9 @@ class ArchiveIT {
 
     /** A local mbox stands for the list's archive. */
     @Test
-    @Tag("tools")
+    @Needs({"git", "patch", "b4"})
+    @Tag("slow")
     void aMessageIdGivesCiReports() {
-        assumeInstalled("b4");
         String id = sh(0, """
                 git -C linux format-patch --stdout --thread --cover-letter base..series >thread.mbox
                 printf '#!/bin/sh\\nexec %s "$@" --use-local-mbox ../thread.mbox' "$(command -v b4)" >b4

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.pagetwin.checker.cli.options.Interrupt;
 import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.model.fixture.Needs;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The kernels that are built to name a patch, and what the report then claims. */
 @Tag("slow")
+@Needs("patch")
 class AttributionTest {
     private static final String COUNTS_FORKS = seed("count forks on fork");
     private static final String COUNTS_UNMAPS = seed("count unmaps on munmap");

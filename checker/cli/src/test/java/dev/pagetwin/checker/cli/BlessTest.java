@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -52,6 +53,7 @@ class BlessTest {
     }
 
     @Test
+    @Tag("slow")
     void keepsTheDescriptionWhileTheStepsAreUnchanged() throws IOException {
         edit("---\\n\\z", "why      The flag stays because nobody clears it.\n---\n");
         edit("(?m)^title .*(\\n .*)*$", "title    A better title");
@@ -63,6 +65,7 @@ class BlessTest {
     }
 
     @Test
+    @Tag("slow")
     void rewritesAFileThatDiffersInMoreThanProse() throws IOException {
         edit("(?m)^#.*(\\n#.*)*$", "# A better description");
         String edited = Files.readString(file);
@@ -72,6 +75,7 @@ class BlessTest {
     }
 
     @Test
+    @Tag("slow")
     void badFileIsNotOverwritten() throws IOException {
         Files.writeString(file, "mine\n");
         CliRun result = CliRun.of("hunt", BUG, "--bless");

@@ -16,6 +16,7 @@ import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.report.KernelCexPage;
 import dev.pagetwin.checker.linux.search.replay.KernelCex;
+import dev.pagetwin.checker.model.fixture.Needs;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Program;
@@ -42,6 +43,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** {@code check --linux} and {@code explore --linux} from the patch to the exit code, on a tree that has a bug of its own. */
 @Tag("slow")
+@Needs("patch")
 class CheckLinuxTest {
     private static final String HARMLESS = "count(mm);";
 

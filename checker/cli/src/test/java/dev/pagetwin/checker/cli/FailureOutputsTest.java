@@ -11,6 +11,7 @@ import dev.pagetwin.checker.linux.guest.vm.FakeVm;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.search.replay.KernelCex;
+import dev.pagetwin.checker.model.fixture.Needs;
 import dev.pagetwin.spec.syscall.Program;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -27,6 +28,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** What the outputs of {@code check --linux} show of one failure, and what they keep private. */
 @Tag("slow")
+@Needs("patch")
 class FailureOutputsTest {
     private static FakeLinux linux;
     private static Path tree;

@@ -10,6 +10,7 @@ import dev.pagetwin.checker.linux.guest.vm.FakeVm;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.search.replay.KernelCex;
+import dev.pagetwin.checker.model.fixture.Needs;
 import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Program;
 import java.io.IOException;
@@ -27,6 +28,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** New knobs and deleted lines, from the patch to the exit code. */
 @Tag("slow")
+@Needs("patch")
 class FeatureSeriesTest {
     private static final String KNOB = "/proc/sys/vm/eager";
     private static final int MMAP = FakeVm.firstInstruction(CallType.MMAP);

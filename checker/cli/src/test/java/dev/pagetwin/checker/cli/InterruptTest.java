@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -110,6 +111,7 @@ class InterruptTest {
 
     /** In a process of its own, once it is known to search. */
     @Test
+    @Tag("slow")
     void aSignalGivesPartialResults() throws IOException, InterruptedException {
 
         Path output = directory.resolve("output");

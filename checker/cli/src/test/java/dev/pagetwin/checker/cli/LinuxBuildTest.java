@@ -9,6 +9,7 @@ import dev.pagetwin.checker.linux.guest.vm.FakeVm;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.search.replay.KernelCex;
+import dev.pagetwin.checker.model.fixture.Needs;
 import dev.pagetwin.spec.syscall.Program;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -24,6 +25,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** The build messages of a command with {@code --linux}. */
 @Tag("slow")
+@Needs("patch")
 class LinuxBuildTest {
     @TempDir
     private Path directory;

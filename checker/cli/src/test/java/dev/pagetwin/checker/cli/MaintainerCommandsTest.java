@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -62,6 +63,7 @@ class MaintainerCommandsTest {
     }
 
     @Test
+    @Tag("slow")
     void huntRepeatsWithTheSameSeed() throws IOException {
         Object[] args = words("hunt BUG free-keeps-flag --seed 3 --steps 50000 --json --out TEMP");
         CliRun first = CliRun.of(args);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.cli.options.Interrupt;
 import dev.pagetwin.checker.cli.options.Pagetwin;
+import dev.pagetwin.checker.common.host.Subprocess;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.Writer;
@@ -32,9 +33,9 @@ class ReadmeTest {
     /** The commands that take a moment. .ci/examples runs all. */
     private static final Set<String> SHORT = Set.of("show", "replay", "explore", "help", "list");
 
-    /** The pages that git tracks or would add. Without a repository, all pages outside the build directories. */
+    /** The pages that git tracks or would add. Without git or a repository, all pages outside the build directories. */
     private static List<Path> pages() throws IOException {
-        if (Files.exists(ROOT.resolve(".git"))) {
+        if (Files.exists(ROOT.resolve(".git")) && Subprocess.onPath("git") != null) {
             // In a container, the checkout may belong to another user. Naming the repository permits that.
             Process git = new ProcessBuilder("git", "--git-dir=.git", "ls-files", "-zco", "--exclude-standard", "*.md")
                     .directory(ROOT.toFile())

@@ -3,6 +3,7 @@ package dev.pagetwin.checker.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.result.ExitCode;
+import dev.pagetwin.checker.model.fixture.Needs;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -15,7 +16,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code --source}, with a tag store of our own, from the compiler on. */
-@Tag("tools")
+@Needs({"clang-19", "wasm-ld-19", "patch"})
+@Tag("slow")
 class SourceTest {
     @TempDir
     private Path temp;

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.csource;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.model.fixture.Needs;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.twin.Twin;
@@ -27,10 +28,11 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-@Tag("tools")
+@Needs({"clang-19", "wasm-ld-19"})
 class AdiInCTest {
     @ParameterizedTest
     @ValueSource(ints = {1, 256, 4096})
+    @Tag("slow")
     void tagBufferFitsAtEveryPageSize(int granules, @TempDir Path tree) throws Exception {
         SourceDesign design = compileStore(tree);
         Bounds bounds = Presets.get("tiny-adi").bounds().withGranules(granules);

@@ -15,6 +15,7 @@ import net.jqwik.api.Arbitrary;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
+import net.jqwik.api.Tag;
 import net.jqwik.api.state.ActionChain;
 import net.jqwik.api.statistics.StatisticsReport;
 
@@ -56,6 +57,7 @@ class LockstepPropertyTest {
     }
 
     @Property(seed = "1", tries = 400)
+    @Tag("slow")
     void referenceAgreesOverTagStorageAndLargeFolios(@ForAll("otherGeometries") ActionChain<Twin> chain) {
         chain.run();
     }

@@ -3,6 +3,7 @@ package dev.pagetwin.checker.cli.serve;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.cli.CliRun;
+import dev.pagetwin.checker.model.fixture.Needs;
 import dev.pagetwin.checker.model.html.Browser;
 import dev.pagetwin.checker.model.twin.Compare;
 import java.nio.file.Files;
@@ -17,7 +18,8 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Uses the live page in Chromium, mostly by keyboard. */
-@Tag("tools")
+@Needs("chromium")
+@Tag("slow")
 class ServeInBrowserTest {
     @TempDir(cleanup = CleanupMode.NEVER)
     private static Path profile;
@@ -28,7 +30,7 @@ class ServeInBrowserTest {
 
     @BeforeAll
     static void startBrowser() throws Exception {
-        browser = Browser.start(System.getProperty("pagetwin.browser", "chromium"), profile);
+        browser = Browser.start("chromium", profile);
         browser.size(1440, 900);
     }
 

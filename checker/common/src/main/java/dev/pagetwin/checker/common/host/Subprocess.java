@@ -152,7 +152,7 @@ public final class Subprocess {
     /** Where a program is on the user's PATH, or null. */
     public static @Nullable Path onPath(String name) {
         String path = getenv("PATH");
-        for (String directory : (path == null ? "" : path).split(":")) {
+        for (String directory : (path == null ? "" : path).split(File.pathSeparator)) {
             Path file = Path.of(directory.isEmpty() ? "." : directory, name);
             if (Files.isExecutable(file) && !Files.isDirectory(file)) {
                 return file.toAbsolutePath();

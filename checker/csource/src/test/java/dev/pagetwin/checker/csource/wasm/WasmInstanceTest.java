@@ -3,19 +3,19 @@ package dev.pagetwin.checker.csource.wasm;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.pagetwin.checker.model.fixture.Needs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import run.endive.runtime.ByteArrayMemory;
 
 /** Compiles and runs small C programs, and checks the results and traps that Java sees. */
-@Tag("tools")
+@Needs({"clang-19", "wasm-ld-19"})
 class WasmInstanceTest {
     private static final List<String> OPTIONS =
             List.of("--target=wasm32", "-O2", "-ffreestanding", "-Wno-implicit-function-declaration");

@@ -6,6 +6,7 @@ import dev.pagetwin.checker.linux.search.FakeSearch;
 import dev.pagetwin.checker.linux.search.Strategy;
 import dev.pagetwin.checker.linux.search.Visit.Checks;
 import dev.pagetwin.spec.syscall.CallType;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -18,6 +19,7 @@ class ExtensionTest {
             ''                            | 0    | false | false | new paths through the patch
             branch on madvise.cold race=1 | 1000 | false | false | changed code that only races reach
             """)
+    @Tag("slow")
     void extendsASearchOnlyForAReason(
             String kernel, long steps, boolean unconfirmed, boolean linesLeft, String reason) {
         FakeSearch search = FakeSearch.of(kernel, "", CallType.COLD)

@@ -22,6 +22,7 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.PropertyDefaults;
 import net.jqwik.api.Provide;
+import net.jqwik.api.Tag;
 import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.statistics.Statistics;
 import net.jqwik.api.statistics.StatisticsReport;
@@ -123,12 +124,14 @@ class BlameTest {
     }
 
     @Property(seed = "1")
+    @Tag("slow")
     void aBugOfTheBaseHidesNoOther(@ForAll("baseBugs") String base, @ForAll("patchBugs") String bug, @ForAll int seed) {
         Finding finding = blamed(base + "; " + bug, base, seed);
         assertThat(finding.repeatedOn(new Runner(FakeKernel.parse(bug)))).isNotNull();
     }
 
     @Property(seed = "1", tries = 3)
+    @Tag("slow")
     void aSmallLeakShowsBesideALargeOneOfTheSameLeakCounter(@ForAll int seed) {
         String base = "leak 4000 committed memory on mmap";
         Finding finding = blamed(base + "; leak 4 committed memory on mlock", base, seed);
@@ -160,6 +163,7 @@ class BlameTest {
     }
 
     @Property(seed = "1")
+    @Tag("slow")
     void aFailureKeepsTheEarlierProgramThatItNeeds(@ForAll("patchBugs") String bug, @ForAll int seed) {
         assertThat(blamed(bug + " after mlock", "", seed).earlier())
                 .singleElement()

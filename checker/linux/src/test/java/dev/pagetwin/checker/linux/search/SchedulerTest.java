@@ -10,6 +10,7 @@ import dev.pagetwin.checker.linux.search.state.StartState;
 import dev.pagetwin.spec.syscall.CallType;
 import java.util.Collections;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -61,6 +62,7 @@ class SchedulerTest {
     }
 
     @Test
+    @Tag("slow")
     void theBudgetBoundsAllStrategiesAndEachHasRun() {
         FakeSearch search = FakeSearch.of("", "", CallType.COLD)
                 .replaying(FakeSearch.input("one", "setup; mmap; madvise.cold; read"))

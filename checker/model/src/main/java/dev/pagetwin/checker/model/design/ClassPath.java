@@ -33,9 +33,11 @@ public final class ClassPath {
     public static List<Path> parse(String text) {
         List<Path> entries = new ArrayList<>();
         for (String entry : text.split(File.pathSeparator, -1)) {
-            Path path = Path.of(entry.isEmpty() ? "." : entry);
-            List<Path> jars = path.endsWith("*") ? jarsIn(path.resolveSibling("")) : List.of();
-            entries.addAll(jars.isEmpty() ? List.of(path) : jars);
+            // On Windows, a Path cannot hold the star.
+            boolean wildcard = entry.equals("*") || entry.endsWith("/*") || entry.endsWith(File.separator + "*");
+            List<Path> jars = wildcard ? jarsIn(Path.of(entry.substring(0, entry.length() - 1))) : List.of();
+            String name = entry.isEmpty() ? "." : entry;
+            entries.addAll(jars.isEmpty() ? List.of(Path.of(name)) : jars);
         }
         List<Path> existing = entries.stream().filter(Files::exists).toList();
         return existing.isEmpty() ? entries : existing;
@@ -82,7 +84,7 @@ public final class ClassPath {
     private static void copy(Path root, String ending, ZipOutputStream jar, Set<String> packed) throws IOException {
         try (Stream<Path> files = Files.walk(root, FileVisitOption.FOLLOW_LINKS)) {
             for (Path file : files.filter(Files::isRegularFile).toList()) {
-                String name = root.relativize(file).toString();
+                String name = root.relativize(file).toString().replace(File.separatorChar, '/');
                 if (name.endsWith(ending) && !DesignLoader.isShared(name.replace('/', '.')) && packed.add(name)) {
                     jar.putNextEntry(new ZipEntry(name));
                     Files.copy(file, jar);

@@ -10,6 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.Timeout;
@@ -433,6 +434,7 @@ class ErrorTest {
     }
 
     @Test
+    @Tag("slow")
     void aFileThatWouldPrintTooLargeIsRefused() {
         String difference = "  p  spec s  impl i\n";
         String wide = "  " + "p".repeat(76) + "  spec " + "s".repeat(150) + "  impl i\n";

@@ -121,6 +121,7 @@ class RefinementOfDesignsTest {
     }
 
     @Test
+    @Tag("slow")
     void copiedFieldsGiveTheStatesOfTheReference() throws Exception {
         assertThat(explore(design("Plain"), "tiny-swap-in-free", Compare.REFINEMENT)
                         .outcome()
@@ -140,6 +141,7 @@ class RefinementOfDesignsTest {
     }
 
     @Test
+    @Tag("slow")
     void aConditionThatNoStateMeetsIsInconclusive() throws Exception {
         ExplorationResult explored = explore(design("WithProperties"), "mprotect+swapoff", Compare.REFINEMENT);
         assertThat(new ExploreReport(

@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import dev.harrel.jsonschema.Validator;
+import dev.harrel.jsonschema.ValidatorFactory;
+import dev.harrel.jsonschema.providers.GsonNode;
 import dev.pagetwin.checker.common.host.Resource;
 import dev.pagetwin.checker.common.report.Templates;
 import dev.pagetwin.checker.common.report.Text;
@@ -11,6 +14,7 @@ import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.report.RecordedRun;
 import dev.pagetwin.checker.model.twin.Compare;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,8 +49,11 @@ class CexPageTest {
     @Test
     @Tag("slow")
     void everyReportIsSmallSelfContainedAndShowsBothSides() throws Exception {
-        JsonObject schema = JsonParser.parseString(Resource.text(CexPage.class, "schema.json"))
-                .getAsJsonObject();
+        Validator validator = new ValidatorFactory()
+                .withJsonNodeFactory(new GsonNode.Factory())
+                .createValidator();
+        URI schema = validator.registerSchema(Resource.text(CexPage.class, "schema.json"));
+        assertThat(validator.validate(schema, "{}").getErrors()).isNotEmpty();
         for (Counterexample cex : Pages.committed()) {
             CexReportData report = Pages.report(cex);
             String page = CexPage.of(report);
@@ -56,7 +63,9 @@ class CexPageTest {
                     .as(cex.id())
                     .contains(" at step " + cex.steps().size(), "id=\"step-1\"")
                     .doesNotContain("://", " src=", "@import", "url(", "Run again for this page");
-            assertThat(Schema.errors(schema, data(page))).as(cex.id()).isEmpty();
+            assertThat(validator.validate(schema, data(page)).getErrors())
+                    .as(cex.id())
+                    .isEmpty();
         }
     }
 

@@ -11,6 +11,7 @@ import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Ops;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The generator's coverage of the specification. */
@@ -18,6 +19,7 @@ class GeneratorReachTest {
     private static final int STEPS_PER_PRESET = 1000;
 
     @Test
+    @Tag("slow")
     void reachesMostRejectionsAndRacesAndNoImpossibleOne() {
         Coverage coverage = new Coverage();
         Presets.DEFAULT.forEach(preset -> run(preset, coverage));

@@ -12,6 +12,7 @@ import dev.pagetwin.checker.common.host.Subprocess;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.linux.guest.vm.VmConfig;
+import dev.pagetwin.checker.model.fixture.Needs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,7 +28,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Host tools are probed before they are used. The mirror is empty, so that every attempt to fetch fails. */
-@Tag("tools")
+@Needs({"aarch64-linux-gnu-gcc", "cc", "apt-get", "bwrap", "unshare"})
+@Tag("slow")
 class ToolsTest {
     @TempDir
     Path temp;
@@ -46,12 +48,6 @@ class ToolsTest {
         return new Setup(cache, empty, messages::add, activity -> {}, Stop.NEVER);
     }
 
-    private static Path installed(String program) {
-        Path path = Subprocess.onPath(program);
-        assumeTrue(path != null, "needs " + program);
-        return path;
-    }
-
     private static Path script(Path file, String... lines) throws IOException {
         Files.createDirectories(file.getParent());
         BundledPrograms.script(file, lines);
@@ -60,7 +56,7 @@ class ToolsTest {
 
     @Test
     void aCompilerThatFailsOnlyInAPipelineIsReplaced() throws IOException {
-        Path real = installed("aarch64-linux-gnu-gcc");
+        Path real = Subprocess.onPath("aarch64-linux-gnu-gcc");
         Path gcc = Compiler.in(cache.compilerDirectory());
         for (String tool : "gcc ar ld nm objcopy objdump readelf strip addr2line".split(" ")) {
             String name = "aarch64-linux-gnu-" + tool;
@@ -76,7 +72,6 @@ class ToolsTest {
 
     @Test
     void aQemuThatRefusesThePluginIsReplaced() throws IOException {
-        installed("apt-get");
         script(
                 cache.qemuDirectory().resolve(Qemu.PROGRAM),
                 "case $* in --version | -d*) echo version 99.0 plugin; exit; esac",
@@ -99,7 +94,6 @@ class ToolsTest {
     }
 
     private void assertInterface(String release, int expected) {
-        installed("cc");
         String source = """
                 #include <dlfcn.h>
                 const char banner[] = "QEMU emulator version %s";
@@ -107,7 +101,7 @@ class ToolsTest {
                 """.formatted(release);
         Path qemu = temp.resolve("qemu");
         Compiler.compile("cc", List.of(), Map.of("qemu.c", source), qemu, temp);
-        Path plugin = build(GuestProgram.plugin(KernelCache.at(temp.resolve("real"))), installed("cc"))
+        Path plugin = build(GuestProgram.plugin(KernelCache.at(temp.resolve("real"))), Subprocess.onPath("cc"))
                 .file();
         assertThat(new Subprocess(qemu.toString(), plugin.toString())
                         .run(temp, Duration.ofMinutes(1))
@@ -148,7 +142,6 @@ class ToolsTest {
 
     @Test
     void qemuReadsItsOwnFilesAndWritesNothing() throws IOException {
-        installed("bwrap");
         Path secret = Files.writeString(temp.resolve("secret"), "secret");
         Path image = cache.directoryOf("6.12").resolve("Image");
         script(
@@ -188,7 +181,6 @@ class ToolsTest {
 
     @Test
     void aDamagedStockImageIsFetchedAgain() throws IOException {
-        installed("apt-get");
         Files.writeString(cache.directoryOf("6.12").resolve("Image"), "not a kennel");
         assertThatThrownBy(() -> setup().withoutSandbox().prepare(List.of("6.12"), null))
                 .hasMessageContaining("cannot be fetched");
@@ -235,13 +227,13 @@ class ToolsTest {
     void executorAndPluginDoNotDependOnTheCachePath() {
         KernelCache first = KernelCache.at(temp.resolve("a"));
         KernelCache second = KernelCache.at(temp.resolve("another/path"));
-        Path cross = installed(Compiler.PROGRAM);
+        Path cross = Subprocess.onPath(Compiler.PROGRAM);
         assertThat(build(GuestProgram.executor(first), cross).file())
                 .hasSameBinaryContentAs(
                         build(GuestProgram.executor(second), cross).file());
-        assertThat(build(GuestProgram.plugin(first), installed("cc")).file())
-                .hasSameBinaryContentAs(
-                        build(GuestProgram.plugin(second), installed("cc")).file());
+        assertThat(build(GuestProgram.plugin(first), Subprocess.onPath("cc")).file())
+                .hasSameBinaryContentAs(build(GuestProgram.plugin(second), Subprocess.onPath("cc"))
+                        .file());
     }
 
     @Test
@@ -278,7 +270,7 @@ class ToolsTest {
     void aFullDiskIsNamedAndNoToolIsBlamed() throws IOException {
         String disk = Files.createDirectory(temp.resolve("disk")).toString();
         List<String> command = new ArrayList<>(List.of(
-                installed("unshare").toString(),
+                Subprocess.onPath("unshare").toString(),
                 "-rm",
                 "sh",
                 "-ec",

@@ -2,9 +2,9 @@ package dev.pagetwin.checker.linux.guest.setup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.pagetwin.checker.common.host.Subprocess;
+import dev.pagetwin.checker.model.fixture.Needs;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -15,7 +15,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The real apt on small signed archives. The host's sources name only Ubuntu, whose Debian keys are old. */
-@Tag("tools")
+@Needs({"apt-get", "gpg", "gpg-agent"})
+@Tag("slow")
 class UbuntuTest {
     private static final String PATH_PROPERTY = "pagetwin.env.PATH";
 
@@ -68,7 +69,6 @@ class UbuntuTest {
 
     @BeforeEach
     void makeHost() {
-        assumeTrue(HostPackages.missing(List.of("apt-get", "gpg", "gpg-agent")).isEmpty(), "needs apt and GnuPG");
         shell(HOST);
         System.setProperty(PATH_PROPERTY, temp.resolve("bin") + ":" + System.getenv("PATH"));
     }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.host.Subprocess;
 import dev.pagetwin.checker.linux.guest.setup.Setup;
+import dev.pagetwin.checker.model.fixture.Needs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,6 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs the tests of {@code src/test/c}, where the plugin's tests get a fake guest. */
+@Needs({"cc", "nm"})
 class PluginTest {
     /** The linker drops the functions that no test reaches, with their calls of QEMU. */
     private static final String SCRIPT =
@@ -46,6 +48,7 @@ class PluginTest {
     }
 
     @Test
+    @Tag("slow")
     void filesHaveNoDependencyCycle() throws IOException {
         assertThat(MODULE.resolve("src/main/c/plugin").toFile().list((parent, name) -> name.endsWith(".c")))
                 .hasSameSizeAs(LAYERS);

@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -61,6 +62,7 @@ class QemuVmTest {
         "inexact-restore, two runs from one snapshot differ, 5",
         "fatal-save, QEMU ended with exit code 1, 5"
     })
+    @Tag("slow")
     void restoresWithAndWithoutSnapshots(String defect, String reason, int boots) throws IOException {
         try (Vm vm = boot(defect)) {
             assertThat(String.valueOf(vm.slowBecause())).contains(String.valueOf(reason));

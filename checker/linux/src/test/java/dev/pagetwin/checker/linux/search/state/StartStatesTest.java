@@ -15,6 +15,7 @@ import dev.pagetwin.spec.syscall.Program;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -40,6 +41,7 @@ public class StartStatesTest {
     }
 
     @Test
+    @Tag("slow")
     void everyValueEveryValidPairAndEveryValidTripleAboutThePageIsCovered() {
         assertThat(Dimension.VALUES).allMatch(value -> covered(List.of(value)));
         List<List<Value>> pairs = Dimension.VALUES.stream()

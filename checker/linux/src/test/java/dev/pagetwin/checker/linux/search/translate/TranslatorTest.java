@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -36,6 +37,7 @@ class TranslatorTest {
 
     @ParameterizedTest
     @CsvSource({"4096, 135", "16384, 114", "65536, 114"})
+    @Tag("slow")
     void committedCounterexamplesStayTranslatable(int pageSize, int expected) throws Exception {
         int translated = 0;
         for (String directory : List.of("adi", "contpte", "mte", "tagstorage")) {

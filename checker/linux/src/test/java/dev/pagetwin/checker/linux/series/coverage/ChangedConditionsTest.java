@@ -3,17 +3,17 @@ package dev.pagetwin.checker.linux.series.coverage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.linux.series.kbuild.Build;
+import dev.pagetwin.checker.model.fixture.Needs;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.BitSet;
 import java.util.Map;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** The branches of changed conditions, in code from a real compiler. */
-@Tag("tools")
+@Needs("aarch64-linux-gnu-gcc")
 class ChangedConditionsTest {
     private static final String SOURCE = """
             #define BUG_ON(x) do { if (x) __builtin_trap(); } while (0)

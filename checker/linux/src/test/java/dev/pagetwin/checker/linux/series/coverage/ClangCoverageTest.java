@@ -2,15 +2,15 @@ package dev.pagetwin.checker.linux.series.coverage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.model.fixture.Needs;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** clang's line table has no row for a line that only calls an inlined function. */
-@Tag("tools")
+@Needs({"aarch64-linux-gnu-gcc", "clang-19", "ld.lld-19"})
 class ClangCoverageTest {
     private static final Map<String, String> FILES = Map.of("mm/a.h", """
         static inline void often(void)

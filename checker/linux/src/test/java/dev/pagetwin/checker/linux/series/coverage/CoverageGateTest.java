@@ -8,6 +8,7 @@ import dev.pagetwin.checker.linux.series.coverage.ChangedLine.Status;
 import dev.pagetwin.checker.linux.series.patch.Series;
 import dev.pagetwin.checker.linux.verdict.ExtentEvidence.LineCoverage;
 import dev.pagetwin.checker.linux.verdict.VerdictTable;
+import dev.pagetwin.checker.model.fixture.Needs;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -23,7 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the coverage gate from C source to verdict. A "+" marks what the series adds, and "hot" what ran. */
-@Tag("tools")
+@Needs("aarch64-linux-gnu-gcc")
 class CoverageGateTest {
     private static final CoverageGate GATE = new CoverageGate(75);
     private static final String HEADER = """
@@ -497,6 +498,7 @@ class CoverageGateTest {
     }
 
     @Test
+    @Tag("slow")
     void summarisesALargeSeriesByFunction() throws IOException {
         ToyKernel kernel = kernel(IntStream.range(0, 110)
                 .mapToObj(i -> "void f" + i + "(volatile int *p) // {+\n{\n"

@@ -7,18 +7,18 @@ import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.linux.series.patch.Overlay;
 import dev.pagetwin.checker.linux.series.patch.Series;
+import dev.pagetwin.checker.model.fixture.Needs;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A series takes a branch out, whose condition ran on the base and whose body did not. */
-@Tag("tools")
+@Needs("aarch64-linux-gnu-gcc")
 class DeletedLinesTest {
     private static final String SOURCE =
             "volatile int a;\nvoid entry(void)\n{ // hot\na = 1; // hot\n%sa = 2; // hot\n}\n";

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.report.Json;
 import dev.pagetwin.checker.linux.series.patch.Series;
+import dev.pagetwin.checker.model.fixture.Needs;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -11,14 +12,13 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Uses the line table of a real compiler. The lines marked "hot" are taken to have run. */
-@Tag("tools")
+@Needs("aarch64-linux-gnu-gcc")
 class PatchCoverageTest {
     private static final Map<String, String> FILES = Map.of(
             "a.h",

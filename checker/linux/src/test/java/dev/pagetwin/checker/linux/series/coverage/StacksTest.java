@@ -2,16 +2,16 @@ package dev.pagetwin.checker.linux.series.coverage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.model.fixture.Needs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-@Tag("tools")
+@Needs("aarch64-linux-gnu-gcc")
 class StacksTest {
     private static final Map<String, String> FILES = Map.of(
             "mm/a.c", """

@@ -1,7 +1,6 @@
 package dev.pagetwin.checker.linux.series.coverage;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.pagetwin.checker.common.host.Sandbox;
 import dev.pagetwin.checker.common.host.Subprocess;
@@ -32,15 +31,11 @@ record ToyKernel(Map<String, String> files, Build build, Toolchain tools) {
     }
 
     static Toolchain clang() {
-        assumeTrue(
-                Subprocess.onPath("clang-19") != null && Subprocess.onPath("ld.lld-19") != null,
-                "needs clang-19 and lld-19");
         return new Toolchain(TOOLS.prefix(), Sandbox.NONE, Llvm.find("-19"));
     }
 
     static ToyKernel compile(Toolchain tools, Path tree, Map<String, String> files, String... inputs)
             throws IOException {
-        assumeTrue(Subprocess.onPath(TOOLS.prefix() + "gcc") != null, "needs the arm64 cross compiler");
         for (var file : files.entrySet()) {
             Files.createDirectories(tree.resolve(file.getKey()).getParent());
             Files.writeString(tree.resolve(file.getKey()), file.getValue());

@@ -3,6 +3,7 @@ package dev.pagetwin.checker.linux.series.coverage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.model.fixture.Needs;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
@@ -13,7 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Which code that did not run keeps a series from passing, in code from a real compiler. */
-@Tag("tools")
+@Needs("aarch64-linux-gnu-gcc")
 class UncountedCodeTest {
     private static final CoverageGate GATE = new CoverageGate(75);
     private static final String SOURCE = """
@@ -59,6 +60,7 @@ class UncountedCodeTest {
             '' | void sys_mmap(void) { changed(); }~void *sys_call_table[] = { [222] = sys_mmap }; | ''
             '' | static void defrag_show(void) { changed(); }~struct attribute b = __ATTR_RO(defrag); | ''
             """)
+    @Tag("slow")
     void aFunctionGatesUnlessItIsUnreachable(String reason, String outside, String inside) throws IOException {
         CoverageReport report = measure(SOURCE.formatted(outside, inside));
 

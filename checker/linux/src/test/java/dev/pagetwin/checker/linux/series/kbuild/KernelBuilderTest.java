@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.host.Resource;
@@ -15,10 +14,10 @@ import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.common.stop.Unsupported;
-import dev.pagetwin.checker.linux.guest.setup.HostPackages;
 import dev.pagetwin.checker.linux.guest.setup.Toolchain;
 import dev.pagetwin.checker.linux.series.patch.Overlay;
 import dev.pagetwin.checker.linux.series.patch.Series;
+import dev.pagetwin.checker.model.fixture.Needs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,7 +36,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Builds a tiny tree with the host's compiler. Its Image is a program that prints the sum of its files' values. */
-@Tag("tools")
+@Needs({"make", "gcc", "flex", "bison", "bc", "perl", "bwrap"})
+@Tag("slow")
 class KernelBuilderTest {
     private static final String MAKEFILE = """
             VERSION = 6
@@ -72,7 +72,6 @@ class KernelBuilderTest {
 
     @BeforeEach
     void createTree() throws IOException {
-        assumeTrue(HostPackages.missing(HostPackages.KBUILD).isEmpty(), "needs the tools that build a kernel");
         createTree("linux");
     }
 
@@ -134,7 +133,6 @@ class KernelBuilderTest {
 
     private void confine() {
         Path bwrap = Subprocess.onPath("bwrap");
-        assumeTrue(bwrap != null, "needs bubblewrap");
         sandbox = Sandbox.of(bwrap.toString());
     }
 

@@ -3,7 +3,6 @@ package dev.pagetwin.checker.linux.series.kbuild;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.host.Resource;
@@ -11,10 +10,10 @@ import dev.pagetwin.checker.common.host.Sandbox;
 import dev.pagetwin.checker.common.host.Subprocess;
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.stop.Stop;
-import dev.pagetwin.checker.linux.guest.setup.HostPackages;
 import dev.pagetwin.checker.linux.guest.setup.Toolchain;
 import dev.pagetwin.checker.linux.series.patch.Overlay;
 import dev.pagetwin.checker.linux.series.patch.Series;
+import dev.pagetwin.checker.model.fixture.Needs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,7 +33,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /**
  * Incremental builds and their messages, in a tiny tree whose Makefiles descend and link in sub-makes as kbuild's do.
  */
-@Tag("tools")
+@Needs({"make", "gcc", "flex", "bison", "bc", "perl"})
+@Tag("slow")
 class RebuildTest {
     private static final String TOP = """
             VERSION = 6
@@ -73,7 +73,6 @@ class RebuildTest {
 
     @BeforeEach
     void createTree() throws IOException {
-        assumeTrue(HostPackages.missing(HostPackages.KBUILD).isEmpty(), "needs the tools that build a kernel");
         write("Makefile", TOP);
         write("scripts/Makefile", "");
         write("scripts/Makefile.build", BUILD);

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.linux.series.patch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.model.fixture.Needs;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -11,6 +12,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Diffs as they are shipped, and diffs that try to do more than change the tree's files. */
+@Needs("patch")
 class ApplyTest extends SeriesFixture {
     private static final String HEADER = "--- a/mm/a.c\n+++ b/mm/a.c\n";
     private static final String FIVE = HEADER + hunk(5, "five");
@@ -67,6 +69,7 @@ class ApplyTest extends SeriesFixture {
     }
 
     @Test
+    @Needs("git")
     void appliesModesLinksAndBinaryFiles() {
         String change =
                 "chmod +x mm/b.c; ln -s a.c mm/l; git add .; git diff --cached --binary $t; git read-tree -u --reset $t";

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.linux.series.patch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.model.fixture.Needs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,6 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Which patches of a thread, a file or a directory are applied, and in which order. */
+@Needs("patch")
 class SelectionTest extends SeriesFixture {
     /**
      * Builds a mail from {@code ID PARENT DAY SUBJECT}, where - is no parent. It adds a file that is named after the
@@ -161,6 +163,7 @@ class SelectionTest extends SeriesFixture {
     }
 
     @Test
+    @Needs("git")
     void namesABaseCommitThatTheTreeDoesNotMatch() {
         String patch = mail("a - 1 [PATCH] x") + "base-commit: ";
         String unknown = "0123456789abcdef0123456789abcdef01234567";

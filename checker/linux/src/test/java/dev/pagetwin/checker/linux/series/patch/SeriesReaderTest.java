@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.model.fixture.Needs;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
+@Needs("patch")
 class SeriesReaderTest extends SeriesFixture {
     private void history() {
         sh("""
@@ -64,6 +66,7 @@ class SeriesReaderTest extends SeriesFixture {
     }
 
     @Test
+    @Needs("git")
     void directoryRangeAndPipeAgree() {
         history();
         assertThat(read("HEAD~3..HEAD~1", "").patched().files())
@@ -80,6 +83,7 @@ class SeriesReaderTest extends SeriesFixture {
     }
 
     @Test
+    @Needs("git")
     void readsUncommittedChangesWithoutWriting() {
         assertThat(read(null, "").patches()).isEmpty();
         history();
@@ -94,6 +98,7 @@ class SeriesReaderTest extends SeriesFixture {
     }
 
     @Test
+    @Needs("git")
     void aWorktreeHasStagedUnstagedAndNewSourcesButNoOutputFiles() {
         sh("mkdir mm; echo 0 | tee mm/Makefile mm/staged.c mm/edited.c mm/gone.c; echo '*.mod.c' >.gitignore");
         history();

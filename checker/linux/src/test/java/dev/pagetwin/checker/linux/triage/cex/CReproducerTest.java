@@ -1,19 +1,17 @@
 package dev.pagetwin.checker.linux.triage.cex;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.search.replay.KernelCex;
+import dev.pagetwin.checker.model.fixture.Needs;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Program;
-import java.io.File;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -85,13 +83,10 @@ class CReproducerTest {
     }
 
     @Test
-    @Tag("tools")
+    @Needs("aarch64-linux-gnu-gcc")
+    @Tag("slow")
     void buildsWithItsOwnCommandWhateverTheTitle(@TempDir Path directory) throws Exception {
         String compiler = "aarch64-linux-gnu-gcc";
-        assumeTrue(
-                Stream.of(System.getenv("PATH").split(File.pathSeparator))
-                        .anyMatch(path -> new File(path, compiler).canExecute()),
-                "needs " + compiler);
         String source = source(Failure.Source.CRASH, "*/ not C \" %s \\");
         Files.writeString(directory.resolve("reproducer.c"), source);
         String command = source.substring(source.indexOf(compiler))

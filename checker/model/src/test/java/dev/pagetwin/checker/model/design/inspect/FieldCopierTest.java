@@ -35,6 +35,7 @@ import org.eclipse.collections.impl.factory.HashingStrategySets;
 import org.eclipse.collections.impl.factory.Multimaps;
 import org.eclipse.collections.impl.map.mutable.ConcurrentHashMap;
 import org.eclipse.collections.impl.map.mutable.primitive.ObjectIntHashMapWithHashingStrategy;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -92,6 +93,7 @@ class FieldCopierTest {
 
     @ParameterizedTest
     @MethodSource("collections")
+    @Tag("slow")
     void aCopyIsEqualAndIsSavedAlike(Function<byte[][], Object> collection) {
         Holder original = new Holder();
         Holder copy = new Holder();

@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A random search gives the same results on one thread, on several, and on a cluster. */
@@ -100,6 +101,7 @@ class ShardsTest {
     }
 
     @Test
+    @Tag("slow")
     void theWorkersChangeNoCount() {
         List<RandomSearch> searches = searches(Designs.reference());
         for (RandomSearch search : searches) {
