@@ -14,7 +14,8 @@
     </module>
     <module name="MatchXpath">
       <!-- Checkstyle cannot compare two lists of attributes, so concat turns them into strings. -->
-      <property name="query" value="//QUESTION[QUESTION or parent::ASSIGN/IDENT/concat(@text, '') = IDENT[preceding-sibling::*]/concat(@text, '')]"/>
+      <property name="query" value="//QUESTION[QUESTION[preceding-sibling::*[not(self::LPAREN)]]
+          or parent::ASSIGN/IDENT/concat(@text, '') = IDENT[preceding-sibling::*]/concat(@text, '')]"/>
       <message key="matchxpath.match" value="Write a nested ternary or a conditional assignment as an if."/>
     </module>
     <module name="MatchXpath">
