@@ -8,8 +8,9 @@ import subprocess
 import time
 from pathlib import Path
 
-POLL_SECONDS = 0.1
-MEMORY_POLL_SECONDS = 1
+# Each look at /proc costs CPU time, and smaps_rollup walks the page tables of every guest.
+POLL_SECONDS = 0.25
+MEMORY_POLL_SECONDS = 10
 GRACE_SECONDS = 10
 
 # boot_s is the CPU time used until the first guest started, or None. If one did, peak_mib counts from then on.
