@@ -420,8 +420,7 @@ class CheckLinuxTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
-            refuses /proc/slabinfo             | FAIL: .*EINVAL from the executor's read of /proc/slabinfo
-            warning-in-read show on mmap       | FAIL: found 1 new failure: WARNING in show
+            warning-in-read show on mmap       | while reading /.*FAIL: found 1 new failure: WARNING in show
             unreadable 5 /proc/meminfo on mmap | EIO from the executor's read of /proc/meminfo.*PASS: .*had 1 error
             late-error 12 swapoff on mmap      | ENOMEM from the executor's swapoff.*PASS: .*had 1 error
             """)
@@ -429,6 +428,13 @@ class CheckLinuxTest {
         Output.write(directory.resolve("series.mbox"), patch("mm: count", "mmap", seed(bug)));
 
         assertThat(replay(directory.resolve("old/a.cex")).words()).containsPattern(report);
+    }
+
+    @Test
+    void aCounterThatIsUnreadableFromTheStartFails() {
+        assertThat(check(patch("mm: count", "mmap", seed("refuses /proc/slabinfo")))
+                        .words())
+                .endsWith("FAIL: found 1 new failure: EINVAL from the executor's read of /proc/slabinfo");
     }
 
     @Test

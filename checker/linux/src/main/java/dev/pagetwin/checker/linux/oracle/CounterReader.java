@@ -34,7 +34,8 @@ final class CounterReader {
         }
         Trace trace = runner.vm().read(path);
         errors.addAll(trace.errors());
-        crash = Crashes.find(trace, 0, stack -> runner.symbols().stack(stack));
+        Failure found = Crashes.find(trace, 0, stack -> runner.symbols().stack(stack));
+        crash = found == null ? null : found.whileReading(path);
         return trace.text();
     }
 }

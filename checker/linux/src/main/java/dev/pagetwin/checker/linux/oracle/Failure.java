@@ -31,6 +31,8 @@ public record Failure(
     /** The heading of the {@link #raceStacks} in reports and counterexample files. */
     public static final String RACE_SECTION = "Where the threads switch:";
 
+    private static final String WHILE_READING = ", while reading ";
+
     /** A failure without the stacks of its races. */
     public Failure(
             Kind kind,
@@ -186,6 +188,18 @@ public record Failure(
     /** This failure of a repetition, as one of the first run. */
     Failure afterTheCalls() {
         return new Failure(kind, subject, 0, message, detail, null, amount);
+    }
+
+    /** This crash, as one in the code of a leak counter's file. The message says so, since no call of the program reads it. */
+    Failure whileReading(String path) {
+        return new Failure(kind, subject, call, message + WHILE_READING + path, detail, mismatch, amount);
+    }
+
+    /** The path of the leak counter's file whose read has crashed, or null. It needs no quoting in C. */
+    public @Nullable String counterFile() {
+        int start = message.lastIndexOf(WHILE_READING);
+        String path = start < 0 ? "" : message.substring(start + WHILE_READING.length());
+        return path.matches("/[\\w/.-]+") ? path : null;
     }
 
     /** This failure at another call, counted from 1. */

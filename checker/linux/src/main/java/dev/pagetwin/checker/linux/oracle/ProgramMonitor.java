@@ -162,10 +162,14 @@ public final class ProgramMonitor {
 
     /** Repeats the program while a counter drifts, and returns what was checked. A drift that stops is taken for a cache. */
     private String findLeaks(Usage initial) {
-        if (POISONED_PAGES.matcher(runner.vm().read("/proc/meminfo").text()).find()) {
+        // This comes first, since it looks at the console, and a file may warn only once.
+        Usage usage = readCounters(settlingConsole);
+        if (passes()
+                && POISONED_PAGES
+                        .matcher(runner.vm().read("/proc/meminfo").text())
+                        .find()) {
             return "no leak check, since it poisons pages";
         }
-        Usage usage = readCounters(settlingConsole);
         Map<LeakCounter, Long> min = usage.driftSince(initial);
         int runs = 1;
         while (runs <= Runner.LEAK_READINGS && !min.isEmpty()) {

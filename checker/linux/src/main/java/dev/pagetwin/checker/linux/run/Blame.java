@@ -147,9 +147,7 @@ final class Blame {
 
     private static BitSet instructionsOf(Finding finding, Runner runner) {
         try {
-            return runner.run(finding.earlier(), finding.program(), false)
-                    .trace()
-                    .coverage();
+            return finding.coverageOn(runner);
         } catch (GuestException | Runner.Crash e) {
             return new BitSet();
         }

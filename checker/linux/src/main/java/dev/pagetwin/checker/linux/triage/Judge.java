@@ -102,12 +102,10 @@ public final class Judge {
      */
     public boolean harmsBase(Finding finding) {
         Runner unpatched = base;
-        if (unpatched == null) {
-            return false;
-        }
-        if (harmfulWhenRetimed.contains(finding)) {
-            return true;
-        }
+        return unpatched != null && (harmfulWhenRetimed.contains(finding) || harms(unpatched, finding));
+    }
+
+    private boolean harms(Runner unpatched, Finding finding) {
         Failure onBase = finding.runOn(unpatched, Runner.FEW_LEAK_READINGS).failure();
         if (onBase == null || onBase.kind() == Failure.Kind.LEAK) {
             return false;
@@ -144,7 +142,27 @@ public final class Judge {
     TriageResult triage(Finding raw, boolean shrink) {
         List<Attempt> log = new ArrayList<>();
         Judgement judgement = decide(raw, shrink, log);
+        boolean retimed = log.stream()
+                .anyMatch(attempt -> attempt instanceof Attempt.OnBase asked
+                        && asked.question() == Question.OTHER_TIMING
+                        && asked.answer() != Answer.FAILS);
+        if ((!retimed || stop.requested()) && !(judgement instanceof Known)) {
+            retime(judgement.finding());
+        }
         return new TriageResult(judgement, log);
+    }
+
+    /** Tries the timings that a replay would, for a judgement that did not need them all. After an interrupt any may be harmful. */
+    private void retime(Finding finding) {
+        Runner unpatched = base;
+        if (unpatched == null || !Timing.matters(finding)) {
+            return;
+        }
+        if (stop.requested()
+                || Timing.variants(unpatched, finding, Timing.BUDGET)
+                        .anyMatch(variant -> stop.requested() || harms(unpatched, variant))) {
+            harmfulWhenRetimed.add(finding);
+        }
     }
 
     private Judgement decide(Finding raw, boolean shrink, List<Attempt> log) {
@@ -285,12 +303,17 @@ public final class Judge {
 
     /** Whether the programs run an added line, or on the base a deleted one. */
     private boolean runsPatch(Runner unpatched, Finding finding) {
-        if (changedCode.isEmpty() || tested.coverageOf(finding.programs()).intersects(changedCode)) {
+        if (changedCode.isEmpty() || runs(tested, finding, changedCode)) {
             return true;
         }
         BitSet deletedCode = unpatched.image().changedCode();
-        return !deletedCode.isEmpty()
-                && unpatched.coverageOf(finding.programs()).intersects(deletedCode);
+        return !deletedCode.isEmpty() && runs(unpatched, finding, deletedCode);
+    }
+
+    private static boolean runs(Runner runner, Finding finding, BitSet code) {
+        return runner.coverageOf(finding.programs()).intersects(code)
+                || finding.failure().counterFile() != null
+                        && finding.coverageOn(runner).intersects(code);
     }
 
     /** Whether the baseline covers a failure. */

@@ -34,6 +34,7 @@ class ProgramMonitorTest {
     @CsvSource({
         "warning early on mmap, WARNING in early",
         "warning late on munmap, WARNING in late",
+        "warning-in-read show on mmap, WARNING in show",
         "leak 4 committed memory on mmap; leftover 8 committed memory on mmap, leaked committed memory",
         "leak 4 committed memory on mmap, leaked committed memory"
     })

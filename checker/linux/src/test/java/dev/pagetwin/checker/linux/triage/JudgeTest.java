@@ -526,6 +526,45 @@ class JudgeTest {
         assertThat(judge.harmsBase(judgement.finding())).isEqualTo(harmsBase);
     }
 
+    @ParameterizedTest
+    @CsvSource({"'', false", "; panic f on madvise.pageout race=1, true"})
+    void aRaceThatIsJudgedWithoutASweepIsStillRetimed(String crash, boolean harmsBase) {
+        Judge judge = judge("shift 2", "shift 1" + crash, Stop.NEVER);
+        Program race = Program.parse("setup; mmap; store data=7; madvise.pageout race=1 delay=5100; load; read");
+
+        Judgement judgement =
+                judge.judge(finding("lost-data on madvise.pageout race=1, read", race), /* shrink= */ true);
+
+        assertThat(reason(judgement)).isEqualTo(Reason.DOES_NOT_REPEAT);
+        assertThat(judge.harmsBase(judgement.finding())).isEqualTo(harmsBase);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"'', true", "unreadable 5 /proc/meminfo on mmap, false"})
+    void aLeakIsNotFixedByAnUnreadableCounter(String patched, boolean fixed) {
+        String base = "leak 4 committed memory on mmap";
+        Finding leak = finding(base, Program.parse("setup; mmap"));
+
+        assertThat(leak.completesAlikeOn(runner(patched), runner(base))).isEqualTo(fixed);
+    }
+
+    @Test
+    void aKnownTitleIsNewIfOnlyTheReadOfACounterRunsThePatch() {
+        String patched = "warning-in-read show on mmap";
+        BitSet changed = new BitSet();
+        changed.set(FakeVm.READ_INSTRUCTION);
+        Judge judge = new Judge(
+                runner(patched),
+                ALL_FEATURES,
+                new Runner(FakeKernel.CORRECT),
+                changed,
+                List.of(Signature.parse("WARNING in show")),
+                Stop.NEVER);
+
+        assertThat(judge.judge(finding(patched, Program.parse("setup; mmap")), /* shrink= */ false))
+                .isInstanceOf(New.class);
+    }
+
     @Test
     void aRaceStaysPrivateIfASweepSpendsItsBudget() {
         String patched = "wrong-data on madvise.pageout race=1, read";

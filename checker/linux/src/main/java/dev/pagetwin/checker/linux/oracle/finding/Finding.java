@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.oracle.finding;
 
+import dev.pagetwin.checker.linux.guest.vm.ExecutorError;
 import dev.pagetwin.checker.linux.guest.vm.Trace;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Outcome;
@@ -7,6 +8,7 @@ import dev.pagetwin.checker.linux.oracle.Regression;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Collections;
 import java.util.List;
 import java.util.stream.Stream;
@@ -101,6 +103,22 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
                 : runner.run(earlier, program, /* profile= */ false);
     }
 
+    /** The instructions that the last program runs. A crash that comes after it adds the deferred work, and the read that crashes. */
+    public BitSet coverageOn(Runner runner) {
+        BitSet executed = new BitSet();
+        Outcome outcome = runOn(runner, 0);
+        outcome.trace().addCoverageTo(executed);
+        if (failure.source().inKernel() && failure.call() == 0 && !outcome.crashed()) {
+            Trace settling = runner.vm().settle();
+            settling.addCoverageTo(executed);
+            String file = failure.counterFile();
+            if (file != null && settling.end() == Trace.End.DONE) {
+                runner.vm().read(file).addCoverageTo(executed);
+            }
+        }
+        return executed;
+    }
+
     /** This failure as an outcome of these programs has it, or null. */
     public @Nullable Finding in(Outcome outcome) {
         if (outcome.program().equals(program) && Regression.shownBy(outcome, failure)) {
@@ -130,7 +148,16 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
                 return false;
             }
         }
-        return after.completed();
+        return after.completed() && (failure.call() > 0 || checksLeaksAlike(fixed, failing));
+    }
+
+    /** A counter that cannot be read does not drift, and so looks like a leak that is gone. */
+    private boolean checksLeaksAlike(Runner fixed, Runner failing) {
+        List<ExecutorError> usual = new ArrayList<>(failing.vm().bootTrace().errors());
+        runOn(failing, Runner.FEW_LEAK_READINGS);
+        runOn(fixed, Runner.FEW_LEAK_READINGS);
+        usual.addAll(failing.errorsBetweenPrograms());
+        return usual.containsAll(fixed.errorsBetweenPrograms());
     }
 
     /** This failure as a kernel shows it on exactly these programs, or null. */

@@ -114,6 +114,9 @@ public final class CReproducer {
         if (!finding.earlier().isEmpty()) {
             return "the failure needs earlier programs, which only pagetwin replay runs";
         }
+        if (failure.counterFile() != null) {
+            return "the failure needs a read of a counter's file: use pagetwin replay";
+        }
         if (hasValue && finding.program().calls().stream().anyMatch(call -> call.type() == CallType.HIBERNATE)) {
             return "a resume keeps all tags unless the plugin clears them: use pagetwin replay";
         }

@@ -26,15 +26,19 @@ final class ParentCheck {
         Failure failure = cex.finding().failure();
         return switch (failure.kind()) {
             case LEAK -> leak(failure, cex.pageSize());
-            case WARNING -> after("!warned()");
-            case STALL -> after("1");
-            case BUG, OOPS, STACK_DUMP, REPORT -> after("!logged(\"" + logText(failure) + "\")");
+            case WARNING -> after(failure, "!warned()");
+            case STALL -> after(failure, "1");
+            case BUG, OOPS, STACK_DUMP, REPORT -> after(failure, "!logged(\"" + logText(failure) + "\")");
             default -> List.of();
         };
     }
 
-    private static List<String> after(String passes) {
-        return List.of("if (!in_child(1))", "\treturn report(" + passes + ");");
+    private static List<String> after(Failure crash, String passes) {
+        String file = crash.counterFile();
+        String report = "\treturn report(" + passes + ");";
+        return file == null
+                ? List.of("if (!in_child(1))", report)
+                : List.of("if (!in_child(1)) {", "\tcounter(\"" + file + "\", \"\");", report, "}");
     }
 
     /** The part of a failure's subject that the kernel has printed itself, as far as it needs no quoting. */

@@ -54,7 +54,7 @@ public record FakeBug(
         LATE_WARNING,
         /** From then on, reading the file that the subject names fails with the amount as its errno. */
         UNREADABLE,
-        /** From then on, reading a file warns. */
+        /** The next read of a file warns. */
         WARNING_IN_READ,
         /** Like {@link #EXECUTOR_ERROR}, but whenever the kernel settles afterwards. */
         LATE_ERROR,

@@ -26,6 +26,9 @@ import java.util.stream.Stream;
 
 /** A VM without QEMU or Linux. It answers from the specification, except where a {@link FakeBug} strikes. */
 public final class FakeVm implements Vm {
+    /** The instruction that only a read with a warning runs. */
+    public static final int READ_INSTRUCTION = 90_000;
+
     public static final int PAGE_SIZE = 4096;
 
     private static final int EINVAL = 22;
@@ -349,7 +352,11 @@ public final class FakeVm implements Vm {
 
     Answer answerRead(String path) {
         Answer answer = newAnswer();
-        struck(Effect.WARNING_IN_READ).forEach(bug -> answer.console.append(warning(bug)));
+        struck(Effect.WARNING_IN_READ).forEach(bug -> {
+            answer.console.append(warning(bug));
+            answer.send(Protocol.Message.COVERAGE, 0, 1L << Integer.SIZE | READ_INSTRUCTION);
+            state.strikes.remove(bug);
+        });
         struck(Effect.UNREADABLE)
                 .filter(bug -> bug.subject().equals(path))
                 .forEach(bug -> answer.messages.add(error(bug.amount(), "read of " + path)));

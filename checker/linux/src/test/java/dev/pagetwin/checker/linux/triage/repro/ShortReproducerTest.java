@@ -3,12 +3,14 @@ package dev.pagetwin.checker.linux.triage.repro;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.pagetwin.checker.linux.guest.observe.LeakCounter;
 import dev.pagetwin.checker.linux.guest.vm.FakeKernel;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.search.replay.KernelCex;
 import dev.pagetwin.checker.linux.triage.TestOutput;
+import dev.pagetwin.checker.linux.triage.cex.CReproducer;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Program;
@@ -75,6 +77,19 @@ class ShortReproducerTest {
         assertThatThrownBy(() -> of(cex)).hasMessageContaining("no wrong value");
         try (Runner runner = new Runner(FakeKernel.parse("no-flush on store; lost-data on read"))) {
             assertThat(ShortReproducer.of(cex, runner).source()).contains("lost data", "report(value == 3)");
+        }
+    }
+
+    @Test
+    void aWarningInTheFileOfACounterNeedsARead() throws NoShortForm {
+        Program program = Program.parse("setup; mmap");
+        try (Runner runner = new Runner(FakeKernel.parse("warning-in-read show on mmap"))) {
+            Finding finding = new Finding(program, runner.check(program).failure());
+            KernelCex cex = KernelCex.parse("a.cex", new KernelCex("6.12", 4096, "none", finding).print());
+
+            assertThat(of(cex).source())
+                    .containsSubsequence("in_child(1)", "counter(\"" + LeakCounter.SLAB_DEBUGGING, "report(!warned())");
+            assertThat(CReproducer.of(cex)).contains(".blind_spot = \"the failure needs a read");
         }
     }
 
