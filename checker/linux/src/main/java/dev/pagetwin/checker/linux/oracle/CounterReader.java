@@ -33,6 +33,7 @@ final class CounterReader {
             return "";
         }
         Trace trace = runner.vm().read(path);
+        trace.addCoverageTo(runner.coverage());
         errors.addAll(trace.errors());
         Failure found = Crashes.find(trace, 0, stack -> runner.symbols().stack(stack));
         crash = found == null ? null : found.whileReading(path);

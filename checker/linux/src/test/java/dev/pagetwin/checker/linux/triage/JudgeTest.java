@@ -549,6 +549,15 @@ class JudgeTest {
     }
 
     @Test
+    void theReadOfACounterCountsAsCoverage() {
+        Runner runner = runner("warning-in-read show on mmap");
+
+        runner.check(Program.parse("setup; mmap"));
+
+        assertThat(runner.coverage().get(FakeVm.READ_INSTRUCTION)).isTrue();
+    }
+
+    @Test
     void aKnownTitleIsNewIfOnlyTheReadOfACounterRunsThePatch() {
         String patched = "warning-in-read show on mmap";
         BitSet changed = new BitSet();
