@@ -43,7 +43,9 @@ final class MutantLoader extends ClassLoader {
             }
             Path replacement = replacements.resolve(name);
             byte[] bytes = Files.exists(replacement) ? Files.readAllBytes(replacement) : in.readAllBytes();
-            return defineClass(name, bytes, 0, bytes.length, getClass().getProtectionDomain());
+            // The checker finds its bundled counterexamples through the code source of a class.
+            Class<?> original = getParent().loadClass(name);
+            return defineClass(name, bytes, 0, bytes.length, original.getProtectionDomain());
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
