@@ -148,7 +148,7 @@ final class StaleTranslation {
 
     /** Whether this translation reaches one of the frames, although the page table no longer does. */
     boolean stillReaches(long first, long count) {
-        Descriptor now = store.now();
+        Descriptor now = (setAgain == null ? store : setAgain).now();
         long frames = held.table() ? 1 : store.entry().pages();
         return held.frame() < first + count && first < held.frame() + frames && (now == null || !now.mapsLike(held));
     }

@@ -363,6 +363,17 @@ class MmuChecksTest {
     }
 
     @Test
+    void aWriteToABlockThatIsMappedAgainIsNoReuse() {
+        Descriptor writable = page(1024, "cont dirty");
+        Stored clear = store(PTE, page(1024, "cont"), null);
+        Stored set = store(PTE, null, writable);
+        Filled write = new Filled(1024, OTHER);
+        assertThat(broken(clear, set, write, STORES, FLUSH, FULL, BACK)).isEmpty();
+        assertThat(broken(clear, set, store(PTE, writable, null), write, STORES, FLUSH, FULL, BACK))
+                .contains(MmuRule.NO_REUSE_BEFORE_FLUSH);
+    }
+
+    @Test
     void aCallThatRevokesAccessCompletesTheFlushOfAnotherThread() {
         MmuEvent unmap = new MmuEvent.Revoking(7, 512, 513, /* reads= */ true, OTHER);
         MmuEvent protect = new MmuEvent.Revoking(7, 512, 513, /* reads= */ false, OTHER);
