@@ -406,12 +406,13 @@
             <trimStackTrace>false</trimStackTrace>
             <systemPropertyVariables>
               <pagetwin.root>${maven.multiModuleProjectDirectory}</pagetwin.root>
+              <!-- Surefire puts the fork's number only into system properties, not into the parameters below. -->
+              <jqwik.database>${project.build.directory}/jqwik-database-${surefire.forkNumber}</jqwik.database>
               <!-- Silences the warning that ArchUnit has no logger. -->
               <slf4j.internal.verbosity>ERROR</slf4j.internal.verbosity>
             </systemPropertyVariables>
             <properties>
               <configurationParameters>
-                jqwik.database = ${project.build.directory}/jqwik-database-${surefire.forkNumber}
                 jqwik.reporting.onlyfailures = true
                 jqwik.shrinking.bounded.seconds = 10
               </configurationParameters>

@@ -171,5 +171,7 @@ class ExploreCommandTest {
                 .isEqualTo(ExitCode.BAD_INPUT);
         assertThatThrownBy(() -> Output.write(link, "")).hasMessageContaining("not a regular file");
         assertThat(link).isSymbolicLink();
+        // JUnit would warn of a link that leaves the directory.
+        Files.delete(link);
     }
 }

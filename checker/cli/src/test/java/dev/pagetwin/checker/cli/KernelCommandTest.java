@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.pagetwin.checker.common.host.Checksums;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.result.ExitCode;
+import dev.pagetwin.checker.model.fixture.Needs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,11 +25,12 @@ class KernelCommandTest {
         assertThat(result.code()).isEqualTo(ExitCode.BAD_INPUT);
     }
 
-    /** Nobody answers at port 9; a host without apt says that instead. */
+    /** Nobody answers at port 9. */
     @Test
+    @Needs({"apt-get", "bwrap", "cc", "patch", "make", "gcc", "flex", "bison", "bc", "perl"})
     void withoutANetworkSetupSaysSoAndLeavesNothingHalfMade() throws IOException {
         CliRun result = CliRun.of("setup", "--cache", directory, "--mirror", "http://127.0.0.1:9/debian");
-        refused(result, Files.isExecutable(Path.of("/usr/bin/apt-get")) ? "trixie at http://127.0.0.1:9/debian: " : "");
+        refused(result, "trixie at http://127.0.0.1:9/debian: ");
         try (Stream<Path> left = Files.list(directory)) {
             assertThat(left).extracting(Directories::name).isSubsetOf("lock", "guest");
         }
@@ -42,6 +44,7 @@ class KernelCommandTest {
     }
 
     @Test
+    @Needs({"apt-get", "bwrap", "cc"})
     void anOldQemuIsRefused() throws IOException {
         Path qemu = Files.writeString(directory.resolve("qemu"), "#!/bin/sh\necho QEMU emulator version 7.2.22\n");
         assertThat(qemu.toFile().setExecutable(true)).isTrue();

@@ -3,6 +3,7 @@ package dev.pagetwin.checker.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.result.ExitCode;
+import dev.pagetwin.checker.model.fixture.Needs;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -23,6 +24,7 @@ final class KernelRunCommandsTest {
     }
 
     @Test
+    @Needs({"apt-get", "cc"})
     void anUnknownKernelIsNamed() {
         isOneLine(CliRun.of("replay", FILE, "--cache", cache, "--kernel", "six"), "six");
     }

@@ -6,6 +6,7 @@ import dev.pagetwin.checker.cli.options.Interrupt;
 import dev.pagetwin.checker.cli.options.Pagetwin;
 import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.checker.model.fixture.Needs;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.Writer;
@@ -55,6 +56,7 @@ class TargetOptionsTest {
 
     /** The target does not exist, so a command that uses it must fail just as one that rejects it. */
     @TestFactory
+    @Needs({"apt-get", "cc"})
     List<DynamicTest> noCommandIgnoresATargetOption() {
         CommandLine root = Commands.parser(new Pagetwin(new Interrupt(new PrintWriter(Writer.nullWriter()))));
         List<DynamicTest> tests = new ArrayList<>();
