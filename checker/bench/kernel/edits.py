@@ -49,6 +49,8 @@ def edited(text, operation, arguments):
             return substitute(text, function, rf'\t+{start}[^;]*;\n', '')
         case 'drop' | 'negate', str(function), int(line):
             return mutate(text, operation, function, line)
+        case 'splice', str(function), int(offset), int(length), str(replacement):
+            return substitute(text, function, rf'(?s)(.{{{offset}}}).{{{length}}}', rf'\g<1>{replacement}')
         case 'create' | 'append', str(more):
             return text + more
         case 'filler', str(caller), int(count):

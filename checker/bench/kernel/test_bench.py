@@ -74,6 +74,7 @@ class BenchTest(unittest.TestCase):
             "['sub-all', 'mm/a.c', '', 'lock', 'pin']": '-lock(); +pin(); -unlock(); +unpin();',
             "['drop', 'mm/a.c', 'f', 3]": '-work(a); +(void)0;',
             "['negate', 'mm/a.c', 'f', 2]": '-if (a) +if (!(a))',
+            "['splice', 'mm/a.c', 'f', 30, 1, '1']": '-if (a) +if (1)',
             "['create', 'mm/b.c', \"\\tb\\n\"]": '+b',
             "['revert', 'mm/a.c', 'f']": '-lock(); -unlock();',
             "['revert', 'mm/a.c', 'f', 1, ['work', 'rest']]": '-lock(); -work(a); +rest(a);',
