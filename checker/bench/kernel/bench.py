@@ -13,6 +13,7 @@ import random
 import re
 import shlex
 import signal
+import subprocess
 import sys
 import tempfile
 import threading
@@ -242,7 +243,7 @@ def parse(words):
     return parser.parse_args(words[:end], argparse.Namespace(options=words[end + 1:]))
 
 
-def main():
+def main(parse=parse):
     for number in signal.SIGTERM, signal.SIGHUP:
         if signal.getsignal(number) != signal.SIG_IGN:  # As under nohup.
             signal.signal(number, signal.default_int_handler)
@@ -255,7 +256,7 @@ def main():
     except BrokenPipeError:
         os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
         return 1
-    except OSError as error:
+    except (OSError, subprocess.CalledProcessError) as error:
         log(f'bench.py: {error}')
     except BadInput as error:
         log('\n'.join(f'bench.py: {message}' for message in error.args))
