@@ -45,7 +45,7 @@ final class PromisePrograms implements Source {
 
     @Override
     public Map<String, Long> leftOut() {
-        return Map.of("promises of the ABI for which the budget did not suffice", (long) waiting.size());
+        return Map.of("promises of the ABI that the search did not get to", (long) waiting.size());
     }
 
     /** Runs the programs of the named promises. */

@@ -80,7 +80,7 @@ public final class SavedPrograms implements Source {
         return new TreeMap<>(Map.of(
                 "counterexamples with no path of their own through the changed functions",
                 (long) possible - inputs.size(),
-                "counterexamples for which the budget did not suffice",
+                "counterexamples that the search did not get to",
                 (long) inputs.size() - sent));
     }
 }
