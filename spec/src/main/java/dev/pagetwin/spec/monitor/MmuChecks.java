@@ -13,6 +13,7 @@ public final class MmuChecks {
     private final long[] exempted = new long[Exemption.values().length];
     private final List<Breach> breaches = new ArrayList<>();
     private final Set<MmuRule> forReview = EnumSet.noneOf(MmuRule.class);
+    private @Nullable Breach firstFailure;
 
     private MmuChecks(Set<Exemption> granted) {
         this.granted = granted;
@@ -27,6 +28,17 @@ public final class MmuChecks {
     public static MmuChecks of(List<MmuEvent> events, int bbmLevel, Set<Exemption> granted) {
         Feed feed = new Feed(bbmLevel, granted);
         feed.apply(events);
+        feed.tlb.end();
+        return feed.checks;
+    }
+
+    /**
+     * Like {@link #of}, but ends at the first failure. After it a kernel may corrupt its page tables, and judging their
+     * garbage takes quadratic time.
+     */
+    public static MmuChecks untilFailure(List<MmuEvent> events, int bbmLevel, Set<Exemption> granted) {
+        Feed feed = new Feed(bbmLevel, granted);
+        feed.applyUntilFailure(events);
         feed.tlb.end();
         return feed.checks;
     }
@@ -48,12 +60,22 @@ public final class MmuChecks {
 
         /** Returns the checks of all events so far. */
         public MmuChecks apply(List<MmuEvent> events) {
-            for (MmuEvent event : events) {
-                tlb.apply(event);
-                tags.apply(event);
-                rewrites.apply(event);
+            events.forEach(this::accept);
+            return checks;
+        }
+
+        /** Returns the checks of the events so far, up to the first failure. */
+        public MmuChecks applyUntilFailure(List<MmuEvent> events) {
+            for (int i = 0; i < events.size() && checks.firstFailure == null; i++) {
+                accept(events.get(i));
             }
             return checks;
+        }
+
+        private void accept(MmuEvent event) {
+            tlb.apply(event);
+            tags.apply(event);
+            rewrites.apply(event);
         }
     }
 
@@ -64,10 +86,7 @@ public final class MmuChecks {
 
     /** The first violation that is a failure, or null. */
     public @Nullable Breach firstFailure() {
-        return breaches.stream()
-                .filter(breach -> breach.rule().rationale().justifiesFailure())
-                .findFirst()
-                .orElse(null);
+        return firstFailure;
     }
 
     /** The titles of the broken rules that only ask for review. */
@@ -95,8 +114,12 @@ public final class MmuChecks {
 
     /** Records a violation. Always returns true, for use in {@code removeIf}. */
     boolean add(Breach breach) {
+        boolean fails = breach.rule().rationale().justifiesFailure();
+        if (fails && firstFailure == null) {
+            firstFailure = breach;
+        }
         // A run goes on after a request for review, so its repetitions must not pile up.
-        if (breach.rule().rationale().justifiesFailure() || forReview.add(breach.rule())) {
+        if (fails || forReview.add(breach.rule())) {
             breaches.add(breach);
         }
         return true;

@@ -273,6 +273,15 @@ class MmuChecksTest {
                 new Returned(7, OTHER));
     }
 
+    @Test
+    void aKernelsRunEndsAtItsFirstFailure() {
+        List<MmuEvent> events = List.of(CLEAR, OTHER_FRAME, BACK);
+        List<Breach> breaches = MmuChecks.of(events, 0, Set.of()).breaches();
+
+        assertThat(breaches).hasSize(2);
+        assertThat(MmuChecks.untilFailure(events, 0, Set.of()).breaches()).containsExactly(breaches.get(0));
+    }
+
     /** With a scan at each event this takes minutes. */
     @Test
     @Timeout(30)

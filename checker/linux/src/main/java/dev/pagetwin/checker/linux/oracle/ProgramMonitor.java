@@ -244,7 +244,7 @@ public final class ProgramMonitor {
             feed = new MmuChecks.Feed(bbmLevel, EnumSet.allOf(Exemption.class));
             rules = feed;
         }
-        MmuChecks checks = feed.apply(mmu.events());
+        MmuChecks checks = feed.applyUntilFailure(mmu.events());
         forReview = checks.forReview();
         Breach first = checks.firstFailure();
         breach = first;

@@ -71,9 +71,9 @@ public final class MmuTrace {
         }
     }
 
-    /** Checks the events against the specification's rules for page tables and TLBs. */
+    /** Checks the events against the specification's rules for page tables and TLBs, up to the first failure. */
     public MmuChecks check(Set<Exemption> granted) {
-        return MmuChecks.of(events, bbmLevel(), granted);
+        return MmuChecks.untilFailure(events, bbmLevel(), granted);
     }
 
     /** The CPU's level of FEAT_BBM; 0 if there is no event. */
