@@ -70,6 +70,7 @@ class SpecSiteInBrowserTest {
         assertThat(browser.text(".linux")).contains("Seen on Linux 6.12, 7.3", "madvise.pageout");
 
         String unuse = ".operation:has(#unuse)";
+        browser.click(unuse + " > summary");
         assertThat(browser.text(unuse)).contains("unuse_pte()", "seen on 6.12", "public record Unuse(");
 
         follow(unuse + " .trace", "traces");
