@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 """Runs the kernel's arm64/mte and mm selftests on cases of cases.toml, under plain QEMU. Prints results as bench.py.
 
-The commands first run twice on the unmodified kernel, the base. Those that exceed --limit there are named and left out.
-A case gets the rest, cheapest first, and is FAIL at the first new warning, crash, hang, `not ok` or exit code.
-It needs apt, mke2fs, aarch64-linux-gnu-gcc, the tools that build a kernel, and the QEMU of `pagetwin setup`.
+The commands first run on the unmodified kernel, the base.
+A case is FAIL at the first warning, crash, hang, `not ok` or exit code that the base does not have.
+It needs apt, mke2fs, aarch64-linux-gnu-gcc, a kernel's build tools, and the QEMU of `pagetwin setup --fetch-tools`.
 
 Exit code: 0 if every case has a verdict, 2 if not.
 """
@@ -34,13 +34,14 @@ MACHINE = '''-machine virt,gic-version=3,its=off,mte=on -cpu neoverse-n2,pauth=o
     -object memory-backend-ram,id=m1,size=1G -numa node,memdev=m1
     -drive if=none,format=raw,id=swap,file=swap.img -device virtio-blk-device,drive=swap
     -drive if=none,format=raw,id=root,file=root.img -device virtio-blk-device,drive=root'''.split()
-PARAMETERS = 'console=ttyAMA0 loglevel=5 printk.time=1 root=/dev/vda rw init=/init panic=-1 oops=panic'
+PARAMETERS = ('console=ttyAMA0 loglevel=5 printk.time=1 root=/dev/vda rw init=/init panic=-1 oops=panic'
+              ' rodata=full hugepagesz=64K hugepages=16')
 KERNEL_REPORT = r'\[ *\d+\.\d+\] (WARNING|BUG|kernel BUG|Internal error|Kernel panic|rcu: INFO|\w+: \w+ swap \w+ entry)'
 EXIT = r'init: exit code (\d+)\s'
 NO_END = 'no end'
 # A command hangs if it takes this many times its CPU seconds on the base, and this many more.
-HANG_FACTOR, HANG_SECONDS = 3, 10
-BOOT_SECONDS = 30
+HANG_FACTOR, HANG_SECONDS = 2, 10
+BOOT_SECONDS, BASE_SECONDS = 20, 600
 POLL_SECONDS = 0.05
 REPEATS = 2
 
@@ -94,35 +95,29 @@ class Guest:
                 if not (data := self.qemu.stdout.read(1 << 16)):
                     break
                 console += data.decode('latin-1')
-        results.append(self.log, f'=== {title}\n{console}')
+        results.append(self.log, f'=== {title}: {self.cpu_seconds() - start:.1f} CPU s\n{console}')
         return Outcome(symptoms(console), self.cpu_seconds() - start)
 
 
-def run_on_base(work, commands, limit):
-    """Yields the Outcome of each command. After one that does not end, the rest get a new guest."""
-    waiting = collections.deque(commands)
-    while waiting:
-        with Guest(work, 'base') as guest:
-            if guest.boot.symptoms:
-                raise BadInput(f'{guest.log}: found {min(guest.boot.symptoms)}, expected a clean boot')
-            while waiting:
-                yield (outcome := guest.run(waiting.popleft(), limit))
-                if NO_END in outcome.symptoms:
-                    break
+def run_on_base(work, commands):
+    """Yields the Outcome of each command."""
+    with Guest(work, 'base') as guest:
+        if guest.boot.symptoms:
+            raise BadInput(f'{guest.log}: found {min(guest.boot.symptoms)}, expected a clean boot')
+        for command in commands:
+            outcome = guest.run(command, BASE_SECONDS)
+            if NO_END in outcome.symptoms:
+                raise BadInput(f'{guest.log}: found no end of {command}, expected one within {BASE_SECONDS} CPU s')
+            yield outcome
 
 
 def hang_limit(usual):
     return HANG_FACTOR * usual.cpu_s + HANG_SECONDS
 
 
-def measure_base(work, commands, limit):
-    """The Outcome of each command that ends within the limit, cheapest first, with the symptoms of both runs."""
-    first = dict(zip(commands, run_on_base(work, commands, limit), strict=True))
-    order = sorted((command for command in first if NO_END not in first[command].symptoms),
-                   key=lambda command: first[command].cpu_s)
-    base = {command: Outcome(sorted(second.symptoms | first[command].symptoms), second.cpu_s)
-            for command, second in zip(order, run_on_base(work, order, HANG_FACTOR * limit), strict=True)
-            if NO_END not in second.symptoms}
+def measure_base(work, commands):
+    """The Outcome by command."""
+    base = dict(zip(commands, run_on_base(work, commands), strict=True))
     if all(outcome.symptoms for outcome in base.values()):
         raise BadInput(f'{work}/base.log: found no command that passes, expected at least one')
     return base
@@ -144,7 +139,7 @@ def judge(guest, base, work):
             if repeated or not seen:
                 break
         if repeated:
-            for outcome in run_on_base(work, [command] * REPEATS, hang_limit(usual)):
+            for outcome in run_on_base(work, [command] * REPEATS):
                 repeated -= outcome.symptoms
         if repeated:
             return 'FAIL', f'{command}: {max(repeated)}'
@@ -180,14 +175,12 @@ def prepare(args):
         shutil.copytree(args.tree, args.work / 'linux', symlinks=True, ignore=shutil.ignore_patterns('.git'))
         subprocess.run([FILES / 'build.sh', args.work], stdout=sys.stderr, check=True)
         build(args, 'base', {})
-    saved = args.work / f'base-{digest(commands, args.limit)}.json'
+    saved = args.work / f'base-{digest(commands)}.json'
     if not saved.exists():
-        saved.write_text(json.dumps(measure_base(args.work, commands, args.limit)))
+        saved.write_text(json.dumps(measure_base(args.work, commands), default=sorted))
     base = {command: Outcome(*outcome) for command, outcome in json.loads(saved.read_text()).items()}
     for command in commands:
-        if command not in base:
-            bench.log(f'left out, no end within {args.limit} CPU s on the base: {command}')
-        elif base[command].symptoms:
+        if base[command].symptoms:
             bench.log(f'already on the base: {command}: {", ".join(base[command].symptoms)}')
     return base
 
@@ -205,7 +198,7 @@ def run_case(args, case, series, base):
     return {'case': case.name, 'expected': '', 'verdict': verdict, 'ok': 'yes', 'reason': reason,
             'build_s': f'{built - before:.1f}', 'search_s': f'{children_seconds() - built:.1f}',
             'wall_s': f'{time.monotonic() - start:.1f}', 'peak_mib': guest.peak_mib, 'pagetwin': '',
-            'linux': bench.release(args.tree), 'options': f'--limit {args.limit}'}
+            'linux': bench.release(args.tree), 'options': '; '.join(args.command or [])}
 
 
 def run(args):
@@ -228,7 +221,6 @@ def parse(words):
     parser.add_argument('tree', type=Path, metavar='TREE', help='Linux 6.12; it is not modified')
     parser.add_argument('work', type=Path, metavar='WORK', help='a new directory, or that of a run to continue')
     parser.add_argument('cases', nargs='+', metavar='CASES', help='as for bench.py')
-    parser.add_argument('--limit', type=bench.positive, default=20, metavar='CPU_SECONDS', help='default: 20')
     parser.add_argument('--command', action='append', help='in place of selftests/commands; may be repeated')
     parser.set_defaults(action=run, table=bench.HERE / 'cases.toml', old=None)
     return parser.parse_args(words)

@@ -42,12 +42,6 @@ class SelftestsTest(unittest.TestCase):
         self.assertEqual(judge(BOTH_FAIL, BOTH_FAIL, base=FIRST_FAILS), 'FAIL test: not ok 2')
         self.assertRegex(judge(EXITS, EXITS, base_again=EXITS), '^PASS.*flaky: test')
 
-    def test_base_has_the_commands_that_end_cheapest_first(self):
-        runs = [outcome(PASSES, 2), outcome(HANGS), outcome(EXITS)], [outcome(FIRST_FAILS), outcome(PASSES, 2)]
-        with mock.patch.object(selftests, 'run_on_base', side_effect=runs):
-            base = selftests.measure_base('work', ['slow', 'endless', 'quick'], 5)
-        self.assertEqual(list(base.items()), [('quick', (['exit code 139', 'not ok 1'], 1)), ('slow', ([], 2))])
-
     def test_fails_if_nothing_passes_on_the_base(self):
         with mock.patch.object(selftests, 'run_on_base', return_value=[outcome(EXITS)]), self.assertRaises(BadInput):
-            selftests.measure_base('work', ['test'], 5)
+            selftests.measure_base('work', ['test'])
