@@ -23,6 +23,7 @@ from pathlib import Path
 import cases
 import csource
 import edits
+import mutants
 import results
 from cases import BadInput
 from checkout import Checkout
@@ -187,13 +188,14 @@ def print_patches(args):
 
 
 def draw(args):
-    sites = sorted({(site.operation, file, site.function, site.line)
-                    for file in args.files for site in csource.sites(csource.read(args.tree / file))})
-    if args.count > len(sites):
-        raise BadInput(f'--count: found {args.count}, expected at most the {len(sites)} possible mutants')
-    print(f'# {args.count} of {len(sites)} possible mutants of Linux {release(args.tree)}, seed {args.seed}.')
-    for number, site in enumerate(random.Random(args.seed).sample(sites, args.count), 1):
-        case = cases.Case(f'drawn.{number}', [list(site)])
+    population = mutants.population(args.tree, args.files)
+    if args.count > len(population):
+        raise BadInput(f'--count: found {args.count}, expected at most the {len(population)} possible mutants')
+    print(f'# {args.count} of {len(population)} possible mutants of Linux {release(args.tree)}, seed {args.seed}.')
+    # The published sample was seeded with a string. After a shuffle, a larger count only adds mutants at the end.
+    random.Random(str(args.seed)).shuffle(population)
+    for number, edit in enumerate(population[:args.count], 1):
+        case = cases.Case(f'drawn.{number}', [edit])
         print(f"\n[{case.name}]\nedits = {case.edits}\ndigest = '{edits.digest(edits.series(case, args.tree).diffs)}'")
 
 
@@ -236,7 +238,8 @@ def parse(words):
                         help='the pagetwin to run, and its kernel cache; repeat it to compare. Default: this one')
     runner.add_argument('--jobs', type=positive, default=1, metavar='N', help='cases at a time; default: 1')
     runner.add_argument('--keep', metavar='DIR', help='keep patches and reports; they may show security bugs')
-    drawer.add_argument('files', nargs='+', metavar='FILE', help='relative to TREE')
+    drawer.add_argument('files', nargs='+', metavar='FILE[:FUNCTION,...]',
+                        help='relative to TREE; default: all its functions. The draw depends on the order')
     drawer.add_argument('--seed', type=int, required=True)
     drawer.add_argument('--count', type=positive, required=True)
     end = words.index('--') if '--' in words else len(words)

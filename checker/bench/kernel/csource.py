@@ -1,19 +1,10 @@
-"""Finds functions and statements in the kernel's source. It relies on the kernel's coding style."""
-import collections
+"""Finds functions in the kernel's source. It relies on the kernel's coding style."""
 import re
 
 from cases import BadInput
 
 NOT_CODE = r'''(?ms)/\*.*?\*/|//[^\n]*|"(\\.|[^"\\])*"|'(\\.|[^'\\])*'|^[ \t]*#(\\\n|[^\n])*'''
-FUNCTION = r'(?ms)^(?P<head>\w[^;{}]*\))\s*\{$(?P<body>.*?)^}'
-DECLARATION = (r'(?!return\b|goto\b)\w+[\s*]+\w|\w+ \(\*|guard\('
-               r'|[A-Z_]*(DEFINE|DECLARE|LIST_HEAD|_STATE|_ITERATOR)\w*(?<!INIT_LIST_HEAD)\(')
-DIAGNOSTIC = r'\b(\w*(BUG|WARN|assert|ASSERT|lockdep)\w*|might_\w+|printk\w*|pr_\w+|dump_\w+|trace_\w+)\('
-BETWEEN_STATEMENTS = re.compile(r'([\s{};]|(else|do|fallthrough)\b|case\b[^:]*:|\w+:)*')
-CONTROL = re.compile(r'(if|while|for|switch|scoped_guard|\w*for_?each\w*|for_next\w*)\s*(?=\()')
-
-# A possible mutation. Its line counts from the function's opening brace; start and end are offsets in the file.
-Site = collections.namedtuple('Site', 'operation function line start end')
+FUNCTION = r'(?m)^(?:\w*SYSCALL_DEFINE\d\((\w+),|(?:\w[^\n;(]*[ *])?(\w+)\()[^;{}]*\)\s*^\{'
 
 
 def read(path):
@@ -31,38 +22,10 @@ def find_function(text, name):
     return match
 
 
-def closing(code, start):
-    """The position after the bracket that closes the one at start."""
-    depth = 0
-    for bracket in re.compile(r'[(){}]').finditer(code, start):
-        depth += 1 if bracket[0] in '({' else -1
-        if not depth:
-            return bracket.end()
-    return len(code)
+def code_only(text):
+    """Puts spaces for comments, literals and preprocessor lines, so that offsets stay the same."""
+    return re.sub(NOT_CODE, lambda match: re.sub('.', ' ', match[0]), text)
 
 
-def mutations(code, at, end):
-    """Yields the operation, start and end of each possible mutation of a function's body."""
-    while (start := BETWEEN_STATEMENTS.match(code, at).end()) < end:
-        if head := CONTROL.match(code, start):
-            at = closing(code, head.end())
-            if head[1] in ('if', 'while'):
-                yield 'negate', head.end(), at
-            continue
-        at = start
-        while at < end and code[at] != ';':
-            at = closing(code, at) if code[at] in '({' else at + 1
-        last_return = re.match(r'return\b', code[start:at]) and not code[at + 1:end].strip()
-        if not last_return and not re.match(DECLARATION, code[start:at]):
-            yield 'drop', start, at
-
-
-def sites(text):
-    """Leaves out declarations, assertions, logging, trace points, __init code, and a function's last `return`."""
-    code = re.sub(NOT_CODE, lambda match: re.sub('.', ' ', match[0]), text)
-    for function in re.finditer(FUNCTION, code):
-        if not re.search(r'\b__(mem)?init\b', function['head']):
-            name = re.search(r'(?:SYSCALL_DEFINE\d\()?(\w+)\s*[(,]', function['head'])[1]
-            for operation, start, end in mutations(code, *function.span('body')):
-                if not re.search(DIAGNOSTIC, code[start:end]):
-                    yield Site(operation, name, code.count('\n', function.start('body'), start), start, end)
+def function_names(text):
+    return [syscall or function for syscall, function in re.findall(FUNCTION, code_only(text))]

@@ -21,12 +21,12 @@ def substitute(text, function, pattern, replacement, count=1):
     return text[:start] + changed + text[end:]
 
 
-def mutate(text, operation, function, line):
-    for site in csource.sites(text):
-        if (site.operation, site.function, site.line) == (operation, function, line):
-            code = f'(!{text[site.start:site.end]})' if operation == 'negate' else '(void)0'
-            return text[:site.start] + code + text[site.end:]
-    raise BadInput(f'found nothing to {operation} in line {line} of {function}, expected the code of Linux 6.12.122')
+def splice(text, function, offset, length, replacement):
+    start, end = csource.find_function(text, function).span()
+    if not 0 <= offset <= offset + length <= end - start:
+        raise BadInput(f'found {length} characters at {offset}, expected them within the {end - start} of {function}')
+    match = re.compile('(?s).*').match(text, start + offset, start + offset + length)
+    return text[:match.start()] + match.expand(replacement) + text[match.end():]
 
 
 def filler(caller, count):
@@ -47,10 +47,8 @@ def edited(text, operation, arguments):
             return substitute(text, function, r'\{\n', rf'{{\n\t{statement}\n')
         case 'delete', str(function), str(start):
             return substitute(text, function, rf'\t+{start}[^;]*;\n', '')
-        case 'drop' | 'negate', str(function), int(line):
-            return mutate(text, operation, function, line)
         case 'splice', str(function), int(offset), int(length), str(replacement):
-            return substitute(text, function, rf'(?s)(.{{{offset}}}).{{{length}}}', rf'\g<1>{replacement}')
+            return splice(text, function, offset, length, replacement)
         case 'create' | 'append', str(more):
             return text + more
         case 'filler', str(caller), int(count):

@@ -14,6 +14,7 @@ from unittest import mock
 import bench
 import cases
 import checkout
+import mutants
 import process
 import results
 
@@ -72,8 +73,7 @@ class BenchTest(unittest.TestCase):
         for edits, lines in {
             "['sub', 'mm/a.c', 'f', 'lock', 'pin']": '-lock(); +pin();',
             "['sub-all', 'mm/a.c', '', 'lock', 'pin']": '-lock(); +pin(); -unlock(); +unpin();',
-            "['drop', 'mm/a.c', 'f', 3]": '-work(a); +(void)0;',
-            "['negate', 'mm/a.c', 'f', 2]": '-if (a) +if (!(a))',
+            r"['splice', 'mm/a.c', 'f', 29, 3, '(!\g<0>)']": '-if (a) +if (!(a))',
             "['splice', 'mm/a.c', 'f', 30, 1, '1']": '-if (a) +if (1)',
             "['create', 'mm/b.c', \"\\tb\\n\"]": '+b',
             "['revert', 'mm/a.c', 'f']": '-lock(); -unlock();',
@@ -88,7 +88,7 @@ class BenchTest(unittest.TestCase):
         for fields in [
             "edits = [['delete', 'mm/a.c', 'f', 'absent']]", "edits = [['delete', 'mm/a.c', 'g', 'lock']]",
             "edits = [['append', 'mm/b.c', 'x']]", "edits = [['delete', 'mm/a.c', 'f', '(']]",
-            "edits = [['sub', 'mm/a.c', 'f', 'a', 'a']]", "edits = [['negate', 'mm/a.c', 'f', 1]]",
+            "edits = [['sub', 'mm/a.c', 'f', 'a', 'a']]", "edits = [['splice', 'mm/a.c', 'f', 30, 99, '']]",
             "edits = [['revert', 'mm/a.c', 'f', 3]]", "edits = [['revert', 'mm/a.c', 'f', 'x']]",
             "edits = [['unknown', 'mm/a.c']]", "edits = [['as', 'a.b']]", 'edits = 1', '',
             *(f"edits = [['as', 'trial.bug']]\n{key} = '('" for key in ('digest', 'expect', 'says', 'unknown')),
@@ -101,7 +101,9 @@ class BenchTest(unittest.TestCase):
 
     def test_bad_arguments_give_one_line(self):
         for words in ['', 'list absent', 'list --table absent', 'list --table new/mm/a.c', 'patch absent trial',
-                      'patch new fix.1', 'run new trial --checkout absent', 'run new trial --jobs 0']:
+                      'patch new fix.1', 'run new trial --checkout absent', 'run new trial --jobs 0',
+                      'draw new mm/a.c --seed 1 --count 5',
+                      *(f'draw new {file} --seed 1 --count 1' for file in ('mm/b.c', 'mm/a.c:f,g', 'mm/a.c:('))]:
             with self.subTest(words):
                 self.assertEqual((self.bench(words), self.err.count('\n')), (2, 1), self.err)
 
@@ -116,6 +118,42 @@ class BenchTest(unittest.TestCase):
         self.write('table', self.out)
         self.assertEqual(self.run_all('--jobs 2'), 0)
         self.assertEqual(len(self.rows()), 4)
+
+    def test_draw_keeps_its_order(self):
+        for count in 2, 4:
+            self.bench(f'draw new mm/a.c --seed 11 --count {count}')
+            self.assertEqual(re.findall(r"'f', (\d+)", self.out), ['35', '16', '44', '25'][:count])
+
+    def test_draw_takes_each_selected_function_once(self):
+        self.write('new/mm/a.c', CODE + 'SYSCALL_DEFINE1(g, int, a)\n{\n\tf(a);\n}\n')
+        for files, count in {'mm/a.c': 5, 'mm/a.c:g': 1, 'mm/a.c:g,f': 5, 'mm/a.c:f mm/a.c': 5}.items():
+            self.bench(f'draw new {files} --seed 1 --count 1')
+            self.assertIn(f'1 of {count} possible', self.out, files)
+
+    def test_mutants_of_each_statement(self):
+        for body, expected in {
+            'int a = 1; /* b(); */ ; return a;': [],
+            'a(";"); out: b();': ['out: b();', 'a(";"); out: { }'],
+            'if (a) return; return;': ['if (a) { } return;', 'return; return;'],
+            'if (a) {} else b();': ['if (1) {} else b();', 'if (a) {} else { }'],
+            'do a(); while (b && c);': ['do { } while (b && c);', 'do a(); while (c);', 'do a(); while (b);'],
+            'return a || b && c;': ['return b && c;', 'return a;', 'return a || c;', 'return a || b;'],
+            'for (; g(a, b || c);) {}': ['for (; g(a, c);) {}', 'for (; g(a, b);) {}'],
+        }.items():
+            code = f'int f(void)\n{{\n\t{body}\n}}'
+            mutated = [code[:at] + text + code[at + length:] for at, length, text in mutants.splices(code)]
+            self.assertEqual([text.splitlines()[2].strip() for text in mutated], expected)
+
+    def test_draw_names_a_function_that_it_cannot_parse(self):
+        for body in 'a()', 'if ((a) b();', 'a(); } b();':
+            self.write('new/mm/a.c', f'void f(void)\n{{\n\t{body}\n}}\n')
+            self.assertEqual(self.bench('draw new mm/a.c --seed 1 --count 1'), 2)
+            self.assertIn('mm/a.c:f: found', self.err)
+
+    def test_every_splice_has_a_digest(self):
+        for case in cases.load(bench.HERE / 'cases.toml'):
+            if any(edit[0] == 'splice' for edit in case.edits):
+                self.assertTrue(case.digest, case.name)
 
     def test_verdicts(self):
         def changed(ran):
