@@ -64,6 +64,8 @@
         <include>checker/**/*.md</include>
         <include>checker/bench/**/*.toml</include>
         <include>checker/bench/**/*.tsv</include>
+        <include>checker/bench/kernel/selftests/commands</include>
+        <include>checker/bench/kernel/selftests/kernel.config</include>
         <include>checker/bench/peers/*.tla</include>
         <include>checker/docs/**</include>
         <include>checker/example/*.litmus</include>
@@ -92,6 +94,7 @@
       <includes>
         <include>checker/bench/**/*.py</include>
         <include>checker/bench/**/*.sh</include>
+        <include>checker/bench/kernel/selftests/init</include>
         <include>checker/docs/check-series</include>
         <include>findings/**</include>
       </includes>

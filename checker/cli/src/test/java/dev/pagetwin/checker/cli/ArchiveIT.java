@@ -8,9 +8,12 @@ import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.model.fixture.Needs;
 import java.io.IOException;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -22,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the release archive as a user would: from a path with a space, through a link, with an empty home. */
 class ArchiveIT {
+    private static final List<String> LIBRARY_MODULES = List.of("spec", "impl", "common", "model", "jqwik");
     private static final String VERSION = System.getProperty("pagetwin.version");
     private static final Path CHECKOUT = Path.of(System.getProperty("pagetwin.root"));
     private static final Pattern LINK = Pattern.compile("]\\(([^):#]+)[)#]");
@@ -94,8 +98,23 @@ class ArchiveIT {
         for (String parent : List.of("pagetwin", "pagetwin-checker")) {
             assertPublished(parent, ".pom");
         }
-        for (String module : List.of("spec", "impl", "common", "model", "jqwik")) {
+        for (String module : LIBRARY_MODULES) {
             assertPublished("pagetwin-" + module, ".pom", ".jar", "-sources.jar", "-javadoc.jar");
+        }
+    }
+
+    @Test
+    void eachJarHasTheLicence() throws IOException {
+        List<String> jars = new ArrayList<>(List.of("lib/pagetwin.jar"));
+        for (String module : LIBRARY_MODULES) {
+            String stem = "repository/dev/pagetwin/pagetwin-%1$s/%2$s/pagetwin-%1$s-%2$s".formatted(module, VERSION);
+            jars.addAll(List.of(stem + ".jar", stem + "-sources.jar"));
+        }
+        for (String jar : jars) {
+            try (FileSystem contents = FileSystems.newFileSystem(installed.resolve(jar))) {
+                Path licence = contents.getPath("META-INF/LICENSE");
+                assertThat(licence).as(jar).hasSameTextualContentAs(installed.resolve("LICENSE"));
+            }
         }
     }
 
