@@ -28,16 +28,20 @@ public final class ClassPath {
      * Reads a class path as {@code java} does: {@code dir/*} is the jars in a directory, an empty entry is the working
      * directory, and missing entries are ignored. If all are missing they are kept, so that loading names the first.
      *
-     * @throws BadInput if a directory cannot be listed
+     * @throws BadInput if a directory cannot be listed, or if all entries are wildcards that match no jar
      */
     public static List<Path> parse(String text) {
         List<Path> entries = new ArrayList<>();
         for (String entry : text.split(File.pathSeparator, -1)) {
             // On Windows, a Path cannot hold the star.
-            boolean wildcard = entry.equals("*") || entry.endsWith("/*") || entry.endsWith(File.separator + "*");
-            List<Path> jars = wildcard ? jarsIn(Path.of(entry.substring(0, entry.length() - 1))) : List.of();
-            String name = entry.isEmpty() ? "." : entry;
-            entries.addAll(jars.isEmpty() ? List.of(Path.of(name)) : jars);
+            if (entry.equals("*") || entry.endsWith("/*") || entry.endsWith(File.separator + "*")) {
+                entries.addAll(jarsIn(Path.of(entry.substring(0, entry.length() - 1))));
+            } else {
+                entries.add(Path.of(entry.isEmpty() ? "." : entry));
+            }
+        }
+        if (entries.isEmpty()) {
+            throw new BadInput("class path " + text + ": found no jar, expected at least one");
         }
         List<Path> existing = entries.stream().filter(Files::exists).toList();
         return existing.isEmpty() ? entries : existing;

@@ -60,11 +60,12 @@ class LineCoverageTest {
 
     private static final String ALLOCATE = "preset tiny-storage-large; mmap mte=yes; fault";
 
-    @TempDir
+    /** A design keeps its jars open, and Windows cannot delete an open file. So mvn clean deletes this. */
     static Path classes;
 
     @BeforeAll
     static void compileDesigns() throws IOException {
+        classes = Files.createTempDirectory(Path.of("target").toAbsolutePath(), "designs");
         CompiledDesigns.compile(
                 classes,
                 Map.of(
