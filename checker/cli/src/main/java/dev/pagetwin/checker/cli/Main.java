@@ -82,7 +82,8 @@ public final class Main {
         CommandLine command = e.getCommandLine();
         String message = usageError(e);
         String name = command.getCommandSpec().qualifiedName();
-        command.getErr().println(Output.oneLine(name + ": " + message + "; see " + name + " --help"));
+        String separator = message.endsWith("?") ? " " : "; ";
+        command.getErr().println(Output.oneLine(name + ": " + message + separator + "see " + name + " --help"));
         return ExitCode.BAD_INPUT;
     }
 

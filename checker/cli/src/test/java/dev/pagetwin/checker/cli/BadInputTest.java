@@ -56,7 +56,7 @@ class BadInputTest {
     @Test
     void unknownCommand() {
         assertBadInput(
-                "pagetwin: found 'chek', expected a command; did you mean check or help?; see pagetwin --help", "chek");
+                "pagetwin: found 'chek', expected a command; did you mean check or help? see pagetwin --help", "chek");
     }
 
     @Test
