@@ -2,7 +2,7 @@ package dev.pagetwin.checker.linux.guest.setup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
+import static org.junit.jupiter.api.Assumptions.abort;
 
 import dev.pagetwin.checker.common.host.CacheRoot;
 import dev.pagetwin.checker.common.host.Directories;
@@ -276,7 +276,10 @@ class ToolsTest {
                 "-ec",
                 "mount -t tmpfs -o size=64k none \"$0\"; head -c 64K /dev/zero >\"$0/filler\"; \"$@\"",
                 disk));
-        assumeTrue(new Subprocess(command).run(temp, Duration.ofMinutes(1)).succeeded(), "needs to mount a tmpfs");
+        if (!new Subprocess(command).run(temp, Duration.ofMinutes(1)).succeeded()) {
+            Needs.Condition.warnLeftOut("ToolsTest.aFullDiskIsNamedAndNoToolIsBlamed", "needs to mount a tmpfs");
+            abort();
+        }
         command.addAll(List.of(
                 System.getProperty("java.home") + "/bin/java",
                 "-cp",
