@@ -7,4 +7,5 @@ if ! mvn -q -B -Pquick '-P!full' -pl checker/bench -am package >&2; then
   echo "classpath.sh: cannot build the benchmarks" >&2
   exit 2
 fi
-echo "$bench/target/classes:$(<"$bench/target/bench.classpath")"
+libraries=$(cat "$bench/target/bench.classpath") || exit 2
+echo "$bench/target/classes:$libraries"

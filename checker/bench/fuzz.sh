@@ -14,11 +14,15 @@ if ! mvn -q -B '-Pfuzz,!full' -pl checker/cli -am process-test-classes >&2; then
   echo "fuzz.sh: cannot build" >&2
   exit 2
 fi
-classes="$checker/cli/target/test-classes:$checker/cli/target/classes:$(cat "$checker/cli/target/fuzz.classpath")"
+classes="$checker/cli/target/test-classes:$checker/cli/target/classes:$(cat "$checker/cli/target/fuzz.classpath")" || exit 2
 work="$checker/cli/target/fuzz"
 root="-Dpagetwin.root=$checker/.."
 corpus() { java -cp "$classes" "$root" dev.pagetwin.checker.cli.fuzz.FuzzCorpus "$@"; }
 known=$(corpus targets) || exit 2
+if [[ -z $known ]]; then
+  echo "fuzz.sh: found no target, expected at least one" >&2
+  exit 2
+fi
 
 mode=run
 runs=1000000

@@ -48,9 +48,13 @@ if ((compiled > 10)); then
   forget
   time_build
 fi
+if ((compiled == 0)); then
+  echo "interrupt.sh: found a build that compiles nothing, expected the two changed files" >&2
+  exit 1
+fi
 cp "$image" "$work/Image"
 
-landed=0 differing=0
+landed=0 differing=0 after_start=0
 while ((landed < kills)); do
   forget
   delay=$((duration * RANDOM / 32768))
@@ -66,6 +70,7 @@ while ((landed < kills)); do
     continue
   fi
   phase=$(sed -n 's/^[0-9.,]* s: //p' "$work/log" | tail -n 1)
+  [[ -z $phase ]] || after_start=$((after_start + 1))
   build
   result=same
   cmp -s "$image" "$work/Image" || result=DIFFERENT differing=$((differing + 1))
@@ -75,4 +80,8 @@ while ((landed < kills)); do
 done
 forget
 echo "$((kills - differing)) of $kills reruns gave the undisturbed build's Image"
+if ((after_start == 0)); then
+  echo "interrupt.sh: found that each kill came before the build began, expected one during it" >&2
+  exit 1
+fi
 ((differing == 0))

@@ -176,6 +176,8 @@ def count(args):
     verdicts = {row['case']: row['verdict'] for row in results.read(args.results).values()}
     table, columns = cases.load(args.table), ['FAIL', 'CHANGED', 'INCONCLUSIVE', 'PASS']
     selections = [(selector, cases.select(table, [selector])) for selector in args.cases]
+    if not any(verdicts.get(case.name) in columns for _, selected in selections for case in selected):
+        raise BadInput(f'{args.results}: found no verdict of a selected case, expected at least one')
     print('selection', 'cases', *columns, 'no verdict', sep='\t')
     for selector, selected in selections:
         counts = [sum(verdicts.get(case.name) == column for case in selected) for column in columns]

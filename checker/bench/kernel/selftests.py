@@ -25,6 +25,8 @@ import results
 from cases import BadInput
 
 FILES = bench.HERE / 'selftests'
+# Our copy of the tree in WORK. We edit it, so no tree of the user's should have this name.
+COPY = 'selftests-linux'
 CACHE = Path(os.environ.get('PAGETWIN_KERNEL_CACHE')
              or Path(os.environ.get('XDG_CACHE_HOME') or Path.home() / '.cache', 'pagetwin/kernel'))
 # `migration` needs three CPUs and two nodes. With -icount the host's load cannot cause a timeout in the guest.
@@ -69,7 +71,11 @@ class Guest:
             cwd=work, stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0)
 
     def __enter__(self):
-        self.boot = self.wait('boot', BOOT_SECONDS)
+        try:
+            self.boot = self.wait('boot', BOOT_SECONDS)
+        except BaseException:
+            self.__exit__()
+            raise
         return self
 
     def __exit__(self, *_):
@@ -86,16 +92,19 @@ class Guest:
         return self.wait(command, limit)
 
     def wait(self, title, limit):
-        start, console = self.cpu_seconds(), ''
+        start, console, exited = self.cpu_seconds(), '', False
         # A guest without any timer uses no CPU, so the wall clock is the last resort.
         deadline = time.monotonic() + 30 * limit
         while not re.search(EXIT, console) and self.cpu_seconds() - start < limit and time.monotonic() < deadline:
             time.sleep(POLL_SECONDS)
             if select.select([self.qemu.stdout], [], [], 0)[0]:
                 if not (data := self.qemu.stdout.read(1 << 16)):
+                    exited = True
                     break
                 console += data.decode('latin-1')
         results.append(self.log, f'=== {title}: {self.cpu_seconds() - start:.1f} CPU s\n{console}')
+        if exited and not re.search(KERNEL_REPORT, console):
+            raise BadInput(f'{self.log}: found that QEMU exited during {title}, expected a result or a kernel report')
         return Outcome(symptoms(console), self.cpu_seconds() - start)
 
 
@@ -150,7 +159,7 @@ def judge(guest, base, work):
 
 def build(args, name, files):
     """Builds WORK/NAME.Image with the given text for some files, and puts the tree's own text back."""
-    linux = args.work / 'linux'
+    linux = args.work / COPY
     try:
         for file, text in files.items():
             (linux / file).write_text(text, 'latin-1')
@@ -168,11 +177,21 @@ def digest(*inputs):
     return hashlib.sha256(repr(inputs).encode()).hexdigest()[:16]
 
 
+def copy_tree(tree, copy):
+    """The copy gets its name when it is whole, so that an interrupted run can continue."""
+    partial = copy.with_suffix('.partial')
+    if partial.exists():
+        shutil.rmtree(partial)
+    shutil.copytree(tree, partial, symlinks=True, ignore=shutil.ignore_patterns('.git'))
+    partial.rename(copy)
+
+
 def prepare(args):
     """Builds and measures the base, unless WORK has it. Returns what measure_base does."""
     commands = args.command or re.findall(r'(?m)^\w.*', (FILES / 'commands').read_text())
+    if not (args.work / COPY).exists():
+        copy_tree(args.tree, args.work / COPY)
     if not (args.work / 'base.Image').exists():
-        shutil.copytree(args.tree, args.work / 'linux', symlinks=True, ignore=shutil.ignore_patterns('.git'))
         subprocess.run([FILES / 'build.sh', args.work], stdout=sys.stderr, check=True)
         build(args, 'base', {})
     saved = args.work / f'base-{digest(commands)}.json'

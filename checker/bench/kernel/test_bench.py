@@ -113,6 +113,11 @@ class BenchTest(unittest.TestCase):
                                  'trial.zswap,FAIL': 1, 'fix.? fix.1': 9}.items():
             self.assertEqual(len(cases.select(table, selectors.split())), count, selectors)
 
+    def test_count_needs_a_verdict(self):
+        self.write('tsv', results.HEADER + '\n')
+        self.assertEqual(self.bench('count tsv trial --table table'), 2)
+        self.assertIn('found no verdict', self.err)
+
     def test_drawn_mutants_apply(self):
         self.assertEqual(self.bench('draw new mm/a.c --seed 1 --count 4'), 0)
         self.write('table', self.out)

@@ -1,5 +1,7 @@
 """Tests how selftests.py judges a kernel, with guests that print prepared text."""
+import tempfile
 import unittest
+from pathlib import Path
 from unittest import mock
 
 import selftests
@@ -41,6 +43,28 @@ class SelftestsTest(unittest.TestCase):
         self.assertEqual(judge(FIRST_FAILS, base=FIRST_FAILS), 'PASS nothing new in 1 commands')
         self.assertEqual(judge(BOTH_FAIL, BOTH_FAIL, base=FIRST_FAILS), 'FAIL test: not ok 2')
         self.assertRegex(judge(EXITS, EXITS, base_again=EXITS), '^PASS.*flaky: test')
+
+    def boot(self, script):
+        """The symptoms of a boot, with the script for QEMU."""
+        work = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        qemu = work / 'qemu/qemu-system-aarch64'
+        qemu.parent.mkdir()
+        qemu.write_text(f'#!/bin/sh\n{script}\n')
+        qemu.chmod(0o755)
+        with mock.patch.object(selftests, 'CACHE', work), selftests.Guest(work, 'case') as guest:
+            return guest.boot.symptoms
+
+    def test_exit_of_qemu_counts_only_after_a_kernel_report(self):
+        self.assertIn('kernel: Kernel panic', self.boot('echo "[ 1.0] Kernel panic"'))
+        with self.assertRaisesRegex(BadInput, 'QEMU exited during boot'):
+            self.boot('exit 1')
+
+    def test_interrupted_copy_starts_again(self):
+        work = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (work / 'tree/mm').mkdir(parents=True)
+        (work / 'copy.partial/stale').mkdir(parents=True)
+        selftests.copy_tree(work / 'tree', work / 'copy')
+        self.assertEqual(list(work.glob('copy*/*')), [work / 'copy/mm'])
 
     def test_fails_if_nothing_passes_on_the_base(self):
         with mock.patch.object(selftests, 'run_on_base', return_value=[outcome(EXITS)]), self.assertRaises(BadInput):

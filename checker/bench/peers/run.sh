@@ -66,9 +66,9 @@ gcc -O2 -w -DMEMLIM=20000 -DSAFETY -o pan pan.c
 
 printf 'tool\tbounds\tsymmetry\tstates\tcpu_s\tpeak_mib\n'
 measure pagetwin none 'states=\K\d+' "${ours[@]}" "$bounds" 0 none 2
-# A hash table with two to four slots for each state.
+# A hash table with two to four slots for each state, and a stack that a path through all states would fit.
 bits=$(python3 -c "print((2 * ${counted[none]}).bit_length())")
-measure "SPIN $(spin -V | cut -d' ' -f3)" none '\d+(?= states, stored)' ./pan -m10000000 "-w$bits"
+measure "SPIN $(spin -V | cut -d' ' -f3)" none '\d+(?= states, stored)' ./pan "-m${counted[none]}" "-w$bits"
 tlc none
 measure pagetwin all 'states=\K\d+' "${ours[@]}" "$bounds" 0 all 2
 tlc all 'SYMMETRY Symm'

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# build.sh WORK: for selftests.py, builds the kernel in WORK/linux, and WORK/root.img with its arm64/mte and mm selftests.
+# build.sh WORK: for selftests.py, builds the kernel in WORK/selftests-linux, and WORK/root.img with its arm64/mte and mm selftests.
 set -euo pipefail
 here=$(dirname "$(realpath "${BASH_SOURCE[0]}")")
 work=$(realpath "$1")
@@ -20,7 +20,7 @@ find sysroot -type f -path '*bin/busybox' -exec cp {} "$root/bin" \;
 ln -sf busybox "$root/bin/sh"
 cp "$here/init" "$root"
 
-cd "$work/linux"
+cd "$work/selftests-linux"
 # Linux 6.12.122 does not link with NET and without INET. Only TCP uses the object at fault.
 sed -i 's/ request_sock.o//' net/core/Makefile
 cat "$here/../../../linux/src/main/resources/dev/pagetwin/checker/linux/guest/setup/kernel.config" \
