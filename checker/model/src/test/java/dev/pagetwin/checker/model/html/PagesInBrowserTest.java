@@ -152,17 +152,32 @@ class PagesInBrowserTest {
                 browser.scheme(scheme);
                 String address = open("run-" + run.command(), run.html(), "");
                 browser.eval("document.querySelectorAll('details').forEach(d => { d.open = true; })");
+                assertThat(browser.eval("document.documentElement.scrollWidth").getAsInt())
+                        .isLessThanOrEqualTo(width);
+                dropRepeatedCells();
                 assertThat(browser.accessibilityViolations())
                         .as("%s, %s, %d", run.command(), scheme, width)
                         .isEmpty();
-                assertThat(browser.eval("document.documentElement.scrollWidth").getAsInt())
-                        .isLessThanOrEqualTo(width);
                 browser.picture(pictures().resolve("run-" + run.command() + "-" + width + "-" + scheme + ".png"));
                 assertThat(browser.requests()).containsOnly(address);
                 assertThat(browser.errors()).isEmpty();
             }
         }
         browser.scheme("light");
+    }
+
+    /** The matrix of races has thousands of cells and rows that look alike, and axe takes minutes for them all. */
+    private static void dropRepeatedCells() {
+        browser.eval("""
+                document.querySelectorAll('svg, tbody').forEach(parent => {
+                    const seen = {};
+                    for (const child of [...parent.children]) {
+                        const kind = child.tagName + child.classList;
+                        seen[kind] = (seen[kind] ?? 0) + 1;
+                        if (seen[kind] > 20) child.remove();
+                    }
+                })
+                """);
     }
 
     private static Path pictures() {
