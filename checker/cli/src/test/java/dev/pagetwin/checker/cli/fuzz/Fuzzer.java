@@ -9,6 +9,9 @@ public final class Fuzzer {
 
     /** Warms up, so that one-time work such as class loading is not charged to an input. */
     public static void fuzzerInitialize() throws Exception {
+        for (byte[] seed : TARGET.seeds()) {
+            TARGET.take(seed);
+        }
         for (FuzzCorpus.Input input : FuzzCorpus.of(TARGET)) {
             TARGET.take(input.bytes());
         }
