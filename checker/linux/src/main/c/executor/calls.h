@@ -11,6 +11,7 @@
 #include "system.h"
 
 #define KSWAPD_TIME (1500 * MICROSECOND)
+#define KSWAPD_RETRY_TIME (20 * MILLISECOND)
 /* The most base pages for which inspect reads an entry each. */
 #define INSPECTED_PAGES 512
 
@@ -419,10 +420,8 @@ static long starve_first_node(void)
 }
 
 /* Unlike a page fault, a new hugetlb page fails cleanly if reclaim cannot make room for it. */
-static long allocate_on_first_node(void)
+static long allocate_on_first_node(int attempts)
 {
-	/* Each reclaims about 32 pages, and the metadata of file systems comes first. */
-	const int attempts = 5;
 	char path[TEXT_SIZE];
 	long pages, result;
 
@@ -435,8 +434,23 @@ static long allocate_on_first_node(void)
 	return result ?: echo(path, "%d", (int)pages);
 }
 
+/* With MGLRU, memory.low only delays kswapd, and the scheduler decides who gets the pages. But a
+ * kswapd that keeps failing gives up on its node, until direct reclaim succeeds there. */
+static long make_kswapd_give_up(void)
+{
+	long result;
+
+	checked_echo(CGROUP "memory.min", "max");
+	result = allocate_on_first_node(1);
+	sleep(0, KSWAPD_RETRY_TIME);
+	checked_echo(CGROUP "memory.min", "0");
+	return result;
+}
+
 static long do_direct_reclaim(struct thread *self)
 {
+	/* Each reclaims about 32 pages, and the metadata of file systems comes first. */
+	const int attempts = 5;
 	char path[TEXT_SIZE];
 	int swap_file = checked_open(swap_path(path, ARG_SWAP_FILE), O_RDONLY);
 	int priority = self->priority, mglru = keeps_mglru || shared->settings.mglru;
@@ -451,10 +465,13 @@ static long do_direct_reclaim(struct thread *self)
 	set_priority(self, 0);
 	drain_lru_batches();
 	refresh_lru_sizes();
-	/* With MGLRU, memory.low only delays kswapd, which must not get to the pages first. */
-	if (mglru)
+	result = status(usual) ?: starve_first_node();
+	if (mglru) {
+		result = result ?: make_kswapd_give_up();
+		/* kswapd returns after our first success, and should get few of the other pages. */
 		checked_sys(setpriority, 0, 0, HIGHEST_NICE);
-	result = status(usual) ?: starve_first_node() ?: allocate_on_first_node();
+	}
+	result = result ?: allocate_on_first_node(attempts);
 	if (mglru)
 		checked_sys(setpriority, 0, 0, 0);
 	checked_echo(VM "min_free_kbytes", "%d", (int)usual);
