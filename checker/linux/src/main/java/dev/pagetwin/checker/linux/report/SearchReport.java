@@ -118,7 +118,7 @@ public record SearchReport(
     }
 
     private void describeStrategies(KernelSummary summary) {
-        String format = "%-15s %9s %-17s %12s %10s";
+        String format = "%-15s %9s %-17s%14s %9s";
         summary.line(Topic.TESTED, format.formatted("strategy", "run", "", "possible", "steps"));
         for (Row row : rows) {
             // A complete search has made all calls that the executor can.
