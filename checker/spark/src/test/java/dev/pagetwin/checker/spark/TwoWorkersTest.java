@@ -163,7 +163,8 @@ class TwoWorkersTest {
             throws IOException {
         List<Integer> killed = new ArrayList<>();
         SearchResult found = cluster.explore(source, progress -> {
-            if (levels.contains(progress.depth())) {
+            // The search reports its last depth twice.
+            if (levels.contains(progress.depth()) && !killed.contains(progress.depth())) {
                 standalone.killExecutor(killed.size() % 2);
                 killed.add(progress.depth());
             }
