@@ -122,6 +122,8 @@ final class Standalone implements Closeable {
                 "spark.driver.host", "127.0.0.1",
                 "spark.driver.bindAddress", "127.0.0.1",
                 "spark.scheduler.minRegisteredResourcesRatio", "1.0",
+                // On a busy machine, an executor can take longer to start than the default of 30 s.
+                "spark.scheduler.maxRegisteredResourcesWaitingTime", "10min",
                 "spark.shuffle.io.retryWait", "200ms",
                 "spark.shuffle.io.maxRetries", "2");
     }
