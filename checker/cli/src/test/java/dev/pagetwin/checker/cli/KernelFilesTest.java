@@ -64,8 +64,7 @@ class KernelFilesTest {
     private Path tree;
 
     private void fetch(String version) {
-        String given = System.getProperty("pagetwin.kernel.cache", "");
-        KernelCache cache = given.isEmpty() ? KernelCache.standard() : KernelCache.at(Path.of(given));
+        KernelCache cache = KernelCache.standard();
         tree = cache.root().resolve("sources").resolve(version);
         if (!Files.isDirectory(tree)) {
             new Setup(

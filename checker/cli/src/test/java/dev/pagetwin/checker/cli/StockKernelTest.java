@@ -46,12 +46,10 @@ class StockKernelTest {
     private static final int BL = 0x94000000;
     private static final int BL_DISTANCE = 0x03ffffff;
 
-    private final String directory = System.getProperty("pagetwin.kernel.cache", "");
-    private final KernelCache cache = directory.isEmpty() ? KernelCache.standard() : KernelCache.at(Path.of(directory));
+    private final KernelCache cache = KernelCache.standard();
 
     private CliRun run(int code, Object... arguments) {
-        CliRun result = CliRun.of(Stream.concat(Stream.of(arguments), Stream.of("--cache", cache.root()))
-                .toArray());
+        CliRun result = CliRun.of(arguments);
         assertThat(result.code()).as(result.toString()).isEqualTo(code);
         return result;
     }

@@ -54,10 +54,8 @@ public class SnapshotTest {
     }
 
     public static Setup setup() {
-        String directory = System.getProperty("pagetwin.kernel.cache", "");
-        KernelCache cache = directory.isEmpty() ? KernelCache.standard() : KernelCache.at(Path.of(directory));
-        return new Setup(
-                cache, new Mirror(null, Mirror.KEYRING, /* expired= */ false), line -> {}, activity -> {}, Stop.NEVER);
+        Mirror mirror = new Mirror(null, Mirror.KEYRING, /* expired= */ false);
+        return new Setup(KernelCache.standard(), mirror, line -> {}, activity -> {}, Stop.NEVER);
     }
 
     private static List<Object> contents(Trace trace) {
