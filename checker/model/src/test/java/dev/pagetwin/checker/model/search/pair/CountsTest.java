@@ -48,10 +48,10 @@ public class CountsTest {
                 .as("states, transitions, depth")
                 .containsExactly(states, transitions, (long) depth);
         assertThat(explored.provesProgress()).as("progress").isTrue();
-        // A generated preset without munmap has final states: all is written, and no frame is free.
-        // So has one with blocks of 16, which cannot afford the ranges of munmap.
+        // Without munmap, a preset may have final states: all is written, and nothing can be freed.
+        // So may one with blocks of 16, which cannot afford the ranges of munmap.
         Preset preset = explored.question().preset();
-        if (preset.features().isEmpty() && preset.bounds().cont() < 16) {
+        if (preset.operations().contains("munmap") && preset.bounds().cont() < 16) {
             assertThat(explored.stuck()).as("stuck states").isZero();
         }
         assertThat(explored.operationsNeverTaken())
