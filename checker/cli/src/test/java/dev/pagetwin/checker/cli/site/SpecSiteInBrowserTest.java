@@ -57,8 +57,8 @@ class SpecSiteInBrowserTest {
     }
 
     private static void follow(String selector, String directory) throws InterruptedException {
-        browser.click(selector);
-        browser.await("location.pathname.includes('/" + directory + "/') && document.readyState === 'complete'");
+        browser.follow(selector);
+        assertThat(browser.eval("location.pathname").getAsString()).contains("/" + directory + "/");
     }
 
     @Test

@@ -22,6 +22,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 
 /** Drives one headless Chromium tab through the DevTools protocol. */
 public final class Browser implements AutoCloseable {
@@ -53,18 +54,22 @@ public final class Browser implements AutoCloseable {
 
     /** Starts the browser with a private profile directory. */
     public static Browser start(String program, Path directory) throws IOException, InterruptedException {
-        Process process = new ProcessBuilder(
-                        program,
-                        "--headless",
-                        "--no-sandbox",
-                        "--disable-gpu",
-                        "--disable-background-networking",
-                        "--disable-component-update",
-                        "--disable-dev-shm-usage",
-                        "--no-first-run",
-                        "--hide-scrollbars",
-                        "--remote-debugging-port=0",
-                        "--user-data-dir=" + directory)
+        List<String> command = new ArrayList<>(List.of(
+                program,
+                "--headless",
+                "--disable-gpu",
+                "--disable-background-networking",
+                "--disable-component-update",
+                "--disable-dev-shm-usage",
+                "--no-first-run",
+                "--hide-scrollbars",
+                "--remote-debugging-port=0",
+                "--user-data-dir=" + directory));
+        // Chromium refuses to start its sandbox as root.
+        if (System.getProperty("user.name").equals("root")) {
+            command.add("--no-sandbox");
+        }
+        Process process = new ProcessBuilder(command)
                 .redirectErrorStream(true)
                 .redirectOutput(directory.resolve("browser.log").toFile())
                 .start();
@@ -127,10 +132,21 @@ public final class Browser implements AutoCloseable {
         await("document.readyState === 'complete' && location.href !== 'about:blank'");
     }
 
-    /** Waits until the condition is true. */
+    /** Clicks a link and waits for the next page to load. A script cannot tell: it fails if its page goes away. */
+    public void follow(String selector) throws InterruptedException {
+        int loaded = events("Page.loadEventFired").size();
+        click(selector);
+        await(selector + " loads a page", () -> events("Page.loadEventFired").size() > loaded);
+    }
+
+    /** Waits until the condition is true on the current page. */
     public void await(String condition) throws InterruptedException {
+        await(condition, () -> eval(condition).getAsBoolean());
+    }
+
+    private static void await(String condition, BooleanSupplier holds) throws InterruptedException {
         for (int i = 0; i < SECONDS * 20; i++) {
-            if (eval(condition).getAsBoolean()) {
+            if (holds.getAsBoolean()) {
                 return;
             }
             Thread.sleep(50);
