@@ -44,7 +44,7 @@ class ReviewCommandTest {
             "mte-2020-flag",
             2,
             "contpte-v2-device",
-            5);
+            4);
 
     @TempDir
     private Path temp;
