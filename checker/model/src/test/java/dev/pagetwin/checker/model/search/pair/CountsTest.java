@@ -13,6 +13,7 @@ import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -28,6 +29,8 @@ import org.junit.jupiter.params.provider.ValueSource;
  * of the specification, of the reference or of a preset.
  */
 public class CountsTest {
+    /** The hand-written presets that have final states, since their first process can neither unmap nor exit. */
+    private static final Map<String, Long> FINAL_STATES = Map.of("tiny-contpte-swap-cache", 48L);
 
     /** The results that every engine must reproduce. */
     protected ExplorationResult answer(Question question, Options options) throws IOException {
@@ -48,11 +51,13 @@ public class CountsTest {
                 .as("states, transitions, depth")
                 .containsExactly(states, transitions, (long) depth);
         assertThat(explored.provesProgress()).as("progress").isTrue();
-        // Without munmap, a preset may have final states: all is written, and nothing can be freed.
-        // So may one with blocks of 16, which cannot afford the ranges of munmap.
+        // A generated preset without munmap has final states: all is written, and no frame is free.
+        // So has one with blocks of 16, which cannot afford the ranges of munmap.
         Preset preset = explored.question().preset();
-        if (preset.operations().contains("munmap") && preset.bounds().cont() < 16) {
-            assertThat(explored.stuck()).as("stuck states").isZero();
+        boolean handWritten = preset.features().isEmpty();
+        boolean hasMunmap = preset.operations().contains("munmap");
+        if ((handWritten || hasMunmap) && preset.bounds().cont() < 16) {
+            assertThat(explored.stuck()).as("stuck states").isEqualTo(FINAL_STATES.getOrDefault(preset.name(), 0L));
         }
         assertThat(explored.operationsNeverTaken())
                 .as("left in but never taken")
