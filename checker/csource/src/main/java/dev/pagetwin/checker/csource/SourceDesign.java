@@ -283,7 +283,8 @@ public final class SourceDesign implements Design {
     }
 
     /** Names the functions that no run has called so far, and the CPU features with which the others ran. */
-    public List<String> coverageNotes() {
+    @Override
+    public List<String> notes() {
         return coverage.notes();
     }
 
@@ -294,7 +295,8 @@ public final class SourceDesign implements Design {
     }
 
     /** Explains a failing trace: the C lines involved, and the result without the patch. */
-    public List<String> description(Bounds bounds, Compare compare, List<Op> ops) {
+    @Override
+    public List<String> failureNotes(Bounds bounds, Compare compare, List<Op> ops) {
         List<String> lines = new ArrayList<>();
         for (SourceCompiler compiler : allCompilers) {
             lines.addAll(SuspectLines.of(compiler, this, bounds, compare, ops));

@@ -13,6 +13,7 @@ import dev.pagetwin.checker.model.cex.TargetReplay;
 import dev.pagetwin.checker.model.design.DesignPresets;
 import dev.pagetwin.checker.model.design.PresetSelection;
 import dev.pagetwin.checker.model.engine.Options;
+import dev.pagetwin.checker.model.input.LitmusFiles;
 import dev.pagetwin.checker.model.litmus.Litmus;
 import dev.pagetwin.checker.model.litmus.design.DesignColumn;
 import dev.pagetwin.checker.model.search.Hunt;
@@ -206,7 +207,7 @@ public abstract class LockstepContract {
         boolean passedOne = false;
         List<String> inconclusive = new ArrayList<>();
         for (Path file : files) {
-            TestResult result = run(Litmus.read(file), design);
+            TestResult result = run(LitmusFiles.read(file), design);
             passedOne |= result.verdict() == Verdict.PASS;
             if (result.verdict() == Verdict.INCONCLUSIVE) {
                 inconclusive.add(result.name() + ": " + result.text());

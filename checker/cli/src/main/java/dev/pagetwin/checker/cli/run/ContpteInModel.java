@@ -113,7 +113,7 @@ public final class ContpteInModel implements ModelCheck {
             return List.of("contpte.c fails on the model's hardware; replay that with --source " + FILE);
         }
         List<String> lines = new ArrayList<>(List.of("contpte.c has no new failure on the model's hardware"));
-        lines.addAll(design.coverageNotes());
+        lines.addAll(design.notes());
         lines.addAll(reviewNotes);
         return lines;
     }

@@ -9,7 +9,6 @@ import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.text.Phrases;
-import dev.pagetwin.checker.csource.SourceDesign;
 import dev.pagetwin.checker.model.bulk.BulkCheck;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
@@ -312,7 +311,7 @@ public final class RandomCheck {
     }
 
     private static long defaultSteps(Design design) {
-        if (design instanceof SourceDesign) {
+        if (design.stepCost() > 1) {
             // A step of C costs several times as much. This is enough for each size of wave.
             return STEPS_FOR_C;
         }

@@ -5,7 +5,6 @@ import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.stop.Unsupported;
-import dev.pagetwin.checker.linux.triage.cex.KernelMail;
 import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.cex.CexFile;
 import dev.pagetwin.checker.model.cex.Counterexample;
@@ -65,7 +64,7 @@ final class Replays {
     private TestResult replayFile(Path path) {
         try {
             CexFiles.Input input = CexFiles.input(path);
-            if (KernelMail.find(input.name(), input.bytes()) != null) {
+            if (input.hasSystemCalls()) {
                 return TestResult.of(input.name(), Verdict.SKIP, "a program of system calls needs --kernel or --linux");
             }
             CexFile file = input.steps();

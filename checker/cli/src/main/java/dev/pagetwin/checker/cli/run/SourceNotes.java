@@ -1,10 +1,8 @@
 package dev.pagetwin.checker.cli.run;
 
-import dev.pagetwin.checker.csource.SourceDesign;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.design.UserDesign;
 import dev.pagetwin.checker.model.twin.Design;
-import dev.pagetwin.spec.op.Op;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -14,8 +12,7 @@ final class SourceNotes {
 
     /** The C code involved in a failure, and the result without the patch. */
     static List<String> description(Design compiled, Counterexample cex) {
-        List<Op> ops = cex.steps().stream().map(Counterexample.Step::op).toList();
-        return compiled instanceof SourceDesign files ? files.description(cex.bounds(), cex.compare(), ops) : List.of();
+        return compiled.failureNotes(cex.bounds(), cex.compare(), cex.ops());
     }
 
     /** The notes, followed by the design's and the functions of --source never called, unless a failure cut the run short. */
@@ -24,9 +21,7 @@ final class SourceNotes {
         if (!failed) {
             allNotes.addAll(compiled.notes());
         }
-        if (!failed && compiled instanceof SourceDesign files) {
-            allNotes.addAll(files.coverageNotes());
-        }
+
         return allNotes;
     }
 

@@ -10,6 +10,7 @@ import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.StepFile;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.input.CexFiles;
+import dev.pagetwin.checker.model.input.LitmusFiles;
 import dev.pagetwin.checker.model.litmus.Litmus;
 import dev.pagetwin.checker.model.litmus.design.DesignColumn;
 import dev.pagetwin.checker.model.litmus.run.CaseRunner;
@@ -60,7 +61,7 @@ public record Opening(Design design, @Nullable String bug, Compare compare, Boun
             return new Opening(design, null, compare, emptyMachine(design), List.of()).checked();
         }
         if (file.toString().endsWith(Litmus.ENDING)) {
-            return ofLitmus(Litmus.read(CexFiles.named(file)), design, compare)
+            return ofLitmus(LitmusFiles.read(CexFiles.named(file)), design, compare)
                     .checked()
                     .withRoom();
         }

@@ -9,6 +9,7 @@ import dev.pagetwin.checker.linux.series.kbuild.ProgramBuilder;
 import dev.pagetwin.checker.linux.series.kbuild.UserProgram;
 import dev.pagetwin.checker.linux.series.patch.Series;
 import dev.pagetwin.checker.model.input.CexFiles;
+import dev.pagetwin.checker.model.input.LitmusFiles;
 import dev.pagetwin.checker.model.litmus.Litmus;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -66,7 +67,7 @@ public record UserTests(
                 litmusFiles.addAll(litmusFiles(CexFiles.named(argument)));
             }
         }
-        List<Litmus> litmus = litmusFiles.stream().map(Litmus::read).toList();
+        List<Litmus> litmus = litmusFiles.stream().map(LitmusFiles::read).toList();
         if (exhaustive && litmus.stream().noneMatch(Litmus::sweepsDelay)) {
             throw new BadInput("--exhaustive: has no effect without a litmus test that has delay=*");
         }

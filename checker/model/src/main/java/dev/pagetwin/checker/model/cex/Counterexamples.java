@@ -10,6 +10,7 @@ import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.CodeSource;
+import java.util.regex.Pattern;
 
 /** Reads and writes counterexamples. */
 public final class Counterexamples {
@@ -18,6 +19,9 @@ public final class Counterexamples {
 
     /** The size limit of a file. */
     public static final int MAX_BYTES = Texts.BYTES;
+
+    /** The first line of a kernel's counterexample. The group is the prefix with which a mail quotes it. */
+    public static final Pattern SYSCALLS_HEADER = Pattern.compile("([^\\p{L}\\p{N}]{0,40})cex syscalls \\d+\\s*");
 
     private Counterexamples() {}
 

@@ -8,6 +8,7 @@ import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.model.cex.CexFile;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.checker.model.cex.MimeDecoder;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -35,6 +36,21 @@ public final class CexFiles {
 
     /** The bytes of a counterexample in either format. Standard input can be read only once. */
     public record Input(String name, byte[] bytes) {
+        /**
+         * Whether the file or mail holds a kernel's counterexample, which has system calls in place of steps.
+         *
+         * @throws BadInput if the input is a malformed mail
+         */
+        public boolean hasSystemCalls() {
+            try {
+                return bytes.length <= Counterexamples.MAX_BYTES
+                        && MimeDecoder.decode(name, bytes).stream()
+                                .flatMap(text -> text.replace('\u00a0', ' ').lines())
+                                .anyMatch(Counterexamples.SYSCALLS_HEADER.asMatchPredicate());
+            } catch (CexException e) {
+                throw new BadInput(String.valueOf(e.getMessage()));
+            }
+        }
 
         /**
          * The step-level counterexample.

@@ -2,16 +2,11 @@ package dev.pagetwin.checker.model.litmus;
 
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Output;
-import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
-import dev.pagetwin.checker.model.cex.Counterexamples;
-import dev.pagetwin.checker.model.input.CexFiles;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Program;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -122,23 +117,6 @@ public record Litmus(
             return limits.entrySet().stream()
                     .allMatch(limit -> limit.getValue().contains(values.getOrDefault(limit.getKey(), "")));
         }
-    }
-
-    /**
-     * Reads a file, or standard input for {@code -}.
-     *
-     * @throws BadInput if it cannot be read, or at its first mistake
-     */
-    public static Litmus read(Path file) {
-        if (!Files.exists(file) && !file.toString().equals("-")) {
-            throw new BadInput(file + ": found no such file, expected a test");
-        }
-        CexFiles.Input input = CexFiles.input(file);
-        if (input.bytes().length > Counterexamples.MAX_BYTES) {
-            throw new BadInput(input.name() + ": found more than " + Phrases.count(Counterexamples.MAX_BYTES, "byte")
-                    + ", expected a litmus test");
-        }
-        return parse(input.name(), new String(input.bytes(), StandardCharsets.UTF_8));
     }
 
     /**

@@ -4,6 +4,7 @@ import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.id.Cpu;
+import dev.pagetwin.spec.op.Op;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -49,6 +50,11 @@ public interface Design {
 
     /** The notes that a PASS of this design adds on what was judged. */
     default List<String> notes() {
+        return List.of();
+    }
+
+    /** The notes that a FAIL of this design adds on the code that the failing steps ran. */
+    default List<String> failureNotes(Bounds bounds, Compare compare, List<Op> ops) {
         return List.of();
     }
 

@@ -14,8 +14,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Finds a kernel counterexample in a file or a mail: encoded, quoted, rewrapped or with inline replies. */
 public final class KernelMail {
-    /** The first line of a counterexample. The group is the prefix with which the mail quotes it. */
-    private static final Pattern QUOTED_MAGIC = Pattern.compile("([^\\p{L}\\p{N}]{0,40})cex syscalls \\d+\\s*");
     /** A line of the format. Any other quoted text is the rest of a line that a mailer has wrapped. */
     private static final Pattern START_OF_LINE = Pattern.compile(
             "---|\\|.*|(kernel|pagesize|replay|oracle|failure|call|message|amount|value)  .*| *setup\\b.*| *\\d+  .*");
@@ -39,7 +37,7 @@ public final class KernelMail {
             List<String> mailLines =
                     text.replace('\u00a0', ' ').replace("\ufeff", "").lines().toList();
             for (int i = 0; i < mailLines.size(); i++) {
-                Matcher first = QUOTED_MAGIC.matcher(mailLines.get(i));
+                Matcher first = Counterexamples.SYSCALLS_HEADER.matcher(mailLines.get(i));
                 if (first.matches()) {
                     return unquote(name, mailLines, i, String.valueOf(first.group(1)));
                 }
